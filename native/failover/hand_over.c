@@ -169,8 +169,12 @@ pgraft_hand_over(void)
 			begin(ANSWERS, ANSWERS_LIMIT_NS);
 			/* FALLTHROUGH */
 		case ANSWERS:
-			if (pgraft_sessions_are_answering(commits_ended) && pgraft_boottime() <= step_ends)
-				break;
+			if (pgraft_sessions_are_answering(commits_ended))
+			{
+				if (pgraft_boottime() <= step_ends)
+					break;
+				ereport(LOG, (errmsg("ending sessions that may not have answered a commit")));
+			}
 			if (failover->stopping != 0)
 				pgraft_restart_stop(SIGINT);
 			else

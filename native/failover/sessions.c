@@ -16,7 +16,8 @@
  * a replication connection to a database are.
  *
  * Threads: a session's only thread, and the worker's main thread for
- * pgraft_sessions_are_answering() and pgraft_sessions_end_expired().  Locks: none.
+ * pgraft_sessions_are_answering() and pgraft_sessions_end_expired().  Locks:
+ * ProcArrayLock in these two.
  */
 #include "prelude.h"
 
@@ -37,6 +38,7 @@
 #include "executor/executor.h"
 #include "libpq/auth.h"
 #include "replication/walsender.h"
+#include "storage/procarray.h"
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
@@ -44,6 +46,7 @@
 #include "utils/fmgroids.h"
 #include "utils/guc_tables.h"
 #include "utils/lsyscache.h"
+#include "utils/wait_event.h"
 
 #include "failover/commit.h"
 #include "failover/fence.h"
@@ -325,6 +328,15 @@ session(int number)
 #endif
 }
 
+/* Whether a session sleeps in a function of an extension, such as pgraft_kv_watch(), which releases its snapshot. */
+static bool
+is_sleeping(int pid)
+{
+	PGPROC	   *process = BackendPidGetProc(pid);
+
+	return process != NULL && *(volatile uint32 *) &process->wait_event_info == PG_WAIT_EXTENSION;
+}
+
 /*
  * Whether a client still waits for the answer to a commit that ended before a time.
  *
@@ -344,7 +356,8 @@ pgraft_sessions_are_answering(TimestampTz commits_ended)
 
 		if (status->st_backendType == B_BACKEND && status->st_state == STATE_RUNNING &&
 			status->st_state_start_timestamp <= commits_ended &&
-			!TransactionIdIsValid(entry->backend_xid) && !TransactionIdIsValid(entry->backend_xmin))
+			!TransactionIdIsValid(entry->backend_xid) && !TransactionIdIsValid(entry->backend_xmin) &&
+			!is_sleeping(status->st_procpid))
 			return true;
 	}
 	return false;

@@ -5,14 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
@@ -51,6 +54,24 @@ final class SwitchoverTest extends ClusterTest {
     assertTrue(target.truth("SELECT count(*) > 0 FROM pgraft.events WHERE kind = 'primary_elected'"));
     assertTrue(old.log().contains("received fast shutdown request"), "the old primary has restarted");
     assertFalse(old.log().contains("pg_rewind"), "the old primary has not diverged");
+  }
+
+  /** Like a session that is about to answer a commit, such a session is active, but has no snapshot. */
+  @Test
+  void when_a_session_watches_keys_then_a_switchover_does_not_wait_for_it() throws Exception {
+    FailoverCluster cluster = FailoverCluster.started(Map.of());
+    closeAfterTest(cluster.cluster());
+    TestNode old = cluster.primary();
+    try (Session watching = old.connect()) {
+      FutureTask<SQLException> watch = new FutureTask<>(() -> watching.failure("SELECT * FROM pgraft_kv_watch('key')"));
+      new Thread(watch, "watch").start();
+      Await.until("the session waits", () -> old.truth(
+          "SELECT count(*) = 1 FROM pg_stat_activity WHERE query LIKE '%kv\\_watch%' AND wait_event_type = 'Extension' AND backend_xmin IS NULL"));
+
+      cluster.switchOver(old);
+      assertEquals("57P01", watch.get().getSQLState());
+    }
+    assertEquals(0, old.logged("may not have answered a commit"));
   }
 
   /** For example, to install an update: the standbys first, the primary last. */
