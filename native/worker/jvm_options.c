@@ -249,7 +249,7 @@ add_all(List *options, const char *const *texts, int count)
  * Uses the class archive that was created at installation. Its classes are
  * mapped from the file and need not be parsed. If the archive is missing or is
  * for another JVM, the JVM loads the classes from the jars. A corrupted archive
- * can crash the JVM, so the archive is not used after a failed start.
+ * can crash the JVM, so the archive is not used after two failures in a row.
  */
 static List *
 add_archive(List *options, const char *engine)

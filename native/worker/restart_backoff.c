@@ -6,9 +6,11 @@
  * deleted after a successful start. Shared memory cannot store the counter,
  * because it is reinitialized when all sessions restart after a crash. A
  * restart of the postmaster resets the counter. Its process id can remain the
- * same, so the file contains the time of its start.
+ * same, so the file contains the time of its start. A crash of another process
+ * also resets the counter, because the engine has not failed.
  *
- * Threads: the worker's main thread.  Locks: none.
+ * Threads: the worker's main thread, and any for pgraft_backoff_interrupted().
+ * Locks: none.
  */
 #include "prelude.h"
 
@@ -24,21 +26,19 @@
 #define FIRST_PAUSE_MS		5000
 #define LONGEST_PAUSE_MS	60000
 
-static char *
-marker_path(void)
-{
-	return psprintf("%s/boot.marker", pgraft_data_directory());
-}
+/* Empty until this start is counted. */
+static char path[MAXPGPATH] = "";
 
 /* Counts this start and returns the number of consecutive failed starts before it. */
 int
 pgraft_backoff_begin(void)
 {
-	char	   *path = marker_path();
 	int			starts = 0;
 	long long	server_start = 0;
-	FILE	   *file = AllocateFile(path, "r");
+	FILE	   *file;
 
+	snprintf(path, sizeof(path), "%s/boot.marker", pgraft_data_directory());
+	file = AllocateFile(path, "r");
 	if (file != NULL)
 	{
 		/* The time of the last start does not matter, because it can take an hour until it fails; see crash_exit.c. */
@@ -73,11 +73,16 @@ pgraft_backoff_pause_ms(int starts)
 void
 pgraft_backoff_reset(void)
 {
-	char	   *path = marker_path();
-
 	if (unlink(path) != 0 && errno != ENOENT)
 		ereport(LOG,
 				(errcode_for_file_access(),
 				 errmsg("could not remove file \"%s\": %m", path)));
-	pfree(path);
+}
+
+/* Resets the counter when the postmaster ends this process. Safe in a signal handler, so errors are not reported. */
+void
+pgraft_backoff_interrupted(void)
+{
+	if (path[0] != '\0')
+		(void) unlink(path);
 }

@@ -20,6 +20,7 @@
 #include <signal.h>
 
 #include "worker/crash_exit.h"
+#include "worker/restart_backoff.h"
 #include "worker/signals.h"
 
 /*
@@ -29,8 +30,10 @@
 static void
 quit_handler(int signal_number, siginfo_t *info, void *context)
 {
-	if (info->si_pid == PostmasterPid)
-		pgraft_end_process(2);
+	if (info->si_pid != PostmasterPid)
+		return;
+	pgraft_backoff_interrupted();
+	pgraft_end_process(2);
 }
 
 /*

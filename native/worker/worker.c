@@ -381,7 +381,7 @@ pgraft_worker_main(Datum argument)
 		fail(reason, starts);
 	pgraft_protect_buffers();
 	pgraft_crash_watch(starts);
-	reason = pgraft_jvm_create(starts == 0);
+	reason = pgraft_jvm_create(starts < 2);
 	if (reason == NULL)
 		reason = pgraft_jvm_boot(pgraft_engine_settings());
 	if (reason != NULL)

@@ -137,6 +137,17 @@ final class WorkerCrashTest extends ClusterTest {
   }
 
   @Test
+  void when_other_processes_crash_repeatedly_then_the_engine_restarts_without_backoff() throws Exception {
+    TestNode node = cluster(1).node(1);
+    for (int crash = 0; crash < 4; crash++) {
+      long worker = node.worker();
+      node.signal(processNamed(node, "checkpointer"), "KILL");
+      Await.until("another worker leads", () -> node.worker() != worker && node.leads());
+    }
+    assertEquals(0, node.logged("times in a row"));
+  }
+
+  @Test
   @Tag("long")
   void when_the_worker_crashes_while_the_log_collector_hangs_then_sessions_continue() throws Exception {
     TestNode node = cluster(1, Map.of("logging_collector", "on")).node(1);
