@@ -8,7 +8,8 @@ import org.pgraft.chaos.Options;
 
 /** Known bugs that are inserted into a copy of pgraft, and how the fault tests must detect each of them. */
 enum Mutation {
-  ACKNOWLEDGE_BEFORE_COMMIT(4, List.of("isolate_leader", "kill9_all"), Set.of("acknowledged writes")),
+  /** Only some rounds lose a key that is written once, because clients of the isolated leader mostly wait for reads. */
+  ACKNOWLEDGE_BEFORE_COMMIT(20, List.of("isolate_leader"), Set.of("acknowledged writes")),
   SKIP_LEASE_WAIT(3, List.of("isolate_leader_long_lease"), Set.of("lease")),
   COUNT_OTHER_TERMS(4, List.of("hanging_step_down_long_lease"), Set.of("lease", "linearizability")),
   SKIP_CONFIRMATION_RECORD(4, List.of("isolate_leader_long_lease"), Set.of("lease", "linearizability")),
