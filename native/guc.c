@@ -199,10 +199,9 @@ define_times(void)
 {
 	define_number("pgraft.election_timeout", "Time without a leader before an election starts.", NULL,
 				  NULL, 1000, 100, 60000, PGC_POSTMASTER, GUC_UNIT_MS);
-	/* The engine uses at most a quarter of pgraft.election_timeout. */
 	define_number("pgraft.heartbeat_interval", "Interval at which the leader sends heartbeats, which renew its lease.",
-				  "Values above a quarter of pgraft.election_timeout count as a quarter.",
-				  NULL, 250, 10, 10000, PGC_SIGHUP, GUC_UNIT_MS);
+				  "The leader sends at least three per lease, and four per pgraft.election_timeout.",
+				  NULL, 100, 10, 10000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_number("pgraft.fsync_timeout", "A leader gives up leadership if writing its log to disk takes longer.", NULL,
 				  NULL, 1000, 10, 60000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_number("pgraft.hang_timeout", "The worker restarts if its engine hangs for longer.", NULL,

@@ -45,6 +45,9 @@
 /* After this time, a primary stops although it has not handed over. */
 #define HAND_OVER_LIMIT_S	6
 
+/* On a busy machine, the primary lease can be renewed so late. */
+#define LATE_RENEWAL_NS		PGRAFT_NS_PER_S
+
 #define CHILDREN_LIMIT_NS	(15 * PGRAFT_NS_PER_S)
 
 /* The pause after an unexpected exit, for example because no process could be created. */
@@ -97,8 +100,8 @@ delay_stop(int signal_number)
 	if (signal_number == SIGQUIT || stop_delayed || stop_requested || restart_requested || pgraft_shared == NULL)
 		return false;
 	failover = pgraft_failover();
-	/* Without a lease, the engine does not respond, or another server may be the primary. */
-	if (failover->role != PGRAFT_SERVER_PRIMARY || failover->lease_expiry_ns <= pgraft_boottime())
+	/* Without a recent lease, the engine does not respond, or another server may be the primary. */
+	if (failover->role != PGRAFT_SERVER_PRIMARY || failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime())
 		return false;
 	stop_delayed = true;
 	failover->stopping = signal_number;

@@ -9,7 +9,9 @@ import java.util.List;
  * docs/reference/settings.md} describes them. Immutable.
  */
 public final class Settings {
-  private static final double LEASE_PER_ELECTION_TIMEOUT = 0.8;
+  private static final double LEASE_PER_ELECTION_TIMEOUT = 0.3;
+  private static final long LEASE_MILLIS_MIN = 300;
+  private static final int HEARTBEATS_PER_LEASE_MIN = 3;
   private static final int HEARTBEATS_PER_ELECTION_TIMEOUT_MIN = 4;
   private static final int CLUSTER_ID_BYTES_MAX = 127;
 
@@ -116,17 +118,21 @@ public final class Settings {
     return raw.integer("election_timeout");
   }
 
-  /** Duration of the leader lease and of the primary lease. They have usually expired when a new leader is elected. */
+  /**
+   * Duration of the leader lease and of the primary lease. After a crash, writes wait until they have expired. They can be much shorter
+   * than the election timeout, because a lease that is renewed too late only delays requests.
+   */
   public long leaseMillis() {
-    return (long) (electionTimeoutMillis() * LEASE_PER_ELECTION_TIMEOUT);
+    return Math.max(LEASE_MILLIS_MIN, Math.round(electionTimeoutMillis() * LEASE_PER_ELECTION_TIMEOUT));
   }
 
   /**
-   * Interval between heartbeats, which renew the leader lease. At most a quarter of the election timeout: with a longer interval,
-   * a single late response would cost the leader its lease.
+   * Interval between heartbeats, which renew the leader lease. At most a third of the lease and a quarter of the election
+   * timeout: with a longer interval, a single late message would cost the leader its lease, or cause an election.
    */
   public int heartbeatIntervalMillis() {
-    return Math.min(raw.integer("heartbeat_interval"), electionTimeoutMillis() / HEARTBEATS_PER_ELECTION_TIMEOUT_MIN);
+    final long limit = Math.min(leaseMillis() / HEARTBEATS_PER_LEASE_MIN, electionTimeoutMillis() / HEARTBEATS_PER_ELECTION_TIMEOUT_MIN);
+    return (int) Math.min(raw.integer("heartbeat_interval"), limit);
   }
 
   /** Time after which a pending fsync of the log makes the leader release its lease. */

@@ -19,6 +19,7 @@ import org.pgraft.failover.service.ArchivedTimelines;
 import org.pgraft.failover.service.ClusterAccess;
 import org.pgraft.failover.service.FailoverService;
 import org.pgraft.failover.service.NodeNames;
+import org.pgraft.peer.ConnectionFailure;
 import org.pgraft.peer.KnownPeers;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.store.Store;
@@ -68,6 +69,7 @@ record LocalFailover(FailoverService service, NodeNames names, ServerRebuild reb
             transferLeadership,
             parts.host().clock(),
             settings.leaseMillis(),
+            settings.electionTimeoutMillis(),
             parts.host().eventSink());
     return new LocalFailover(service, names, rebuild, archive);
   }
@@ -111,6 +113,11 @@ record LocalFailover(FailoverService service, NodeNames names, ServerRebuild reb
     @Override
     public Set<Integer> silent() {
       return knownPeers.silent();
+    }
+
+    @Override
+    public boolean refusesConnections(int node) {
+      return knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
     }
 
     @Override

@@ -324,7 +324,7 @@ final class Replica {
 
   /** Transfers leadership to another member if this node is the leader. Blocks until there is a new leader, for a limited time. */
   void transferLeadership() {
-    if (access.lease().isHeld()) {
+    if (access.lease().isRenewing()) {
       membership.transferBeforeStop(TRANSFER_NANOS);
     }
   }

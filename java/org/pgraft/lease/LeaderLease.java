@@ -54,6 +54,9 @@ public final class LeaderLease {
   /** Delay before a retry after an unexpected error. */
   private static final long LEASE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** A busy machine can delay a step by this time. */
+  private static final long LATE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(300);
+
   /** Time between two lease requests to a voter that responds to log messages. */
   public static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -102,7 +105,7 @@ public final class LeaderLease {
   private long ignoreSentBefore = Long.MIN_VALUE;
   private volatile long heldUntil;
 
-  /** Since when the lease has been valid without interruption. */
+  /** See {@link #heldNanos}. */
   private volatile long heldSince;
 
   /** If another leader released its lease early, what it has granted to others can be valid until this time. */
@@ -225,15 +228,17 @@ public final class LeaderLease {
     return heldTerm(clock.nanos()) != 0;
   }
 
-  /**
-   * How long this node's lease is still valid at {@code nanos}, 0 without a lease. May be called on any thread; never
-   * blocks.
-   */
+  /** Whether this node has acquired the lease and still renews it. The lease can have expired for a moment. */
+  public boolean isRenewing() {
+    return stage == Stage.RENEWING;
+  }
+
+  /** How long this node's lease is still valid at {@code nanos}, 0 without a lease. May be called on any thread; never blocks. */
   public long remainingNanos(long nanos) {
     return heldTerm(nanos) == 0 ? 0 : Math.max(heldUntil - nanos, 0);
   }
 
-  /** How long this node's lease has been valid without interruption at {@code nanos}, 0 without a lease. */
+  /** How long this node has had the lease at {@code nanos}, 0 without one. A revocation or a gap longer than L restarts the count. */
   public long heldNanos(long nanos) {
     return heldTerm(nanos) == 0 ? 0 : Math.max(nanos - heldSince, 0);
   }
@@ -243,7 +248,7 @@ public final class LeaderLease {
     return grantedUntil;
   }
 
-  /** The node that held the last lease, if that has expired; 0 if it was released, or if it was a lease of this node. */
+  /** The node that held the last lease, if that has expired; 0 if it was released, or if that node is this one or has responded. */
   public int failedLeader() {
     return failedLeader;
   }
@@ -349,7 +354,7 @@ public final class LeaderLease {
   private void ask(int node, long sentNanos) {
     try {
       quorum
-          .confirm(node, leaseNanos)
+          .confirm(node, Math.max(leaseNanos, REQUEST_NANOS))
           .thenAccept(ack -> answered(node, ack, sentNanos))
           .exceptionally(
               failure -> {
@@ -367,6 +372,7 @@ public final class LeaderLease {
       return;
     }
     confirmations.answered(node, sentNanos, ack.earlierNanos());
+    failedLeader = node == failedLeader ? 0 : failedLeader;
     if (stage == Stage.WAITING) {
       shortenWait();
     } else {
@@ -409,7 +415,7 @@ public final class LeaderLease {
 
   /** Whether the next step is late. */
   private boolean wasSuspended(long now) {
-    return now - lastStepNanos - intervalNanos > leaseNanos / 8 * 3;
+    return now - lastStepNanos - intervalNanos > Math.max(leaseNanos / 8 * 3, LATE_NANOS_MIN);
   }
 
   private long offsetMillis() {
@@ -456,7 +462,7 @@ public final class LeaderLease {
     if (confirmed < ignoreSentBefore || until <= now || !isExtension(until, now)) {
       return;
     }
-    if (heldTerm(now) == 0) {
+    if (heldTerm != term || now - heldUntil > leaseNanos) {
       heldSince = now;
     }
     if (heldTerm != 0 && heldUntil <= now) {

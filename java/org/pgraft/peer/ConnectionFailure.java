@@ -18,6 +18,7 @@ import org.pgraft.tls.TlsAlerts;
  * @param hint what to do, in full sentences
  */
 public record ConnectionFailure(String reason, String hint) {
+  private static final String REFUSED = "pgraft does not listen there (connection refused)";
   private static final String CHECK_NETWORK =
       "Check that the machine runs, that its address is correct, and that no firewall blocks the peer port (pgraft.port) between the"
           + " members.";
@@ -49,7 +50,7 @@ public record ConnectionFailure(String reason, String hint) {
               "Unable to resolve host ([^\\s,\\]]+)",
               "the host name \"%s\" cannot be resolved",
               "Specify an IP address, or a host name that all members can resolve."),
-          new Cause("Connection refused", "pgraft does not listen there (connection refused)", Errors.RUN_DOCTOR),
+          new Cause("Connection refused", REFUSED, Errors.RUN_DOCTOR),
           new Cause(
               "not an SSL/TLS record",
               "the server does not use TLS",
@@ -86,6 +87,11 @@ public record ConnectionFailure(String reason, String hint) {
               "The log of the server shows the reason. Check pgraft.tls_ca_file and pgraft.tls_allowed_names there."),
           // If two causes match at the same position, the first one wins: this one must follow TlsAlerts.CERTIFICATE.
           new Cause(TlsAlerts.ANY, "the server aborted the TLS handshake (%s)", CHECK_TLS));
+
+  /** Whether the machine has responded, but no process listens on the port. */
+  public boolean isRefusal() {
+    return reason.equals(REFUSED);
+  }
 
   /** Explains the exception of a call. If its text contains several causes, the last one counts. */
   public static ConnectionFailure of(Throwable failure) {

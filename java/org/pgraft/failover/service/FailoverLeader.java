@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;
@@ -34,10 +35,14 @@ import org.pgraft.failover.WalEnd;
  * <p>A primary lease never lasts longer than the leader lease under which it was granted. So a new leader knows that all leases of
  * earlier leaders have expired, except those of its own node.
  *
+ * <p>The lease is short, and a pause of the primary can be longer. So a primary whose lease has expired is replaced only if it has been
+ * silent for an election timeout, or if its engine has ended. The second condition can be wrong, because a firewall can also refuse
+ * connections. So it never shortens the wait for the lease.
+ *
  * <p>Threads: any. The monitor guards all state, and nothing blocks while it is held.
  */
 final class FailoverLeader {
-  /** How long a new leader waits for the first report of the primary. */
+  /** How long a new leader waits at least for the first report of the primary. */
   private static final long FIRST_REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /** See {@link #reportNanos}. A busy machine can delay reports. */
@@ -51,14 +56,35 @@ final class FailoverLeader {
 
   private static final double CLOCK_RATE_TOLERANCE = 0.25;
 
+  /**
+   * How long the leader waits.
+   *
+   * @param leaseNanos duration of the primary lease
+   * @param electionNanos the election timeout
+   * @param fenceWaitNanos how long failover waits for the engine of a primary that still sends WAL
+   */
+  record Timeouts(long leaseNanos, long electionNanos, long fenceWaitNanos) {
+    static Timeouts ofMillis(long lease, long election, long fenceWait) {
+      final TimeUnit unit = TimeUnit.MILLISECONDS;
+      return new Timeouts(unit.toNanos(lease), unit.toNanos(election), unit.toNanos(fenceWait));
+    }
+  }
+
   /** A report and the time of its arrival. */
   private record Received(ServerReport report, long nanos) {}
 
   private final PrimaryDecision decision;
   private final IntFunction<String> names;
+  private final IntPredicate ended;
   private final BootClock clock;
   private final long leaseNanos;
   private final long expiryNanos;
+
+  /** How long a primary may be silent. */
+  private final long silenceNanos;
+
+  /** How long a new leader waits for a primary that may only be paused. It has waited for the last leader lease before. */
+  private final long firstReportNanos;
 
   /** How long a report counts. A server that still waits for the answer of the last leader reports to the next one within this time. */
   private final long reportNanos;
@@ -105,19 +131,21 @@ final class FailoverLeader {
 
   /**
    * @param names the names of the nodes
-   * @param leaseNanos duration of the primary lease
-   * @param fenceWaitNanos how long failover waits for the engine of a primary that still sends WAL
+   * @param ended whether the engine of a node seems to have ended
    * @param requestRound runs {@link #next} soon
    */
   FailoverLeader(
-      PrimaryDecision decision, IntFunction<String> names, BootClock clock, long leaseNanos, long fenceWaitNanos, Runnable requestRound) {
+      PrimaryDecision decision, IntFunction<String> names, IntPredicate ended, BootClock clock, Timeouts timeouts, Runnable requestRound) {
     this.decision = decision;
     this.names = names;
+    this.ended = ended;
     this.clock = clock;
-    this.leaseNanos = leaseNanos;
+    this.leaseNanos = timeouts.leaseNanos();
     this.expiryNanos = (long) (leaseNanos * (1 + CLOCK_RATE_TOLERANCE));
-    this.reportNanos = Math.max(expiryNanos, REPORT_NANOS_MIN);
-    this.fenceWaitNanos = fenceWaitNanos;
+    this.silenceNanos = Math.max(expiryNanos, timeouts.electionNanos());
+    this.firstReportNanos = Math.max(FIRST_REPORT_NANOS, silenceNanos - expiryNanos);
+    this.reportNanos = Math.max(silenceNanos, REPORT_NANOS_MIN);
+    this.fenceWaitNanos = timeouts.fenceWaitNanos();
     this.requestRound = requestRound;
     this.renewedNanos = clock.nanos();
   }
@@ -237,7 +265,7 @@ final class FailoverLeader {
     }
     see(state, now);
     if (begins && hasWaited(state, failedLeader)) {
-      epochNanos -= FIRST_REPORT_NANOS;
+      epochNanos -= firstReportNanos;
     }
     final boolean leased = now - renewedNanos <= expiryNanos;
     // Before the replacement of the primary began, it has returned. So no commit needs to be lost.
@@ -257,8 +285,8 @@ final class FailoverLeader {
   }
 
   /**
-   * Whether a new leader has already waited long enough for the primary: the last leader was on the same node, and its lease has
-   * expired. So the node was silent for as long as any leader waits for a primary.
+   * Whether a new leader has already waited long enough for the primary: the last leader was on the same node, and does
+   * not respond. There was an election, so the node was silent for an election timeout, or its engine has ended.
    *
    * <p>If this node has not heard of the primary since its start, all nodes can have restarted, and the primary may still be starting.
    */
@@ -350,14 +378,18 @@ final class FailoverLeader {
   }
 
   private boolean isExpired(FailoverState state, long now) {
-    final Map<Integer, ServerReport> fresh = fresh(now);
-    if (now - renewedNanos <= expiryNanos) {
+    final long silent = now - renewedNanos;
+    if (silent <= expiryNanos || silent <= silenceNanos && !ended.test(state.lastPrimary())) {
       return false;
     }
+    final Map<Integer, ServerReport> fresh = fresh(now);
     if (renewedEpoch != state.epoch()) {
       final ServerReport primary = fresh.get(state.primary());
       final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
-      if (now - epochNanos < (promoting ? TimeUnit.SECONDS.toNanos(state.promotionSeconds()) : FIRST_REPORT_NANOS)) {
+      final long limit =
+          promoting ? TimeUnit.SECONDS.toNanos(state.promotionSeconds())
+              : ended.test(state.lastPrimary()) ? FIRST_REPORT_NANOS : firstReportNanos;
+      if (now - epochNanos < limit) {
         return false;
       }
     }

@@ -132,10 +132,11 @@ final class FailoverPrimary {
    * cannot use this server.
    *
    * @param fault why clients cannot use this server
+   * @param seen the last answer of the leader
    * @param silent the members that do not respond
    */
-  void checkConnection(FailoverState state, Fault fault, Set<Integer> members, Set<Integer> silent) {
-    if ((fault != Fault.NONE || silent.size() > members.size() / 2) && !state.orders().paused()) {
+  void checkConnection(FailoverState state, Fault fault, LeaderView seen, Set<Integer> members, Set<Integer> silent) {
+    if ((fault != Fault.NONE && seen.leaseNanos() == 0 || silent.size() > members.size() / 2) && !state.orders().paused()) {
       server.giveUpLease(clock.nanos());
     }
   }

@@ -117,6 +117,7 @@ public final class FailoverService {
    * @param archive finds the timelines in the WAL archive
    * @param transferLeadership transfers the Raft leadership to a node
    * @param leaseMillis duration of the primary lease
+   * @param electionMillis the election timeout
    * @param events receives changes of the primary
    */
   public FailoverService(
@@ -132,6 +133,7 @@ public final class FailoverService {
       IntConsumer transferLeadership,
       BootClock clock,
       long leaseMillis,
+      long electionMillis,
       EventSink events) {
     this.self = self;
     this.names = names;
@@ -144,8 +146,8 @@ public final class FailoverService {
     this.lease = lease;
     this.group = group;
     this.clock = clock;
-    final long leaseNanos = TimeUnit.MILLISECONDS.toNanos(leaseMillis);
-    reports = new ReportSender(group, settings.enabled() ? leaseNanos : REPORT_NANOS, rounds::request);
+    final FailoverLeader.Timeouts timeouts = FailoverLeader.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
+    reports = new ReportSender(group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
     primaryHost = new PrimaryHost(settings, ownSlot, HostNames.KNOWN, rounds::request, clock);
     explainer = new Explainer(self, server, rebuild, primaryHost, group, names, clock);
     reporter = new FailoverReporter(events, names);
@@ -153,10 +155,8 @@ public final class FailoverService {
     primary = new FailoverPrimary(settings, server, rules, names, clock);
     handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere, transferLeadership, clock);
     placement = new LeaderPlacement(self.node(), transferLeadership);
-    leader =
-        new FailoverLeader(
-            new PrimaryDecision(rules, settings.afterShutdown()), names, clock, leaseNanos,
-            TimeUnit.MILLISECONDS.toNanos(settings.fenceWaitMillis()), rounds::request);
+    final PrimaryDecision election = new PrimaryDecision(rules, settings.afterShutdown());
+    leader = new FailoverLeader(election, names, group::refusesConnections, clock, timeouts, rounds::request);
   }
 
   /** Starts the rounds on a thread. */
@@ -276,7 +276,7 @@ public final class FailoverService {
       primary.prepare(current, self.node(), group.members());
     }
     if (own.leads(current.epoch()) && current.primary() == self.node()) {
-      primary.checkConnection(current, own.serving().fault(), group.members(), group.silent());
+      primary.checkConnection(current, own.serving().fault(), seen, group.members(), group.silent());
       primary.next(state, own, seen, group.members()).filter(this::propose).ifPresent(primary::proposed);
     }
   }

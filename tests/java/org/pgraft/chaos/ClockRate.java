@@ -17,14 +17,14 @@ import org.pgraft.harness.TestNode;
  * <p>Usually an election takes longer than a lease, which hides a wait that is too short. With a long lease, a new
  * leader that waits without the safety margin acquires its lease too early.
  *
- * @param longLease whether the leader always has the slowest clock and a 16 times longer election timeout, and therefore
+ * @param longLease whether the leader always has the slowest clock and a 42 times longer election timeout, and therefore
  *     lease, than the others
  */
 record ClockRate(String name, boolean longLease) implements Fault {
   private static final double SLOWEST = 0.92;
   private static final double FASTEST = 1.12;
   private static final double TOLERANCE = 0.04;
-  private static final String LONG_TIMEOUT = "16s";
+  private static final String LONG_TIMEOUT = "42s";
 
   @Override
   public Set<Injector> injectors() {

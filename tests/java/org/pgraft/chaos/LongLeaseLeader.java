@@ -16,7 +16,7 @@ import org.pgraft.harness.TestNode;
  */
 record LongLeaseLeader(String name) implements Fault {
   static final String TIMEOUT = "pgraft.election_timeout";
-  static final String LONG_TIMEOUT = "4s";
+  static final String LONG_TIMEOUT = "10s";
 
   /** Long enough that the lease was renewed many times since the last election. */
   private static final long QUIET_MILLIS = 2_000;

@@ -31,7 +31,8 @@ final class SettingsTest {
     assertEquals(7001, settings.port());
     assertEquals(List.of(), settings.initialMembers());
     assertEquals(1000, settings.electionTimeoutMillis());
-    assertEquals(250, settings.heartbeatIntervalMillis());
+    assertEquals(300, settings.leaseMillis());
+    assertEquals(100, settings.heartbeatIntervalMillis());
     assertEquals(2L << 30, settings.maxStoreBytes());
     assertFalse(settings.metrics().enabled());
     assertEquals(LogLevel.WARNING, settings.logLevel());
@@ -133,10 +134,23 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theHeartbeatIntervalIsLong_then_itIsLimitedToAQuarterOfTheElectionTimeout() throws Exception {
-    assertEquals(250, settings("election_timeout=1000", "heartbeat_interval=251").heartbeatIntervalMillis());
-    assertEquals(250, settings("election_timeout=1000", "heartbeat_interval=250").heartbeatIntervalMillis());
-    assertEquals(249, settings("election_timeout=1000", "heartbeat_interval=249").heartbeatIntervalMillis());
+  void when_theElectionTimeoutChanges_then_theLeaseFollowsItDownToAMinimum() throws Exception {
+    assertEquals(3000, settings("election_timeout=10000").leaseMillis());
+    assertEquals(303, settings("election_timeout=1010").leaseMillis());
+    assertEquals(300, settings("election_timeout=990").leaseMillis());
+    assertEquals(300, settings("election_timeout=100").leaseMillis());
+  }
+
+  @Test
+  void when_theHeartbeatIntervalIsLong_then_itIsLimitedToAThirdOfTheLease() throws Exception {
+    assertEquals(100, settings("election_timeout=1000", "heartbeat_interval=101").heartbeatIntervalMillis());
+    assertEquals(99, settings("election_timeout=1000", "heartbeat_interval=99").heartbeatIntervalMillis());
+    assertEquals(300, settings("election_timeout=3000", "heartbeat_interval=1000").heartbeatIntervalMillis());
+  }
+
+  @Test
+  void when_theElectionTimeoutIsShort_then_theHeartbeatIntervalIsLimitedToAQuarterOfIt() throws Exception {
+    assertEquals(75, settings("election_timeout=300").heartbeatIntervalMillis());
     assertEquals(25, settings("election_timeout=100").heartbeatIntervalMillis());
   }
 

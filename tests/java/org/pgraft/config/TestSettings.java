@@ -9,7 +9,7 @@ public final class TestSettings {
   private static final List<String> DEFAULTS =
       List.of(
           "name=", "initial_cluster=", "listen_address=127.0.0.1", "cluster_id=pgraft", "node_id=0", "address=", "port=0",
-          "data_dir=", "pgdata=", "election_timeout=1000", "heartbeat_interval=250", "fsync_timeout=1000",
+          "data_dir=", "pgdata=", "election_timeout=1000", "heartbeat_interval=100", "fsync_timeout=1000",
           "hang_timeout=10000", "max_store_size=2147483648", "snapshot_interval=10000", "max_log_entries=1000",
           "compaction_threshold=10000", "compaction_age=0", "tls_enabled=off", "tls_cert_file=", "tls_key_file=",
           "tls_ca_file=", "tls_allowed_names=", "allow_insecure=off", "failover=off", "server_port=5432", "server_programs=/usr/bin",

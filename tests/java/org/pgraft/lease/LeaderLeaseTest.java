@@ -67,6 +67,7 @@ class LeaderLeaseTest {
 
   @Test
   void when_thePreviousLeaderDidNotReleaseItsLease_then_theNewLeaderWaitsUntilItHasExpired() {
+    quorum.silence(2);
     succeedLeaderWithoutRelease();
 
     pass(999);
@@ -74,6 +75,19 @@ class LeaderLeaseTest {
     pass(INTERVAL + 1);
     assertEquals(List.of("acquire 7"), quorum.log);
     assertEquals(2, lease.failedLeader());
+  }
+
+  @Test
+  void when_thePreviousLeaderConfirmsTheNewTerm_then_itHasNotFailed() {
+    quorum.silence(2);
+    succeedLeaderWithoutRelease();
+    quorum.terms.put(2, 6L);
+    pass(INTERVAL);
+    assertEquals(2, lease.failedLeader(), "only node 3 has confirmed the term");
+
+    quorum.terms.put(2, 7L);
+    pass(INTERVAL);
+    assertEquals(0, lease.failedLeader());
   }
 
   @Test
@@ -318,6 +332,38 @@ class LeaderLeaseTest {
     pass(INTERVAL);
     assertEquals(7, lease.heldTerm(now));
     assertTrue(lease.heldNanos(now) <= INTERVAL * MS);
+  }
+
+  /** No voter responds until the lease has been expired for some time. */
+  private void expireFor(long millis) {
+    quorum.terms.clear();
+    pass(lease.remainingNanos(now) / MS + millis);
+    assertFalse(lease.isHeld());
+    quorum.setLeaderTerm(7);
+  }
+
+  @Test
+  void when_aRenewalIsLate_then_theDurationOfTheLeaseStartsAgainOnlyAfterALongGap() {
+    acquireLease();
+    expireFor(INTERVAL);
+    pass(INTERVAL);
+    assertTrue(lease.heldNanos(now) > LEASE * MS);
+
+    expireFor(LEASE);
+    pass(INTERVAL);
+    assertTrue(lease.isHeld());
+    assertTrue(lease.heldNanos(now) <= INTERVAL * MS);
+  }
+
+  @Test
+  void when_aRenewalIsLate_then_theLeaseCanStillBeReleased() {
+    assertFalse(lease.isRenewing());
+    acquireLease();
+    expireFor(INTERVAL);
+
+    assertTrue(lease.isRenewing());
+    assertTrue(lease.release().join());
+    assertFalse(lease.isRenewing());
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.pgraft.lease.LeaseSimulation.Faults;
 import org.pgraft.lease.LeaseSimulation.Mutation;
 
 /** Runs the leader lease on simulated members, with faults. */
@@ -17,7 +18,7 @@ final class LeaseSimulationTest {
   void when_anythingFailsAtAnyTime_then_thereAreNeverTwoLeases(int size) {
     int leases = 0;
     for (int seed = 0; seed < RUNS; seed++) {
-      leases += new LeaseSimulation(seed, size, Mutation.NONE).run();
+      leases += new LeaseSimulation(seed, size, Faults.ALL).run();
     }
     final int total = leases;
     assertTrue(total > 2 * RUNS, () -> "only " + total + " leases");
@@ -30,7 +31,7 @@ final class LeaseSimulationTest {
         LeaseSimulation.Overlap.class,
         () -> {
           for (int seed = 0; seed < 20 * RUNS; seed++) {
-            new LeaseSimulation(seed, 3, mutation).run();
+            new LeaseSimulation(seed, 3, Faults.ALL, mutation).run();
           }
         });
   }

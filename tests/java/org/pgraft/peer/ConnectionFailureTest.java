@@ -1,6 +1,7 @@
 package org.pgraft.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -72,6 +73,14 @@ final class ConnectionFailureTest {
   void when_noServerListens_then_theHintNamesTheCommandThatShowsTheReason() throws Exception {
     assertFailure(
         "pgraft does not listen there (connection refused)", "pgraft_cluster doctor", connect(Ports.take(), leader));
+  }
+
+  @Test
+  void when_aConnectionFails_then_itIsARefusalOnlyIfNoServerListens() throws Exception {
+    assertTrue(connect(Ports.take(), leader).isRefusal());
+    assertFalse(unavailable("Connection reset").isRefusal());
+    assertFalse(unavailable("connection timed out after 1000 ms: /10.0.0.9:7001").isRefusal());
+    assertFalse(unavailable("Received fatal alert: handshake_failure").isRefusal());
   }
 
   @Test

@@ -39,6 +39,9 @@ final class FailoverLeaderTest {
   /** The clocks of leader and primary may differ by a quarter. */
   private static final long EXPIRY = 1250;
 
+  /** An election timeout that is much longer than the lease, as with the default settings. */
+  private static final long ELECTION = 3000;
+
   private static final long FENCE_WAIT = 5000;
   private static final long FIRST_REPORT = 250;
   private static final long FIRST_REPORTS = 1000;
@@ -52,6 +55,9 @@ final class FailoverLeaderTest {
   private long grantedUntil;
   private int failedLeader;
   private boolean receiving;
+
+  /** The node that refuses connections, 0 for none. */
+  private int ended;
 
   /** Why clients cannot use the primary. */
   private Fault fault = Fault.NONE;
@@ -68,9 +74,13 @@ final class FailoverLeaderTest {
           List.of(new Promotion(2, 1, new WalEnd(1, 100), 0, Reason.CREATED, 0, 0)), 7, 0, false, Orders.NONE,
           FailoverSettings.NO_LOSS);
 
-  private final FailoverLeader leader =
-      new FailoverLeader(
-          new PrimaryDecision(new Rules(), true), node -> "n" + node, () -> nanos(now), nanos(LEASE), nanos(FENCE_WAIT), () -> {});
+  private FailoverLeader leader = leader(EXPIRY);
+
+  private FailoverLeader leader(long electionTimeout) {
+    return new FailoverLeader(
+        new PrimaryDecision(new Rules(), true), node -> "n" + node, node -> node == ended, () -> nanos(now),
+        FailoverLeader.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT), () -> {});
+  }
 
   private static long nanos(long millis) {
     return TimeUnit.MILLISECONDS.toNanos(millis);
@@ -127,6 +137,38 @@ final class FailoverLeaderTest {
 
     assertEquals(EXPIRY + STEP, passUntilChange(2 * EXPIRY));
     assertEquals(Optional.of(Reason.LOST), next().flatMap(FailoverState::electing));
+  }
+
+  private void renewWithElectionTimeout(long electionTimeout) {
+    leader = leader(electionTimeout);
+    passUntilChange(2 * STEP);
+    reportPrimary();
+  }
+
+  @Test
+  void when_thePrimaryPausesForLongerThanItsLease_then_itIsReplacedOnlyAfterAnElectionTimeout() {
+    renewWithElectionTimeout(ELECTION);
+    assertEquals(ELECTION, passUntilChange(ELECTION));
+    assertEquals(LEASE, reportPrimary(), "it has returned in time");
+
+    ended = 3;
+    assertEquals(ELECTION + STEP, passUntilChange(2 * ELECTION), "only a standby refuses connections");
+  }
+
+  @Test
+  void when_theNodeOfThePrimaryRefusesConnections_then_theLeaderWaitsOnlyForTheLease() {
+    renewWithElectionTimeout(ELECTION);
+    ended = 1;
+
+    assertEquals(EXPIRY + STEP, passUntilChange(ELECTION));
+    assertEquals(Optional.of(Reason.LOST), next().flatMap(FailoverState::electing));
+  }
+
+  @Test
+  void when_theElectionTimeoutIsShorterThanTheLease_then_theLeaderWaitsForTheLease() {
+    renewWithElectionTimeout(LEASE / 2);
+
+    assertEquals(EXPIRY + STEP, passUntilChange(2 * EXPIRY));
   }
 
   @Test

@@ -23,6 +23,11 @@ final class ReportSenderTest {
       new ReportSender(
           new ClusterAccess() {
             @Override
+            public boolean refusesConnections(int node) {
+              throw new UnsupportedOperationException();
+            }
+
+            @Override
             public CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos) {
               throw new UnsupportedOperationException();
             }
