@@ -1,25 +1,30 @@
 package org.pgraft.bench;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.FalseAlarm;
 import org.pgraft.harness.LogsOnFailure;
+import org.pgraft.harness.MergedLog;
 import org.pgraft.harness.PatroniCluster;
 import org.pgraft.harness.TestCluster;
 
 /** The environment of a failover measurement: options, clusters, and results. */
 final class FailoverBench {
+  private static final int MARGIN_SECONDS = 1;
+
   private final String part;
   private final Options options;
   private final double fsyncsPerSecond;
   private final List<String> rows = new ArrayList<>();
   private String machine = "";
-  private String peers = "";
 
   FailoverBench(String part, Options options) throws IOException {
     this.part = part;
@@ -38,12 +43,14 @@ final class FailoverBench {
     measure(FailoverCluster.started(all(settings)), measurement);
   }
 
+  /** As above, with a cluster that supports each {@link FalseAlarm}. */
+  void measureWithFaultyDisks(Map<String, String> settings, Measurement<FailoverCluster> measurement) throws Exception {
+    measure(FalseAlarm.startCluster(all(settings)), measurement);
+  }
+
   /** As above, with several clusters of Patroni instead of pgraft. */
-  void measurePatroni(int count, PatroniCluster.Timeouts timeouts, Map<String, String> settings,
-      Measurement<List<PatroniCluster>> measurement) throws Exception {
-    List<PatroniCluster> clusters =
-        TestCluster.inParallel(Collections.nCopies(count, timeouts), each -> PatroniCluster.started(each, all(settings)));
-    peers = " Compared with " + clusters.get(0).versions() + ".";
+  void measurePatroni(int count, Map<String, String> settings, Measurement<List<PatroniCluster>> measurement) throws Exception {
+    List<PatroniCluster> clusters = TestCluster.inParallel(Collections.nCopies(count, all(settings)), PatroniCluster::started);
     try {
       measurement.run(clusters);
     } catch (Exception | Error e) {
@@ -83,6 +90,12 @@ final class FailoverBench {
     return Report.directory().resolve(part);
   }
 
+  /** Saves what all servers have logged between two times, with a margin. Returns the file. */
+  Path saveLog(FailoverCluster cluster, String name, Instant begin, Instant end) throws IOException {
+    return Files.write(Files.createDirectories(directory()).resolve(cluster.software() + "-" + name + ".log"),
+        MergedLog.between(cluster.cluster(), begin.minusSeconds(MARGIN_SECONDS), end.plusSeconds(MARGIN_SECONDS)));
+  }
+
   void add(Row row) {
     rows.add(Report.line(row));
     System.out.println(Report.line(row));
@@ -94,6 +107,6 @@ final class FailoverBench {
 
   /** Describes the machine and the programs. */
   String conditions() {
-    return machine + peers;
+    return machine;
   }
 }

@@ -32,7 +32,12 @@ final class FailoverBenchTest {
     List<Cause> failed = new ArrayList<>();
     for (Cause cause : options.causes()) {
       try {
-        new Failovers(new FailoverBench(Failovers.PART, options), cause).run();
+        FailoverBench bench = new FailoverBench(Failovers.PART, options);
+        if (cause.falseAlarm.isPresent()) {
+          new FalseAlarms(bench, cause).run();
+        } else {
+          new Failovers(bench, cause).run();
+        }
         FailoverResult.report();
       } catch (InterruptedException e) {
         throw e;

@@ -18,7 +18,7 @@ final class FailoverResultTest {
   private static FailoverResult result(Cause cause, String date, double... seconds) {
     List<Double> times = DoubleStream.of(seconds).boxed().toList();
     String row = "| " + cause.label + " (" + seconds.length + " outages, " + date + "), median |  | 1.50 s |  |  |  |";
-    return new FailoverResult(cause.label, date + ", 2 cores", List.of(row), Map.of("pgraft", times, "Patroni", times));
+    return new FailoverResult(cause.label, date + ", 2 cores", List.of(row), Map.of("pgraft", times));
   }
 
   @Test
@@ -29,6 +29,18 @@ final class FailoverResultTest {
     result(Cause.KILL, "2026-12-20", 1.75).save(directory, Cause.KILL);
     again.save(directory, Cause.KILL);
     assertEquals(List.of(again, switchover), FailoverResult.all(directory));
+  }
+
+  @Test
+  void when_only_pgraft_is_measured_again_then_the_result_of_patroni_keeps_its_date(@TempDir Path directory) throws IOException {
+    result(Cause.KILL, "2026-12-01", 30).save(FailoverResult.patroniDirectory(directory), Cause.KILL);
+    result(Cause.KILL, "2026-12-22", 0.75).save(directory, Cause.KILL);
+    assertEquals("2026-12-01", FailoverResult.ofPatroni(directory, Cause.KILL).orElseThrow().date());
+  }
+
+  @Test
+  void when_patroni_was_not_measured_then_its_published_result_is_used(@TempDir Path directory) throws IOException {
+    assertFalse(FailoverResult.ofPatroni(directory, Cause.KILL).orElseThrow().seconds().get(FailoverResult.PATRONI).isEmpty());
   }
 
   @Test

@@ -3,9 +3,7 @@ package org.pgraft.bench;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
@@ -42,7 +40,7 @@ final class Outages {
         killed.add(outage(cluster, TestNode::kill));
       }
       String what = "time without writes after kill -9 of the leader (" + killed.size() + " runs)";
-      bench.add(Row.limited(what + ", median", 1.5, Sample.median(killed), "s"));
+      bench.add(Row.limited(what + ", median", 0.4, Sample.median(killed), "s"));
       bench.add(Row.limited(what + ", worst", 4, Collections.max(killed), "s"));
       List<Double> stopped = new ArrayList<>();
       for (int i = 0; i < STOPS; i++) {
@@ -55,16 +53,6 @@ final class Outages {
         afterRestart.add(outage(cluster, node -> node.stop("fast")));
       }
       bench.add(Row.figure("the same right after the start of another member, median", Sample.median(afterRestart), "s"));
-    }
-    Map<String, String> quick = new HashMap<>(bench.settings());
-    quick.put("pgraft.election_timeout", "300ms");
-    try (TestCluster cluster = TestCluster.started(3, quick)) {
-      List<Double> killed = new ArrayList<>();
-      for (int i = 0; i < kills; i++) {
-        killed.add(outage(cluster, TestNode::kill));
-      }
-      bench.add(Row.limited("time without writes after kill -9 with election_timeout 300 ms (" + killed.size() + " runs), median", 1,
-          Sample.median(killed), "s"));
     }
   }
 

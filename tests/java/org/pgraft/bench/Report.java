@@ -27,7 +27,12 @@ final class Report {
 
   /** Directory of the results that later reports of the same part use again. Those in the documentation are part of the source. */
   static Path results(String part) {
-    return writesDocument() ? Path.of("tests/bench", part) : directory().resolve(part);
+    return writesDocument() ? published(part) : directory().resolve(part);
+  }
+
+  /** Directory of the results that the documentation shows. */
+  static Path published(String part) {
+    return Path.of("tests/bench", part);
   }
 
   private static boolean writesDocument() {

@@ -1,6 +1,7 @@
 package org.pgraft.faults;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -99,6 +100,16 @@ public final class FaultyDisk {
   /** Lets PostgreSQL and pgraft wait in each fsync. */
   public void stall() {
     inject("STALL s 0 " + node.data());
+  }
+
+  /** As {@link #stall}, for some time. It is one command, because the start of another would prolong the fault. */
+  public void stallFor(Duration length) {
+    node.host().run("sh", "-ec", """
+        echo "STALL s 0 $2" > "$1.new"
+        mv "$1.new" "$1"
+        sleep "$3"
+        rm "$1"
+        """, "sh", fault(), node.data(), Double.toString(length.toMillis() / 1e3)).orFail("stalling the disk");
   }
 
   /** Lets only PostgreSQL wait, in each fsync of its WAL. */

@@ -165,6 +165,13 @@ public final class ContainerBackend implements Backend {
     }
 
     @Override
+    public Output sockets(String... arguments) {
+      List<String> line = new ArrayList<>(List.of("ss"));
+      line.addAll(List.of(arguments));
+      return asRoot(line.toArray(String[]::new));
+    }
+
+    @Override
     public Output mountMemory(String directory, int megabytes) {
       return asRoot("mount", "-t", "tmpfs", "-o", "mode=1777,size=" + megabytes + "m", "tmpfs", directory);
     }

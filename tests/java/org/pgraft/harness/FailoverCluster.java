@@ -28,6 +28,9 @@ public class FailoverCluster {
   /** Number of servers, unless a test needs another one. */
   static final int SIZE = 3;
 
+  /** How long a client tries to connect to a server, unless a test needs another timeout. */
+  static final int CONNECT_SECONDS = 2;
+
   private final TestCluster cluster;
 
   /** Servers that were stopped or killed. A server that restarts in place is not one of them. */
@@ -140,13 +143,18 @@ public class FailoverCluster {
 
   /** As above. The session ends if a response takes more than the given number of seconds. */
   public Session connect(int responseTimeout) throws SQLException {
+    return connect(CONNECT_SECONDS, responseTimeout);
+  }
+
+  /** As above, with a timeout in seconds for the connection to each server. */
+  public Session connect(int connectTimeout, int responseTimeout) throws SQLException {
     Properties properties = new Properties();
     properties.setProperty("user", "postgres");
     properties.setProperty("targetServerType", "primary");
     properties.setProperty("loadBalanceHosts", "true");
     // by default, the driver remembers for 10 seconds which server is the primary
     properties.setProperty("hostRecheckSeconds", "0");
-    properties.setProperty("connectTimeout", "2");
+    properties.setProperty("connectTimeout", Integer.toString(connectTimeout));
     properties.setProperty("socketTimeout", Integer.toString(responseTimeout));
     properties.setProperty("options", UnusualDefaults.options());
     String hosts = nodes().stream().map(node -> node.host().clientAddress()).collect(Collectors.joining(","));
@@ -181,6 +189,28 @@ public class FailoverCluster {
     try (Session session = connect()) {
       return session.rows("SELECT new_primary, reason, happened_at FROM pgraft.failover_history ORDER BY epoch DESC LIMIT 5");
     }
+  }
+
+  /** Number of the last election of a primary. */
+  public long epoch() throws InterruptedException {
+    return Await.value("the primary shows its epoch", () -> primary().number("SELECT max(epoch) FROM pgraft.failover_history"),
+        found -> true);
+  }
+
+  /** How often another server became the primary after the given epoch. */
+  public long newPrimariesAfter(long epoch) throws InterruptedException {
+    return Await.value("the primary shows the elections", () -> primary().number(
+        "SELECT count(*) FROM pgraft.failover_history WHERE epoch > ? AND new_primary <> old_primary", epoch), found -> true);
+  }
+
+  /** Makes a node the Raft leader. After some time, the leadership returns to the node of the primary. */
+  public void makeLeader(TestNode target) throws InterruptedException {
+    Await.until(target + " is the leader", () -> {
+      if (!target.leads()) {
+        target.rows("SELECT pgraft_transfer_leadership(?)", target.number());
+      }
+      return target.leads();
+    });
   }
 
   /** Disables failover, and waits until all servers can start without pgraft. */

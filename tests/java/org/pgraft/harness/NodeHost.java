@@ -45,6 +45,9 @@ public interface NodeHost {
   /** Runs iptables as root in the network of this host. */
   Output firewall(String... arguments);
 
+  /** Runs ss as root in the network of this host. */
+  Output sockets(String... arguments);
+
   /** Mounts a tmpfs that the server can write to. Fails if mounting is not permitted. */
   Output mountMemory(String directory, int megabytes);
 

@@ -15,6 +15,9 @@ public final class PatroniCluster extends FailoverCluster {
   /** Each check connects to all servers. Checks of several clusters without a pause would keep the processors busy. */
   private static final long CHECK_MILLIS = 1000;
 
+  /** The default of {@code loop_wait}, the time between two checks of Patroni. */
+  private static final long LOOP_WAIT_MILLIS = 10_000;
+
   /** PostgreSQL writes to the log of Patroni, so both have the same time format. */
   private static final String PATRONI = """
       scope: bench
@@ -26,21 +29,21 @@ public final class PatroniCluster extends FailoverCluster {
       etcd3: {hosts: '%3$s'}
       bootstrap:
         dcs:
-          ttl: %4$d
-          loop_wait: %5$d
-          retry_timeout: %6$d
+          ttl: 30
+          loop_wait: 10
+          retry_timeout: 10
           synchronous_mode: quorum
           postgresql:
             use_pg_rewind: true
-            parameters: {%7$s}
+            parameters: {%4$s}
         initdb: [{encoding: UTF8}, {auth: trust}, no-locale]
       postgresql:
-        listen: '%2$s:%8$d'
-        connect_address: '%2$s:%8$d'
-        bin_dir: %9$s
-        data_dir: %10$s/data
-        pgpass: %10$s/pgpass
-        parameters: {unix_socket_directories: %10$s}
+        listen: '%2$s:%5$d'
+        connect_address: '%2$s:%5$d'
+        bin_dir: %6$s
+        data_dir: %7$s/data
+        pgpass: %7$s/pgpass
+        parameters: {unix_socket_directories: %7$s}
         pg_hba: ['host all,replication all all trust']
         authentication: {superuser: {username: postgres}, replication: {username: replicator}}
         basebackup: [{checkpoint: fast}]
@@ -60,36 +63,19 @@ public final class PatroniCluster extends FailoverCluster {
       log-level: warn
       """;
 
-  private final Timeouts timeouts;
-
-  private PatroniCluster(TestCluster cluster, Timeouts timeouts) {
+  private PatroniCluster(TestCluster cluster) {
     super(cluster);
-    this.timeouts = timeouts;
-  }
-
-  /**
-   * Settings of Patroni in seconds.
-   *
-   * @param ttl when the lock of a lost primary expires
-   * @param loopWait time between two checks
-   * @param retryTimeout how long failed requests to etcd and PostgreSQL are repeated
-   */
-  public record Timeouts(int ttl, int loopWait, int retryTimeout) {
-    public static final Timeouts DEFAULT = new Timeouts(30, 10, 10);
-
-    /** The lowest values that Patroni accepts. */
-    public static final Timeouts LOWEST = new Timeouts(20, 1, 3);
   }
 
   /** The reason why Patroni cannot run; empty if it can. */
   public static Optional<String> obstacle() {
     return Boolean.getBoolean("pgraft.bench.patroni") ? Optional.empty()
-        : Optional.of("it needs containers (PGRAFT_TEST_BACKEND=containers)");
+        : Optional.of("it needs containers (PGRAFT_TEST_BACKEND=containers), and PATRONI=0 skips it");
   }
 
   /** Starts three servers, and waits until each of them may fail. The other settings are those of PostgreSQL. */
-  public static PatroniCluster started(Timeouts timeouts, Map<String, String> settings) throws Exception {
-    PatroniCluster created = new PatroniCluster(TestCluster.prepared(SIZE, Map.of(), Build.plain(), node -> {}), timeouts);
+  public static PatroniCluster started(Map<String, String> settings) throws Exception {
+    PatroniCluster created = new PatroniCluster(TestCluster.prepared(SIZE, Map.of(), Build.plain(), node -> {}));
     try {
       for (TestNode node : created.nodes()) {
         created.configure(node, settings);
@@ -112,8 +98,7 @@ public final class PatroniCluster extends FailoverCluster {
         .collect(Collectors.joining(", "));
     node.write(host.directory() + "/etcd.yml", ETCD.formatted(node.name(), host.directory(), host.address(), peers));
     node.write(host.directory() + CONFIGURATION, PATRONI.formatted(node.name(), host.address(), clients,
-        timeouts.ttl(), timeouts.loopWait(), timeouts.retryTimeout(), parameters, host.serverPort(), host.binaries(),
-        host.directory()));
+        parameters, host.serverPort(), host.binaries(), host.directory()));
   }
 
   /** Names and versions of the programs. */
@@ -150,7 +135,7 @@ public final class PatroniCluster extends FailoverCluster {
 
   /** Waits for a random part of {@code loop_wait}. Patroni renews its lock only that often, and the lock of a lost primary must expire. */
   public void awaitRandomMoment() throws InterruptedException {
-    Thread.sleep(ThreadLocalRandom.current().nextLong(1000L * timeouts.loopWait()));
+    Thread.sleep(ThreadLocalRandom.current().nextLong(LOOP_WAIT_MILLIS));
   }
 
   /** Waits twice as long as for pgraft, because Patroni checks a server only every 10 seconds by default. */

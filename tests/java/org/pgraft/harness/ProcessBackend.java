@@ -198,6 +198,14 @@ final class ProcessBackend implements Backend {
     }
 
     @Override
+    public Output sockets(String... arguments) {
+      List<String> line = new ArrayList<>(endpoint.commandPrefix());
+      line.add("ss");
+      line.addAll(Arrays.asList(arguments));
+      return Command.run(line);
+    }
+
+    @Override
     public Output mountMemory(String directory, int megabytes) {
       return Command.run(List.of("mount", "-t", "tmpfs", "-o", "mode=1777,size=" + megabytes + "m", "tmpfs", directory));
     }

@@ -26,6 +26,7 @@ public final class TableLoad {
 
   private final FailoverCluster cluster;
   private final long pauseMillis;
+  private final Timeouts timeouts;
   private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
 
   /** The SQLSTATE of each row for which the server, not the client, ended the transaction or the connection. */
@@ -37,9 +38,16 @@ public final class TableLoad {
   private long lastNanos = System.nanoTime();
   private Gap longestGap;
 
-  private TableLoad(FailoverCluster cluster, long pauseMillis) {
+  private TableLoad(FailoverCluster cluster, long pauseMillis, Timeouts timeouts) {
     this.cluster = cluster;
     this.pauseMillis = pauseMillis;
+    this.timeouts = timeouts;
+  }
+
+  /** How many seconds a client waits for a connection, and for a response. */
+  public record Timeouts(int connect, int response) {
+    /** A session of a server that hangs ends soon. */
+    public static final Timeouts DEFAULT = new Timeouts(FailoverCluster.CONNECT_SECONDS, 5);
   }
 
   /** A time in which no row was acknowledged. */
@@ -62,10 +70,16 @@ public final class TableLoad {
 
   /** As above. Each client pauses after each row. */
   public static TableLoad during(FailoverCluster cluster, int clients, long pauseMillis, Scenario scenario) throws Exception {
+    return during(cluster, clients, pauseMillis, Timeouts.DEFAULT, scenario);
+  }
+
+  /** As above, with other timeouts. */
+  public static TableLoad during(FailoverCluster cluster, int clients, long pauseMillis, Timeouts timeouts, Scenario scenario)
+      throws Exception {
     try (Session session = cluster.connect()) {
       session.run("CREATE TABLE IF NOT EXISTS load (number int PRIMARY KEY)");
     }
-    TableLoad load = new TableLoad(cluster, pauseMillis);
+    TableLoad load = new TableLoad(cluster, pauseMillis, timeouts);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < clients; i++) {
       Thread thread = new Thread(load::write, "client " + i);
@@ -85,8 +99,7 @@ public final class TableLoad {
 
   private void write() {
     while (!stopped) {
-      // a session of a server that hangs ends soon
-      try (Session session = cluster.connect(5)) {
+      try (Session session = cluster.connect(timeouts.connect(), timeouts.response())) {
         // with a COMMIT of its own, there is a moment at which the server can end the session before the answer
         session.connection().setAutoCommit(false);
         while (!stopped) {
@@ -143,6 +156,12 @@ public final class TableLoad {
   /** Forgets earlier gaps, except the time since the last acknowledged row. */
   public synchronized void resetGap() {
     longestGap = null;
+  }
+
+  /** Forgets earlier gaps, and also the time since the last acknowledged row. */
+  public synchronized void beginGap() {
+    longestGap = null;
+    lastNanos = System.nanoTime();
   }
 
   /** The longest time between two acknowledged rows since {@link #resetGap}. At least one row must have been acknowledged. */

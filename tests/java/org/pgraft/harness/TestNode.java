@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -285,6 +286,17 @@ public final class TestNode {
           [ -z "$pids" ] || kill -"$2" $pids 2>/dev/null
         done
         """, "sh", host.directory(), signal);
+  }
+
+  /** Stops all processes of the node for some time. It is one command, because the start of another would prolong the pause. */
+  public void pauseFor(Duration length) {
+    host.run("sh", "-c", """
+        pids=$(find /proc -maxdepth 2 -name cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null | cut -d / -f 3)
+        [ -n "$pids" ] || exit 1
+        kill -STOP $pids 2>/dev/null
+        sleep "$2"
+        kill -CONT $pids 2>/dev/null || true
+        """, "sh", host.directory(), Double.toString(length.toMillis() / 1e3)).orFail("pausing " + this);
   }
 
   /** Whether a process of the node exists, also a program that runs while the server restarts in place. */

@@ -189,6 +189,17 @@ enum DatabaseFault {
     return primary + " killed, " + standby + " killed and started";
   }),
   ISOLATE_PRIMARY((cluster, random) -> isolate(cluster, cluster.primary(), random)),
+  /** For the others, the processes of the primary seem to have ended. But its clients can read until its lease expires. */
+  REFUSE_PRIMARY((cluster, random) -> {
+    TestNode primary = cluster.primary();
+    cluster.makeLeader(random.nextBoolean() ? primary : standby(cluster, random));
+    for (NodeHost other : others(cluster, primary)) {
+      primary.host().firewall("-A", "INPUT", "-s", other.address(), "-p", "tcp", "-j", "REJECT", "--reject-with", "tcp-reset")
+          .orFail("iptables");
+    }
+    hold(random);
+    return "a firewall of " + primary + " refused the connections of the others";
+  }),
   ISOLATE_STANDBY((cluster, random) -> isolate(cluster, standby(cluster, random), random)),
   CUT_RAFT((cluster, random) -> cutPort(cluster, random, NodeHost::raftPort)),
   /** The standbys still receive the WAL of the old primary when another server is elected. They must not confirm it any more. */
@@ -280,8 +291,8 @@ enum DatabaseFault {
   /** Whether the fault needs network namespaces or containers. */
   boolean cutsNetwork() {
     return switch (this) {
-      case KILL_RESTARTED_PRIMARY, DELAY_REPLAY, ISOLATE_PRIMARY, ISOLATE_STANDBY, CUT_RAFT, CUT_RAFT_OF_PRIMARY, CUT_REPLICATION,
-          ONE_WAY_CUT, PAUSE_BACKENDS -> true;
+      case KILL_RESTARTED_PRIMARY, DELAY_REPLAY, ISOLATE_PRIMARY, REFUSE_PRIMARY, ISOLATE_STANDBY, CUT_RAFT, CUT_RAFT_OF_PRIMARY,
+          CUT_REPLICATION, ONE_WAY_CUT, PAUSE_BACKENDS -> true;
       default -> false;
     };
   }
