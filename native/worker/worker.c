@@ -299,7 +299,7 @@ serve(void)
 		{
 			stopping = true;
 			pgraft_crash_stopping();
-			if (pgraft_hand_over_is_done() && pgraft_leader_lease_term() == 0)
+			if (pgraft_hand_over_is_done() && pgraft_status()->leader_id != pgraft_status()->node_id)
 			{
 				/* This node does not lead.  The new primary waits until this process has exited. */
 				exit_reason = STOP_REQUESTED;

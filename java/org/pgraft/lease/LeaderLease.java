@@ -160,7 +160,11 @@ public final class LeaderLease {
       // An older lease of this node needs no wait: it is in the same word of shared memory, or was cleared at the start.
       return 0;
     }
-    return (long) (TimeUnit.MILLISECONDS.toNanos(last.get().leaseMillis()) * (1 + CLOCK_RATE_TOLERANCE));
+    return expiryNanos(last.get());
+  }
+
+  private static long expiryNanos(LeaderLeaseRecord lease) {
+    return (long) (TimeUnit.MILLISECONDS.toNanos(lease.leaseMillis()) * (1 + CLOCK_RATE_TOLERANCE));
   }
 
   /** Called when this node is the leader and has applied an entry of its term. */
@@ -175,12 +179,7 @@ public final class LeaderLease {
     acquireAt(electedNanos + previousLeaseNanos(quorum.lastAcquired(), self));
     final Optional<LeaderLeaseRecord> other = quorum.lastAcquired().filter(last -> last.node() != self);
     failedLeader = other.filter(last -> !last.released()).map(LeaderLeaseRecord::node).orElse(0);
-    other
-        .filter(LeaderLeaseRecord::released)
-        .ifPresent(
-            last ->
-                grantedUntil =
-                    electedNanos + (long) (TimeUnit.MILLISECONDS.toNanos(last.leaseMillis()) * (1 + CLOCK_RATE_TOLERANCE)));
+    other.filter(LeaderLeaseRecord::released).ifPresent(last -> grantedUntil = electedNanos + expiryNanos(last));
     confirmations.clear();
     // Set last: if an earlier line fails, the stage must not refer to the wait of another term.
     term = ready;
@@ -316,8 +315,9 @@ public final class LeaderLease {
       if (stage == Stage.WAITING && now >= acquireAtNanos) {
         stage = Stage.ACQUIRING;
         final long acquiring = term;
-        quorum
-            .acquire(acquiring, TimeUnit.NANOSECONDS.toMillis(leaseNanos))
+        // The next leader knows only this entry. What the last one has granted can last longer than a lease of this node.
+        final long recorded = Math.max(leaseNanos, (long) ((grantedUntil - now) / (1 + CLOCK_RATE_TOLERANCE)));
+        quorum.acquire(acquiring, TimeUnit.NANOSECONDS.toMillis(recorded))
             .whenComplete((done, failure) -> acquired(acquiring, failure == null && done));
       }
       renews = stage == Stage.RENEWING;

@@ -106,8 +106,11 @@ final class FailoverLeader {
   private long epoch;
   private int primary;
 
-  /** When this leader has first seen the epoch with this primary. See also {@link #hasWaited}. */
+  /** When this leader has first seen the epoch with this primary. */
   private long epochNanos;
+
+  /** Whether this leader need not wait for the first report of this primary, see {@link #hasWaited}. */
+  private boolean waited;
 
   /** The last renewal on this node, also as an earlier leader. At the start, an unknown lease may still be valid. */
   private long renewedNanos;
@@ -264,9 +267,7 @@ final class FailoverLeader {
       renewedNanos = Math.max(renewedNanos, grantedUntil - expiryNanos);
     }
     see(state, now);
-    if (begins && hasWaited(state, failedLeader)) {
-      epochNanos -= firstReportNanos;
-    }
+    waited = begins ? hasWaited(state, failedLeader) : waited;
     final boolean leased = now - renewedNanos <= expiryNanos;
     // Before the replacement of the primary began, it has returned. So no commit needs to be lost.
     final boolean returned = state.orders().acceptLoss() && renewedEpoch == state.epoch() && leased;
@@ -291,7 +292,12 @@ final class FailoverLeader {
    * <p>If this node has not heard of the primary since its start, all nodes can have restarted, and the primary may still be starting.
    */
   private boolean hasWaited(FailoverState state, int failedLeader) {
-    return failedLeader == state.primary() && written.epoch() == state.epoch();
+    return failedLeader == state.primary() && written.epoch() == state.epoch() && state.lossMax() == FailoverSettings.NO_LOSS;
+  }
+
+  /** Whether the primary can be replaced early. If that could lose commits, it has an election timeout to restart after a crash. */
+  private boolean hasEnded(FailoverState state) {
+    return state.lossMax() == FailoverSettings.NO_LOSS && ended.test(state.lastPrimary());
   }
 
   /**
@@ -353,6 +359,7 @@ final class FailoverLeader {
       epoch = state.epoch();
       primary = state.primary();
       epochNanos = now;
+      waited = false;
     }
   }
 
@@ -379,17 +386,15 @@ final class FailoverLeader {
 
   private boolean isExpired(FailoverState state, long now) {
     final long silent = now - renewedNanos;
-    if (silent <= expiryNanos || silent <= silenceNanos && !ended.test(state.lastPrimary())) {
+    if (silent <= expiryNanos || silent <= silenceNanos && !hasEnded(state)) {
       return false;
     }
     final Map<Integer, ServerReport> fresh = fresh(now);
     if (renewedEpoch != state.epoch()) {
       final ServerReport primary = fresh.get(state.primary());
       final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
-      final long limit =
-          promoting ? TimeUnit.SECONDS.toNanos(state.promotionSeconds())
-              : ended.test(state.lastPrimary()) ? FIRST_REPORT_NANOS : firstReportNanos;
-      if (now - epochNanos < limit) {
+      final long firstReport = waited ? 0 : hasEnded(state) ? FIRST_REPORT_NANOS : firstReportNanos;
+      if (now - epochNanos < (promoting ? TimeUnit.SECONDS.toNanos(state.promotionSeconds()) : firstReport)) {
         return false;
       }
     }

@@ -57,6 +57,16 @@ class LeaderLeaseTest {
   }
 
   @Test
+  void when_thePreviousLeaderReleasedALongerLease_then_theNextLeaderLearnsHowLongItsGrantsLast() {
+    quorum.last = Optional.of(new LeaderLeaseRecord(2, 6, 10 * LEASE, true));
+    quorum.setLeaderTerm(7);
+    lease.ready();
+    thread.runDue(now);
+
+    assertEquals(List.of("acquire 7 for " + 10 * LEASE + " ms"), quorum.log);
+  }
+
+  @Test
   void when_thisNodeReleasedTheLastLease_then_itKnowsWhatItHasGranted() {
     quorum.last = Optional.of(new LeaderLeaseRecord(1, 6, LEASE, true));
     quorum.setLeaderTerm(7);
@@ -649,8 +659,7 @@ class LeaderLeaseTest {
 
     @Override
     public CompletableFuture<Boolean> acquire(long term, long leaseMillis) {
-      log.add("acquire " + term);
-      assertEquals(LEASE, leaseMillis);
+      log.add("acquire " + term + (leaseMillis == LEASE ? "" : " for " + leaseMillis + " ms"));
       return commits ? CompletableFuture.completedFuture(true) : new CompletableFuture<>();
     }
 

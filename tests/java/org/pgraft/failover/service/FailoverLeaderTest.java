@@ -165,6 +165,31 @@ final class FailoverLeaderTest {
   }
 
   @Test
+  void when_aFailoverCanLoseCommits_then_aPrimaryThatHasCrashedHasAnElectionTimeoutToRestart() {
+    state = state.withLossMax(100);
+    renewWithElectionTimeout(ELECTION);
+    hearOfPrimary();
+    ended = 1;
+    assertEquals(ELECTION + STEP, passUntilChange(2 * ELECTION));
+
+    term = 2;
+    failedLeader = 1;
+    assertEquals(ELECTION - EXPIRY, passUntilChange(ELECTION), "a new leader has already waited for the leader lease");
+  }
+
+  @Test
+  void when_theLastLeaderFailedWithTheEngineOfThePrimary_then_aNewLeaderWaitsAsLongAsTheSessions() {
+    leader = leader(ELECTION);
+    hearOfPrimary();
+    now += 10 * ELECTION;
+    failedLeader = 1;
+    ended = 1;
+    receiving = true;
+
+    assertEquals(EXPIRY + FENCE_WAIT + STEP, passUntilChange(2 * FENCE_WAIT));
+  }
+
+  @Test
   void when_theElectionTimeoutIsShorterThanTheLease_then_theLeaderWaitsForTheLease() {
     renewWithElectionTimeout(LEASE / 2);
 
