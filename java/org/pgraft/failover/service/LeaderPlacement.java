@@ -10,14 +10,23 @@ import org.pgraft.failover.FailoverState;
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
 final class LeaderPlacement {
-  /** How long a leader waits before it transfers the leadership, and between two attempts. */
+  /**
+   * How long a leader and the primary must have worked before a transfer, and the time between two attempts. An engine that has just
+   * started is slow, and there is no primary lease until a transfer has ended.
+   */
   private static final long DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** After such a time without a call, the primary has worked again only since the next one. */
+  private static final long INTERRUPTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final int self;
   private final IntConsumer transferLeadership;
   private long transferNanos;
+  private long epoch;
+  private long servedSinceNanos;
+  private long servedNanos;
 
   /** @param transferLeadership transfers the Raft leadership to a node */
   LeaderPlacement(int self, IntConsumer transferLeadership) {
@@ -31,8 +40,13 @@ final class LeaderPlacement {
    * @param ledNanos how long this node has been the leader
    */
   void follow(FailoverState state, long ledNanos, long now) {
-    if (state.primary() != 0 && state.primary() != self && state.orders().successor() == 0 && ledNanos > DELAY_NANOS
-        && now - transferNanos > INTERVAL_NANOS) {
+    if (epoch != state.epoch() || now - servedNanos > INTERRUPTION_NANOS) {
+      epoch = state.epoch();
+      servedSinceNanos = now;
+    }
+    servedNanos = now;
+    if (state.primary() != 0 && state.primary() != self && state.orders().successor() == 0
+        && Math.min(ledNanos, now - servedSinceNanos) > DELAY_NANOS && now - transferNanos > INTERVAL_NANOS) {
       transferNanos = now;
       transferLeadership.accept(state.primary());
     }

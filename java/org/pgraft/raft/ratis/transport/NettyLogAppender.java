@@ -427,7 +427,11 @@ public final class NettyLogAppender extends LogAppenderBase {
     protected void channelRead0(ChannelHandlerContext context, AppendEntriesReplyProto response) {
       final FollowerInfo follower = getFollower();
       final Unanswered request = unanswered.remove(response.getServerReply().getCallId());
-      answered = true;
+      if (!answered) {
+        answered = true;
+        // It may have to reset the connection of gRPC, before a leadership transfer needs that.
+        wakeUpThread();
+      }
       respondedAt = System.nanoTime();
       follower.updateLastRpcResponseTime();
       switch (response.getResult()) {
