@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
 
 /**
  * Runs each node in its own network namespace with its own IP address, connected by a bridge, so that nodes can be
@@ -31,10 +32,9 @@ final class NamespaceNetwork implements HostNetwork {
     this.directory = directory;
     // interface names have at most 15 characters; the names of the nodes add three or more
     this.bridge = String.format("pgr%08x", random.nextInt());
-    this.subnet = "10." + random.nextInt(64, 250) + "." + random.nextInt(256);
-    if (Command.run(List.of("ip", "-4", "addr")).orFail("ip addr").text().contains(" " + subnet + ".")) {
-      throw new IllegalStateException("network " + subnet + ".0/24 is already in use; try again");
-    }
+    String used = Command.run(List.of("ip", "-4", "addr")).orFail("ip addr").text();
+    this.subnet = Stream.generate(() -> "10." + random.nextInt(64, 250) + "." + random.nextInt(256))
+        .filter(candidate -> !used.contains(" " + candidate + ".")).findFirst().orElseThrow();
     try {
       Files.writeString(directory.resolve(FILE), bridge);
     } catch (IOException e) {
