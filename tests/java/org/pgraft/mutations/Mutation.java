@@ -24,7 +24,9 @@ enum Mutation {
   REPORT_BEFORE_REPLAY(4, List.of("database_delay_replay"), Set.of("acknowledged commits", "lists")),
   CONFIRM_AFTER_REPORT(4, List.of("database_cut_raft_of_primary"), Set.of("acknowledged commits")),
   PROMOTE_WITHOUT_REPORTS(4, List.of("database_delay_replay"), Set.of("acknowledged commits", "lists")),
-  ADMIT_BEFORE_REPLICATION(4, List.of("database_kill_restarted_primary"), Set.of("acknowledged commits", "lists"));
+  ADMIT_BEFORE_REPLICATION(4, List.of("database_kill_restarted_primary"), Set.of("acknowledged commits", "lists")),
+  /** Only rounds in which a standby is the Raft leader can detect it, because a new leader waits for the old leader lease. */
+  TRUST_REFUSED_CONNECTIONS(12, List.of("database_refuse_primary"), Set.of("primaries"));
 
   static final Path PATCHES = Path.of("tests/mutations");
 

@@ -58,20 +58,45 @@ final class SwitchoverTest extends ClusterTest {
 
   /** Like a session that is about to answer a commit, such a session is active, but has no snapshot. */
   @Test
-  void when_a_session_watches_keys_then_a_switchover_does_not_wait_for_it() throws Exception {
+  void when_sessions_wait_for_keys_events_or_locks_then_a_switchover_does_not_wait_for_them() throws Exception {
     FailoverCluster cluster = FailoverCluster.started(Map.of());
     closeAfterTest(cluster.cluster());
     TestNode old = cluster.primary();
-    try (Session watching = old.connect()) {
-      FutureTask<SQLException> watch = new FutureTask<>(() -> watching.failure("SELECT * FROM pgraft_kv_watch('key')"));
-      new Thread(watch, "watch").start();
-      Await.until("the session waits", () -> old.truth(
-          "SELECT count(*) = 1 FROM pg_stat_activity WHERE query LIKE '%kv\\_watch%' AND wait_event_type = 'Extension' AND backend_xmin IS NULL"));
+    try (Session holder = old.connect()) {
+      holder.run("SELECT * FROM pgraft_lock('job', '1 hour')");
+      List<FutureTask<SQLException>> waits = List.of(
+          repeat(old, session -> session.run("SELECT * FROM pgraft_kv_watch('key')")),
+          repeat(old, session -> session.run("SELECT * FROM pgraft_lock('job')")),
+          repeat(old, session -> session.run("SELECT * FROM pgraft_wait_event(?, '1 hour')", session.number("SELECT max(id) FROM pgraft.events"))));
+      Await.until("the sessions wait", () -> old.truth(
+          "SELECT count(*) = 3 FROM pg_stat_activity WHERE backend_type = 'client backend' AND wait_event_type = 'Extension'"));
 
       cluster.switchOver(old);
-      assertEquals("57P01", watch.get().getSQLState());
+      for (FutureTask<SQLException> wait : waits) {
+        String state = wait.get().getSQLState();
+        assertTrue(RETRYABLE.contains(state), state);
+      }
     }
     assertEquals(0, old.logged("may not have answered a commit"));
+  }
+
+  private interface Call {
+    void run(Session session) throws SQLException;
+  }
+
+  /** Repeats a call in a session of its own, and returns the error that ends it. */
+  private static FutureTask<SQLException> repeat(TestNode node, Call call) {
+    FutureTask<SQLException> task = new FutureTask<>(() -> {
+      try (Session session = node.connect()) {
+        while (true) {
+          call.run(session);
+        }
+      } catch (SQLException e) {
+        return e;
+      }
+    });
+    new Thread(task, "waiting").start();
+    return task;
   }
 
   /** For example, to install an update: the standbys first, the primary last. */
