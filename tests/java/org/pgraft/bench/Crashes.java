@@ -12,8 +12,9 @@ final class Crashes {
   /** Kills the process of the oldest session, which belongs to a client that writes. PostgreSQL then restarts all processes of the server. */
   static void killBackend(FailoverCluster cluster, TestNode primary) throws Exception {
     long worker = primary.worker();
-    long backend = primary.number(
-        "SELECT pid FROM pg_stat_activity WHERE backend_type = 'client backend' ORDER BY backend_start LIMIT 1");
+    // pg_rewind of a former primary can have an older one
+    long backend = primary.number("""
+        SELECT pid FROM pg_stat_activity WHERE application_name = 'PostgreSQL JDBC Driver' ORDER BY backend_start LIMIT 1""");
     primary.signal(backend, "KILL");
     awaitRestart(primary, worker);
   }
