@@ -33,7 +33,7 @@ export PG_CONFIG
 export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
-.PHONY: all install uninstall install-tools uninstall-tools installcheck unit regress it guard long chaos mutations bench \
+.PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress it guard long chaos mutations bench \
 	panels check site demo demo-picture deb sbom dist matrix lint clean help FORCE require-server require-jdk
 
 ##@ Build and install
@@ -92,6 +92,16 @@ uninstall-tools: ## undo install-tools
 	rm -f $(TOOLS:%='$(DESTDIR)$(bindir)/%') $(TOOLS:%='$(DESTDIR)$(mandir)/man1/%.1') '$(DESTDIR)$(completiondir)/pgraft_cluster'
 	rm -rf '$(DESTDIR)$(datadir)/pgraft/scripts'
 	-rmdir '$(DESTDIR)$(datadir)/pgraft'
+
+install-pooler: all ## install pgraft_pooler and its agent (prefix=/usr/local, DESTDIR=DIR)
+	install -D -m 755 -t '$(DESTDIR)$(datadir)/pgraft-pooler' scripts/pgraft_pooler
+	install -m 644 $(TARGET)/pgraft-pooler.jar '$(DESTDIR)$(datadir)/pgraft-pooler/'
+	install -d '$(DESTDIR)$(bindir)'
+	ln -srf '$(DESTDIR)$(datadir)/pgraft-pooler/pgraft_pooler' '$(DESTDIR)$(bindir)/pgraft_pooler'
+
+uninstall-pooler: ## undo install-pooler
+	rm -f '$(DESTDIR)$(bindir)/pgraft_pooler'
+	rm -rf '$(DESTDIR)$(datadir)/pgraft-pooler'
 
 uninstall: ## undo install
 	$(PGXS_MAKE) uninstall
@@ -163,7 +173,7 @@ matrix: ## build and test with all versions of PostgreSQL and Java, in container
 # warnings in man, nor in mandoc if it is installed.
 lint: ## check the scripts and the man pages
 	shellcheck -x -P scripts $(filter-out scripts/cluster_%.sh scripts/completion,$(wildcard scripts/*)) scripts/completion/* \
-		.ci/run tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh packaging/container/entrypoint \
+		.ci/run tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh tests/pooler/pgbench packaging/container/entrypoint \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool)
 	shellcheck -x -a -P scripts scripts/pgraft_cluster
 	@for page in docs/man/*.1; do \

@@ -68,7 +68,8 @@ nav:
           - Replace a node: how-to/replace-a-node.md
       - Applications:
           - Connect applications: how-to/connect-applications.md
-          - HAProxy and PgBouncer: how-to/load-balancers.md
+          - Pooler: how-to/pooler.md
+          - HAProxy: how-to/load-balancers.md
           - Run a job on one server: how-to/run-a-job-on-one-server.md
           - Logical replication: how-to/logical-replication.md
       - Operate:

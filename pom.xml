@@ -286,6 +286,29 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>${jar.plugin.version}</version>
+        <executions>
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>
+                <exclude>org/pgraft/pooler/**</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- the agent for PgBouncer, which uses the JDBC driver of the distribution -->
+            <id>pooler</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>pooler</classifier>
+              <includes>
+                <include>org/pgraft/pooler/**</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -24,6 +24,7 @@ bool		pgraft_failover_enabled;
 bool		pgraft_witness;
 bool		pgraft_fence_reads;
 int			pgraft_fence_wait_ms;
+int			pgraft_pooler_timeout_ms;
 int			pgraft_max_requests;
 int			pgraft_large_buffers;
 int			pgraft_command_timeout;
@@ -165,6 +166,8 @@ define_failover(void)
 				  &pgraft_fence_reads, true, PGC_SUSET, NULL);
 	define_number("pgraft.fence_wait", "How long sessions wait at most for the renewal of the primary lease.", NULL,
 				  &pgraft_fence_wait_ms, 5000, 0, 3600000, PGC_POSTMASTER, GUC_UNIT_MS);
+	define_number("pgraft.pooler_timeout", "How long a switchover or a shutdown waits for the transactions of poolers.", NULL,
+				  &pgraft_pooler_timeout_ms, 2000, 0, 30000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_choice("pgraft.durability", "How many standbys must have a commit.",
 				  "\"quorum\" counts the available servers, \"strict\" all members. With \"async\", commits do not wait.",
 				  NULL, 0, durabilities, PGC_POSTMASTER);

@@ -18,6 +18,7 @@ extern bool pgraft_failover_enabled;
 extern bool pgraft_witness;
 extern bool pgraft_fence_reads;
 extern int	pgraft_fence_wait_ms;
+extern int	pgraft_pooler_timeout_ms;
 extern int	pgraft_max_requests;
 extern int	pgraft_large_buffers;
 extern int	pgraft_command_timeout;

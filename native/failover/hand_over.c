@@ -3,20 +3,22 @@
  *	  Prepares the primary for a switchover or a shutdown.
  *
  * A shutdown writes a checkpoint while nobody can write.  So the server writes
- * most of it before, while sessions continue.  Then it admits no new transactions,
- * waits until the clients of the commits in progress have their answers, and restarts
- * as a standby.  If somebody has requested a shutdown, it stops instead.
+ * most of it before, while sessions continue.  Next, poolers finish their transactions
+ * (poolers.c).  Then the server admits no new transactions, waits until the clients of
+ * the commits in progress have their answers, and restarts as a standby.  If somebody
+ * has requested a shutdown, it stops instead.
  *
  * If the standbys do not confirm these commits in time, a switchover is postponed,
- * because a restart would end the sessions without an answer.  The same happens if the
- * postmaster does not restart the server, or if the server would not start again.  The
- * leader cancels the switchover after some time.
+ * because a restart would end the sessions without an answer.  The same happens if no
+ * standby receives WAL, if the postmaster does not restart the server, or if the server
+ * would not start again.  The leader cancels the switchover after some time.
  *
- * Threads: the worker's main thread.  Locks: none.
+ * Threads: the worker's main thread.  Locks: those for writing WAL.
  */
 #include "prelude.h"
 
 #include "access/xlog.h"
+#include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "postmaster/bgwriter.h"
@@ -25,6 +27,7 @@
 #include "utils/wait_event.h"
 
 #include "failover/hand_over.h"
+#include "failover/poolers.h"
 #include "failover/restart.h"
 #include "failover/sessions.h"
 #include "shmem/shared.h"
@@ -47,6 +50,7 @@ typedef enum Step
 	NOT_STARTED,
 	POSTPONED,
 	CHECKPOINT,
+	POOLERS,
 	COMMITS,
 	ANSWERS,
 	RESTART
@@ -55,6 +59,7 @@ typedef enum Step
 static Step step = NOT_STARTED;
 static int64 step_ends;
 static XLogRecPtr checkpoint_start;
+static int64 flushed_before;
 static TimestampTz commits_ended;
 
 static void
@@ -70,6 +75,7 @@ postpone(const char *reason)
 {
 	ereport(LOG, (errmsg("postponing the switchover"), errdetail_internal("%s", reason)));
 	pgraft_failover()->closing = 0;
+	pgraft_poolers_resume();
 	begin(POSTPONED, POSTPONE_NS);
 }
 
@@ -97,6 +103,31 @@ is_complete(XLogRecPtr requested)
 
 	pfree(control);
 	return recorded && checkpointer_is_idle();
+}
+
+/*
+ * A shutdown waits until the standbys have all WAL, and there is no primary meanwhile.
+ * Without commits, only a new record shows whether they still respond.
+ */
+static void
+write_record(void)
+{
+	char		nothing = 0;
+
+	XLogBeginInsert();
+	XLogRegisterData(&nothing, sizeof(nothing));
+	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+}
+
+/* Returns the end of the WAL on the most advanced standby. */
+static int64
+flushed_by_standbys(const PgraftFailover *failover)
+{
+	int64		end = 0;
+
+	for (int i = 0; i < failover->standbys_count; i++)
+		end = Max(end, failover->standbys[i].flushed);
+	return end;
 }
 
 /* Whether the postmaster has begun to stop this process, or may still do so. */
@@ -135,6 +166,7 @@ pgraft_hand_over(void)
 		case NOT_STARTED:
 			ereport(LOG, (errmsg("another server is going to take over as the primary")));
 			failover->closing = 0;
+			pgraft_poolers_resume();
 			checkpoint_start = GetXLogInsertRecPtr();
 			RequestCheckpoint(CHECKPOINT_AT_ONCE);
 			begin(CHECKPOINT, failover->stopping != 0 ? STOPPING_LIMIT_NS : CHECKPOINT_LIMIT_NS);
@@ -145,19 +177,28 @@ pgraft_hand_over(void)
 			if (expired)
 				ereport(LOG, (errmsg("handing over before the checkpoint is complete"),
 							  errdetail("The shutdown will take longer.")));
+			step = POOLERS;
+			/* FALLTHROUGH */
+		case POOLERS:
+			if (!pgraft_poolers_drain())
+				break;
 			failover->closing = 1;
 			/* A session counts its commit first, and then reads "closing". */
 			pg_memory_barrier();
+			flushed_before = flushed_by_standbys(failover);
+			if (failover->stopping == 0)
+				write_record();
 			begin(COMMITS, COMMITS_LIMIT_NS);
 			/* FALLTHROUGH */
 		case COMMITS:
-			if (pg_atomic_read_u32(&failover->committing) > 0 && pgraft_boottime() <= step_ends)
-				break;
-			if (pg_atomic_read_u32(&failover->committing) > 0)
+			if (pg_atomic_read_u32(&failover->committing) > 0 ||
+				(failover->stopping == 0 && flushed_by_standbys(failover) <= flushed_before))
 			{
+				if (pgraft_boottime() <= step_ends)
+					break;
 				if (failover->stopping == 0)
 				{
-					postpone("The standbys have not confirmed all commits in time.");
+					postpone("The standbys have not confirmed the latest WAL in time.");
 					break;
 				}
 				ereport(LOG, (errmsg("ending sessions that are still committing"),
@@ -196,11 +237,15 @@ pgraft_hand_over_cancel(void)
 
 	/* An earlier worker can have ended in the middle. */
 	if (first && step == NOT_STARTED)
+	{
 		pgraft_failover()->closing = 0;
+		pgraft_poolers_resume();
+	}
 	first = false;
 	if (step == NOT_STARTED || (step == RESTART && is_stopping()))
 		return;
 	ereport(LOG, (errmsg("this server remains the primary")));
 	pgraft_failover()->closing = 0;
+	pgraft_poolers_resume();
 	step = NOT_STARTED;
 }

@@ -12,7 +12,8 @@
  *
  * A request of anybody else to stop the server takes precedence.  A primary first
  * finishes the commits in progress, so the first request waits until the worker has
- * done this (hand_over.c).  A second request has an effect at once.
+ * done this (hand_over.c).  A standby waits in the same way for poolers (poolers.c).  A
+ * second request has an effect at once.
  *
  * Threads: the postmaster and its signal handlers; the worker's main thread for
  * the request.  Locks: none.
@@ -29,6 +30,7 @@
 #include "utils/timestamp.h"
 
 #include "failover/offline.h"
+#include "failover/poolers.h"
 #include "failover/recovery.h"
 #include "failover/restart.h"
 #include "shmem/shared.h"
@@ -91,21 +93,24 @@ call_original(int signal_number, siginfo_t *info, void *context)
 		original->sa_handler(signal_number);
 }
 
-/* Returns true if the server has to hand over before it stops. */
+/* Returns true if the server has to hand over, or to wait for poolers, before it stops. */
 static bool
 delay_stop(int signal_number)
 {
 	PgraftFailover *failover;
+	int			poolers_s;
 
 	if (signal_number == SIGQUIT || stop_delayed || stop_requested || restart_requested || pgraft_shared == NULL)
 		return false;
 	failover = pgraft_failover();
+	poolers_s = pgraft_poolers_limit_seconds();
 	/* Without a recent lease, the engine does not respond, or another server may be the primary. */
-	if (failover->role != PGRAFT_SERVER_PRIMARY || failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime())
+	if (failover->role == PGRAFT_SERVER_PRIMARY ? failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime() :
+		failover->role != PGRAFT_SERVER_STANDBY || poolers_s == 0)
 		return false;
 	stop_delayed = true;
 	failover->stopping = signal_number;
-	(void) alarm(HAND_OVER_LIMIT_S);
+	(void) alarm(HAND_OVER_LIMIT_S + poolers_s);
 	pgraft_wake_worker();
 	return true;
 }
@@ -327,7 +332,7 @@ pgraft_restart_install(void)
 	install_handler(SIGALRM, handle_limit);
 }
 
-/* Stops the server as somebody has requested.  Called by the worker of a primary. */
+/* Stops the server as somebody has requested.  Called by the worker. */
 void
 pgraft_restart_stop(int signal_number)
 {

@@ -29,6 +29,7 @@
 #include "failover/guard.h"
 #include "failover/hand_over.h"
 #include "failover/offline.h"
+#include "failover/poolers.h"
 #include "failover/quorum.h"
 #include "failover/receiver.h"
 #include "failover/recovery.h"
@@ -358,7 +359,11 @@ primary_round(PgraftFailover *failover, PgraftFailoverAction action)
 		return true;
 	}
 	if (action == PGRAFT_FAILOVER_STOP && failover->stopping != 0)
+	{
+		if (!pgraft_poolers_drain())
+			return true;
 		pgraft_restart_stop((int) failover->stopping);
+	}
 	pgraft_hand_over_cancel();
 	return failover->quorum_applied != failover->quorum_generation ||
 		PGRAFT_READ(failover->admitted_epoch) != failover->timeline;
@@ -427,6 +432,11 @@ pgraft_server_round(void)
 		return false;
 	}
 	pending = standby ? standby_round(failover, promised, action) : primary_round(failover, action);
-	/* From the moment at which no new transactions are admitted, clients wait. */
-	return is_urgent(pending, word ^ failover->closing);
+	/* A standby that waits for poolers must not be elected meanwhile. */
+	if (standby && failover->stopping != 0 && (action != PGRAFT_FAILOVER_FOLLOW || pgraft_poolers_drain()))
+		pgraft_restart_stop((int) failover->stopping);
+	pending |= standby && failover->stopping != 0;
+	pgraft_poolers_round();
+	/* From the moment at which poolers pause, clients wait. */
+	return is_urgent(pending, word ^ failover->closing ^ pgraft_pooler_page()->closing_ns);
 }

@@ -303,9 +303,9 @@ pgraft_event_kind_name(int64 kind)
 		"lease_acquired", "lease_lost", "lease_released", "member_added", "member_removed", "snapshot_taken",
 		"snapshot_installed", "store_rebuilt", "certificates_reloaded", "certificates_refused", "primary_elected",
 		"primary_lost", "server_rebuilt", "commits_lost", "failover_paused", "failover_resumed", "quorum_changed",
-		"primary_fenced"
+		"primary_fenced", "server_closing", "server_reopened"
 	};
 
-	StaticAssertStmt(lengthof(names) == PGRAFT_EVENT_PRIMARY_FENCED + 1, "each event needs a name");
+	StaticAssertStmt(lengthof(names) == PGRAFT_EVENT_SERVER_REOPENED + 1, "each event needs a name");
 	return names[kind > 0 && kind < (int64) lengthof(names) ? kind : 0];
 }

@@ -14,6 +14,7 @@
 #include "utils/wait_event.h"
 
 #include "guc.h"
+#include "shmem/pooler_page.h"
 #include "shmem/shared.h"
 
 #define HEADER_SIZE		4096
@@ -70,7 +71,9 @@ compute_layout(PgraftShared *shared)
 		shared->nwatch * sizeof(pg_atomic_uint64);
 	shared->off_failover = TYPEALIGN(64, shared->off_store_readers +
 									 shared->nwatch * sizeof(pg_atomic_uint64));
-	shared->off_slots = TYPEALIGN(4096, shared->off_failover + sizeof(PgraftFailover));
+	shared->off_poolers = TYPEALIGN(64, shared->off_failover + sizeof(PgraftFailover));
+	shared->off_slots = TYPEALIGN(4096, shared->off_poolers + sizeof(PgraftPoolerPage) +
+								  MaxBackends * sizeof(PgraftPooler));
 	shared->off_large = shared->off_slots +
 		(uint64) shared->nslots * PGRAFT_SLOT_SIZE;
 	shared->total = shared->off_large +
@@ -119,6 +122,7 @@ create_shared_memory(void)
 		pg_atomic_init_u32(&pgraft_shared->worker_procno, PG_UINT32_MAX);
 		pg_atomic_init_u32(&pgraft_shared->notifier_procno, PG_UINT32_MAX);
 		pg_atomic_init_u64(&pgraft_events_area()->notified, PG_UINT64_MAX);
+		pgraft_pooler_page()->count = MaxBackends;
 		pgraft_shared->created_at = GetCurrentTimestamp();
 	}
 	LWLockRelease(AddinShmemInitLock);
@@ -196,6 +200,12 @@ PgraftFailover *
 pgraft_failover(void)
 {
 	return (PgraftFailover *) part_at(pgraft_shared->off_failover);
+}
+
+PgraftPoolerPage *
+pgraft_pooler_page(void)
+{
+	return (PgraftPoolerPage *) part_at(pgraft_shared->off_poolers);
 }
 
 const PgraftLeaseHistory *

@@ -24,7 +24,7 @@
 #include "port/atomics.h"
 
 #define PGRAFT_SHARED_MAGIC		UINT64CONST(0x5047524146543031)
-#define PGRAFT_SHARED_VERSION	10
+#define PGRAFT_SHARED_VERSION	11
 
 #define PGRAFT_SLOTS_MAX		4096
 #define PGRAFT_LARGE_MAX		64
@@ -364,7 +364,7 @@ typedef struct PgraftFailover
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 
 	/* Written by the postmaster. */
-	int64		stopping;		/* a primary shall stop: the signal; otherwise 0 */
+	int64		stopping;		/* the server shall stop: the signal; otherwise 0 */
 
 	/*
 	 * Written by sessions: number of commits that were not acknowledged, because
@@ -455,6 +455,7 @@ typedef struct PgraftShared
 	/* TimestampTz.  Event ids restart at 1 when the area is created again. */
 	int64		created_at;
 	uint64		off_failover;
+	uint64		off_poolers;	/* see pooler_page.h */
 } PgraftShared;
 
 extern PgraftShared *pgraft_shared;

@@ -1,4 +1,4 @@
-# The image for one node of the tests: Debian with PostgreSQL 17, a JDK, and the build dependencies of pgraft.
+# The image for one node of the tests: Debian with PostgreSQL 17, a JDK, the build dependencies of pgraft, PgBouncer and drivers.
 # tests/container/build builds the image and installs pgraft in it.
 ARG BASE
 FROM ${BASE}
@@ -10,7 +10,8 @@ RUN mkdir -p /etc/postgresql-common \
  && apt-get install -y --no-install-recommends \
         postgresql-17 postgresql-server-dev-17 \
         openjdk-21-jdk-headless maven make gcc g++ liblmdb-dev \
-        iproute2 iptables procps \
+        iproute2 iptables procps openssl \
+        pgbouncer libpostgresql-jdbc-java python3-psycopg node-pg nodejs \
  && rm -rf /var/lib/apt/lists/*
 
 # The tests copy this data directory instead of running initdb for each node. Use the same options as TestNode.

@@ -27,7 +27,7 @@ record SharedLayout(
 
   private static final int FAILOVER = 1192;
   private static final long MAGIC = 0x5047524146543031L;
-  private static final int VERSION = 10;
+  private static final int VERSION = 11;
 
   /**
    * Reads the header.

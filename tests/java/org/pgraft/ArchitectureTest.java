@@ -28,7 +28,7 @@ final class ArchitectureTest {
   /** A package uses only packages before it. */
   private static final List<String> PACKAGES =
       List.of(
-          "command", "config", "tls", "metrics", "disk", "store", "store.files", "common", "identity", "raft", "peer", "lease",
+          "pooler", "command", "config", "tls", "metrics", "disk", "store", "store.files", "common", "identity", "raft", "peer", "lease",
           "bootstrap", "proposal", "membership", "backup", "failover", "failover.offline", "failover.rebuild", "failover.service",
           "raft.ratis.storage", "raft.ratis.transport", "raft.ratis", "engine", "worker");
 

@@ -28,7 +28,8 @@ final class MachinePagesTest {
   /** Programs that only some pages need. */
   private static final Map<Path, List<String>> MORE_PROGRAMS =
       Map.of(
-          GUIDES.resolve("load-balancers.md"), List.of("haproxy", "pgbouncer"),
+          GUIDES.resolve("load-balancers.md"), List.of("haproxy"),
+          GUIDES.resolve("pooler.md"), List.of("pgbouncer"),
           GUIDES.resolve("move-from-patroni.md"), List.of("patroni", "etcd", "haproxy"),
           GUIDES.resolve("move-from-streaming-replication.md"), List.of("pgbackrest"),
           GUIDES.resolve("pgbackrest.md"), List.of("pgbackrest"));

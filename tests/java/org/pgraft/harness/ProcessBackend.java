@@ -98,7 +98,7 @@ final class ProcessBackend implements Backend {
     return parts.length == 3 && !Owner.alive(parts[0] + "-" + parts[1]);
   }
 
-  /** Stops the servers whose data directories are below a directory. */
+  /** Stops the servers and poolers whose directories are below a directory. */
   private static void stopServers(Path directory) {
     // The PID in the file may belong to another process now, so the command line must contain the directory. SIGQUIT
     // stops the server and its children.
@@ -110,6 +110,7 @@ final class ProcessBackend implements Backend {
           kill -QUIT "$pid" 2>/dev/null || continue
           for i in $(seq 100); do kill -0 "$pid" 2>/dev/null || break; sleep 0.1; done
         done
+        pkill -KILL -f "$1/[^/]*/[p]ooler" || true
         """;
     Command.run(List.of("sh", "-c", script, "sh", directory.toString())).orFail("stopping servers");
   }

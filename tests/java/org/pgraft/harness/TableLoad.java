@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -24,9 +25,9 @@ public final class TableLoad {
   /** During a long outage, clients try less often. Otherwise, their attempts would keep the servers busy. */
   private static final int RECONNECT_PERCENT = 5;
 
-  private final FailoverCluster cluster;
+  private final Connector clients;
+  private final Connector checks;
   private final long pauseMillis;
-  private final Timeouts timeouts;
   private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
 
   /** The SQLSTATE of each row for which the server, not the client, ended the transaction or the connection. */
@@ -34,14 +35,18 @@ public final class TableLoad {
 
   private final AtomicInteger last = new AtomicInteger();
   private volatile boolean stopped;
-  private volatile String lastError = "none";
+  private final List<String> errors = new CopyOnWriteArrayList<>();
   private long lastNanos = System.nanoTime();
   private Gap longestGap;
 
-  private TableLoad(FailoverCluster cluster, long pauseMillis, Timeouts timeouts) {
-    this.cluster = cluster;
+  private TableLoad(Connector clients, Connector checks, long pauseMillis) {
+    this.clients = clients;
+    this.checks = checks;
     this.pauseMillis = pauseMillis;
-    this.timeouts = timeouts;
+  }
+
+  private interface Connector {
+    Session connect() throws SQLException;
   }
 
   /** How many seconds a client waits for a connection, and for a response. */
@@ -76,10 +81,18 @@ public final class TableLoad {
   /** As above, with other timeouts. */
   public static TableLoad during(FailoverCluster cluster, int clients, long pauseMillis, Timeouts timeouts, Scenario scenario)
       throws Exception {
-    try (Session session = cluster.connect()) {
+    return run(new TableLoad(() -> cluster.connect(timeouts.connect(), timeouts.response()), cluster::connect, pauseMillis), clients, scenario);
+  }
+
+  /** As above, through a pooler, and with another table. */
+  public static TableLoad through(TestPooler pooler, int clients, long pauseMillis, Scenario scenario) throws Exception {
+    return run(new TableLoad(pooler::connect, pooler::connect, pauseMillis), clients, scenario);
+  }
+
+  private static TableLoad run(TableLoad load, int clients, Scenario scenario) throws Exception {
+    try (Session session = load.checks.connect()) {
       session.run("CREATE TABLE IF NOT EXISTS load (number int PRIMARY KEY)");
     }
-    TableLoad load = new TableLoad(cluster, pauseMillis, timeouts);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < clients; i++) {
       Thread thread = new Thread(load::write, "client " + i);
@@ -99,7 +112,7 @@ public final class TableLoad {
 
   private void write() {
     while (!stopped) {
-      try (Session session = cluster.connect(timeouts.connect(), timeouts.response())) {
+      try (Session session = clients.connect()) {
         // with a COMMIT of its own, there is a moment at which the server can end the session before the answer
         session.connection().setAutoCommit(false);
         while (!stopped) {
@@ -107,7 +120,7 @@ public final class TableLoad {
           pause(pauseMillis);
         }
       } catch (SQLException e) {
-        lastError = e.getSQLState() + " " + e.getMessage();
+        errors.add(e.getSQLState() + " " + e.getMessage());
         pause(Math.max(RECONNECT_MILLIS, millisSinceLastRow() * RECONNECT_PERCENT / 100));
       }
     }
@@ -153,6 +166,15 @@ public final class TableLoad {
     return acknowledged.size();
   }
 
+  /** The errors of all clients so far, also those of attempts to connect. */
+  public List<String> errors() {
+    return List.copyOf(errors);
+  }
+
+  private String lastError() {
+    return errors.isEmpty() ? "none" : errors.get(errors.size() - 1);
+  }
+
   /** Forgets earlier gaps, except the time since the last acknowledged row. */
   public synchronized void resetGap() {
     longestGap = null;
@@ -173,14 +195,14 @@ public final class TableLoad {
   public void awaitMore(int more) throws InterruptedException {
     int wanted = count() + more;
     // the last error explains a timeout
-    Await.value(more + " further rows are acknowledged", () -> count() >= wanted ? "" : count() + " rows, last error: " + lastError,
+    Await.value(more + " further rows are acknowledged", () -> count() >= wanted ? "" : count() + " rows, last error: " + lastError(),
         String::isEmpty);
   }
 
   /** Asserts that the primary has all acknowledged rows. */
   public void assertKept() throws SQLException {
     Set<Integer> lost = new TreeSet<>(acknowledged);
-    try (Session session = cluster.connect()) {
+    try (Session session = checks.connect()) {
       session.rows("SELECT number FROM load").forEach(row -> lost.remove(Integer.parseInt(row.get(0))));
     }
     if (!lost.isEmpty()) {
@@ -191,7 +213,7 @@ public final class TableLoad {
   /** Asserts that the primary has no row whose client received an error, and that all errors are among the given SQLSTATEs. */
   public void assertNoEffectOfFailures(Set<String> expected) throws SQLException {
     Map<Integer, String> wrong = new TreeMap<>(failed);
-    try (Session session = cluster.connect()) {
+    try (Session session = checks.connect()) {
       Set<Integer> kept = new TreeSet<>();
       session.rows("SELECT number FROM load").forEach(row -> kept.add(Integer.parseInt(row.get(0))));
       wrong.entrySet().removeIf(row -> expected.contains(row.getValue()) && !kept.contains(row.getKey()));

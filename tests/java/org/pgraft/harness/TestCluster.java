@@ -145,6 +145,11 @@ public final class TestCluster implements AutoCloseable {
     return server;
   }
 
+  /** Adds a machine without a server to the network. */
+  TestNode addMachine(String name) {
+    return new TestNode(0, backend.host(name));
+  }
+
   private List<TestNode> createWaitingNodes(int count) throws Exception {
     List<TestNode> created = createNodes(count, TestNode::init);
     inParallel(created, node -> {

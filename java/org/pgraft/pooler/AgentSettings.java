@@ -1,0 +1,52 @@
+package org.pgraft.pooler;
+
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Properties;
+
+/**
+ * The settings that {@code pgraft_pooler setup} has written.
+ *
+ * @param name name of this pooler, for operators
+ * @param database database with the extension
+ * @param schema schema of the extension, as in SQL
+ * @param user role on the servers
+ * @param serverCa file with the authority of the servers' certificates; empty if they are not verified
+ * @param writePort port of the PgBouncer for the primary
+ * @param readPort port of the PgBouncer for the standbys
+ * @param maxLag a standby is used only if it has all commits that are older than this
+ */
+record AgentSettings(
+    String name, List<Address> servers, String database, String schema, String user, String password, String serverCa,
+    int writePort, int readPort, Duration maxLag) {
+  /** Reads a file in the format of {@link Properties}. */
+  static AgentSettings read(Path file) throws IOException {
+    final Properties values = new Properties();
+    try (Reader text = Files.newBufferedReader(file)) {
+      values.load(text);
+    }
+    return new AgentSettings(
+        value(values, "name"),
+        Arrays.stream(value(values, "servers").split(" +")).map(Address::parse).toList(),
+        value(values, "database"),
+        value(values, "schema"),
+        value(values, "user"),
+        value(values, "password"),
+        value(values, "server_ca"),
+        Integer.parseInt(value(values, "port")),
+        Integer.parseInt(value(values, "read_port")),
+        Duration.ofSeconds(Long.parseLong(value(values, "max_lag"))));
+  }
+
+  private static String value(Properties values, String name) throws IOException {
+    if (!values.containsKey(name)) {
+      throw new IOException("the setting \"" + name + "\" is missing");
+    }
+    return values.getProperty(name).strip();
+  }
+}

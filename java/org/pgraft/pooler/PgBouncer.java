@@ -1,0 +1,154 @@
+package org.pgraft.pooler;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Makes one PgBouncer follow a route. Each call compares what it shall do with what it does, so the agent and PgBouncer can restart at
+ * any time. The servers are in a file that PgBouncer's configuration includes.
+ *
+ * <p>Not thread-safe.
+ */
+final class PgBouncer {
+  private static final Pattern LINE = Pattern.compile("\\* = host=(\\S+) port=(\\d+)\n");
+  private static final long LOGINS_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Path socket;
+  private final Path file;
+  private final Log log;
+
+  private List<Address> servers = List.of();
+
+  /** Null while there is no connection. The following fields belong to the connection. */
+  private Console console;
+
+  private String version;
+
+  /** The route that PgBouncer follows; null if unknown. */
+  private List<Address> applied;
+
+  /** What a PgBouncer does. {@code drained}: it has no transaction on a certain server, and starts none. */
+  record Status(String version, boolean paused, int waitingClients, boolean drained) {}
+
+  /** @param directory contains the Unix socket, and the file with the servers */
+  PgBouncer(String name, int port, Path directory) throws IOException {
+    this.socket = directory.resolve(".s.PGSQL." + port);
+    this.file = directory.resolve(name + ".servers");
+    this.log = new Log(name);
+    final Matcher line = LINE.matcher(Files.exists(file) ? Files.readString(file) : "");
+    if (line.matches()) {
+      servers = Arrays.stream(line.group(1).split(",")).map(host -> new Address(host, Integer.parseInt(line.group(2)))).toList();
+    }
+  }
+
+  /** The servers that PgBouncer uses, or has used before its pause. */
+  List<Address> servers() {
+    return servers;
+  }
+
+  /**
+   * Sends new transactions to these servers, or holds them back if there is none. After an error, the next call tries again.
+   *
+   * @param urgent whether a server that is in use has failed, so that logins in progress may never end
+   */
+  void follow(List<Address> route, boolean urgent) {
+    try {
+      if (!route.isEmpty() && !route.equals(servers)) {
+        write(route);
+      }
+      // PgBouncer starts when the file exists.
+      if (!route.equals(applied) && !servers.isEmpty()) {
+        apply(route, urgent);
+      }
+    } catch (IOException e) {
+      failed(e);
+    }
+  }
+
+  /** PgBouncer accepts an empty file, and would then refuse all clients. So the file is replaced in one step. */
+  private void write(List<Address> route) throws IOException {
+    final Path next = file.resolveSibling(file.getFileName() + ".new");
+    final String hosts = route.stream().map(Address::host).collect(Collectors.joining(","));
+    Files.writeString(next, "* = host=" + hosts + " port=" + route.get(0).port() + "\n");
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    servers = route;
+  }
+
+  private void apply(List<Address> route, boolean urgent) throws IOException {
+    connect();
+    if (!urgent) {
+      awaitLogins();
+    }
+    if (route.isEmpty()) {
+      console.pause();
+    } else {
+      console.reload();
+      // PgBouncer logs a needless RESUME as an error.
+      if (applied == null || applied.isEmpty()) {
+        console.resume();
+      }
+    }
+    applied = route;
+    log.change(route.isEmpty() ? "new transactions wait" : "new transactions use " + route);
+  }
+
+  /** PAUSE and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next login succeeds. */
+  private void awaitLogins() throws IOException {
+    final long begin = System.nanoTime();
+    console.stopGrowth();
+    while (console.servers().starting() > 0 && System.nanoTime() - begin < LOGINS_NANOS) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+    }
+  }
+
+  /**
+   * Returns nothing if PgBouncer does not answer.
+   *
+   * @param closing the server for {@link Status#drained}, if one waits for that
+   */
+  Optional<Status> status(Optional<Address> closing) {
+    if (servers.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      connect();
+      final boolean paused = List.of().equals(applied);
+      return Optional.of(new Status(version, paused, console.waitingClients(), closing.isPresent() && isDrained(closing.get(), paused)));
+    } catch (IOException e) {
+      failed(e);
+      return Optional.empty();
+    }
+  }
+
+  private boolean isDrained(Address server, boolean paused) throws IOException {
+    final Console.Servers open = console.servers();
+    return servers.contains(server) ? paused && open.active() == 0 : open.obsolete() == 0;
+  }
+
+  private void connect() throws IOException {
+    if (console == null) {
+      console = new Console(socket);
+      version = console.version();
+    }
+  }
+
+  /** A PgBouncer that has restarted is not paused any more. */
+  private void failed(IOException error) {
+    log.change("could not control PgBouncer: " + error.getMessage());
+    if (console != null) {
+      console.close();
+    }
+    console = null;
+    applied = null;
+  }
+}

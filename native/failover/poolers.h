@@ -1,0 +1,25 @@
+/* Connection poolers that follow the primary; see poolers.c. */
+#ifndef PGRAFT_POOLERS_H
+#define PGRAFT_POOLERS_H
+
+#include "shmem/pooler_page.h"
+
+/* For what a pooler can use this server. */
+typedef enum PgraftPoolerState
+{
+	PGRAFT_POOLER_UNAVAILABLE,
+	PGRAFT_POOLER_CLOSING,
+	PGRAFT_POOLER_STANDBY,
+	PGRAFT_POOLER_PRIMARY
+} PgraftPoolerState;
+
+/* Any process. */
+extern PgraftPoolerState pgraft_poolers_state(void);
+extern int	pgraft_poolers_limit_seconds(void);
+
+/* The worker. */
+extern void pgraft_poolers_round(void);
+extern bool pgraft_poolers_drain(void);
+extern void pgraft_poolers_resume(void);
+
+#endif							/* PGRAFT_POOLERS_H */

@@ -1,0 +1,161 @@
+/*
+ * pooler_funcs.c
+ *	  SQL functions for the agents of connection poolers; see failover/poolers.c.
+ *
+ * They only use shared memory, so they also work on a server that is fenced.
+ */
+#include "prelude.h"
+
+/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
+#undef ENABLE_GSS
+
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "funcapi.h"
+#include "libpq/libpq-be.h"
+#include "utils/builtins.h"
+#include "utils/pg_lsn.h"
+#include "utils/timestamp.h"
+
+#include "failover/poolers.h"
+#include "failover/postmaster_status.h"
+#include "guc.h"
+#include "shmem/events.h"
+#include "shmem/shared.h"
+#include "shmem/status.h"
+#include "shmem/text.h"
+#include "sql/rows.h"
+#include "sql/session_wait.h"
+
+PG_FUNCTION_INFO_V1(pgraft_pooler_poll);
+PG_FUNCTION_INFO_V1(pgraft_poolers);
+
+/* In the order of PgraftPoolerState. */
+static const char *const state_names[] = {"unavailable", "closing", "standby", "primary"};
+
+/* The request to pause that this session has last returned, 0: none. */
+static int64 known_closing_ns = 0;
+
+static PgraftPooler *
+own_entry(void)
+{
+	return &pgraft_pooler_page()->entries[PGRAFT_MY_PROCNO];
+}
+
+/* before_shmem_exit callback */
+static void
+leave(int code, Datum argument)
+{
+	own_entry()->pid = 0;
+}
+
+/* Copies an argument to a field of PgraftPooler.  Null is an empty text. */
+static void
+copy_argument(char *field, FunctionCallInfo fcinfo, int number, const char *name)
+{
+	PgraftBytes value = PG_ARGISNULL(number) ? PGRAFT_NO_BYTES : pgraft_value_argument(fcinfo, number, PGRAFT_TEXT, name);
+
+	if (value.len >= PGRAFT_POOLER_TEXT_SIZE)
+		ereport(ERROR,
+				(errcode(ERRCODE_NAME_TOO_LONG),
+				 errmsg("%s of the pooler is too long", name),
+				 errdetail("The limit is %d bytes.", PGRAFT_POOLER_TEXT_SIZE - 1)));
+	if (value.len > 0)
+		memcpy(field, value.data, value.len);
+}
+
+static void
+record_report(FunctionCallInfo fcinfo)
+{
+	PgraftPooler report = {.pid = MyProcPid};
+
+	pgraft_not_null(fcinfo, 0, "name");
+	copy_argument(report.name, fcinfo, 0, "name");
+	copy_argument(report.version, fcinfo, 3, "version");
+	if (!pgraft_failover_enabled || MyProcPort == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("a pooler needs a client session on a server with failover"),
+				 errhint("Set pgraft.failover to on.")));
+	strlcpy(report.address, MyProcPort->remote_host, sizeof(report.address));
+	report.reported_ms = (GetCurrentTimestamp() - pgraft_timestamp(0)) / 1000;
+	report.drained_for = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2) ? known_closing_ns : 0;
+	report.paused = !PG_ARGISNULL(4) && PG_GETARG_BOOL(4);
+	report.waiting_clients = PG_ARGISNULL(5) ? -1 : Max(PG_GETARG_INT32(5), -1);
+	if (own_entry()->pid == 0)
+		before_shmem_exit(leave, (Datum) 0);
+	*own_entry() = report;
+}
+
+/* Waits at most for a second until the state is not the known one, and returns the state. */
+static PgraftPoolerState
+await_change(FunctionCallInfo fcinfo, const char *known)
+{
+	int64		deadline_ns = pgraft_boottime() + PGRAFT_NS_PER_S;
+
+	for (;;)
+	{
+		PgraftPoolerState state;
+		int64		closing_ns;
+
+		pgraft_events_arm();
+		state = pgraft_poolers_state();
+		closing_ns = state == PGRAFT_POOLER_CLOSING ? PGRAFT_READ(pgraft_pooler_page()->closing_ns) : 0;
+		if (strcmp(known, state_names[state]) != 0 || closing_ns != known_closing_ns ||
+			!pgraft_session_wait(fcinfo, deadline_ns))
+		{
+			known_closing_ns = closing_ns;
+			return state;
+		}
+	}
+}
+
+Datum
+pgraft_pooler_poll(PG_FUNCTION_ARGS)
+{
+	PgraftRow	row = {.columns = 0};
+	PgraftPoolerState state;
+	TimeLineID	timeline;
+	XLogRecPtr	position;
+
+	pgraft_require_preload();
+	record_report(fcinfo);
+	InitMaterializedSRF(fcinfo, 0);
+	state = await_change(fcinfo, PG_ARGISNULL(1) ? "" : text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	/* A smart shutdown would wait for this session for ever. */
+	if (!pgraft_server_accepts_connections())
+		ereport(FATAL,
+				(errcode(ERRCODE_ADMIN_SHUTDOWN),
+				 errmsg("terminating connection because the server is being stopped")));
+	position = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
+	pgraft_row_add_text(&row, state_names[state], true);
+	pgraft_row_add_bigint(&row, timeline, true);
+	pgraft_row_add(&row, LSNGetDatum(position), true);
+	pgraft_row_emit(fcinfo, &row);
+	return (Datum) 0;
+}
+
+Datum
+pgraft_poolers(PG_FUNCTION_ARGS)
+{
+	PgraftRow	row = {.columns = 0};
+
+	pgraft_require_preload();
+	InitMaterializedSRF(fcinfo, 0);
+	for (int i = 0; i < pgraft_pooler_page()->count; i++)
+	{
+		PgraftPooler pooler = pgraft_pooler_page()->entries[i];
+
+		if (pooler.pid == 0)
+			continue;
+		pgraft_row_add_text(&row, pgraft_lossy_text(pooler.name, sizeof(pooler.name)), true);
+		pgraft_row_add_text(&row, pgraft_lossy_text(pooler.address, sizeof(pooler.address)), true);
+		pgraft_row_add_text(&row, pgraft_lossy_text(pooler.version, sizeof(pooler.version)), pooler.version[0] != '\0');
+		pgraft_row_add(&row, BoolGetDatum(pooler.paused != 0), true);
+		pgraft_row_add_int(&row, (int32) pooler.waiting_clients, pooler.waiting_clients >= 0);
+		pgraft_row_add_time(&row, pooler.reported_ms, true);
+		pgraft_row_add_int(&row, (int32) pooler.pid, true);
+		pgraft_row_emit(fcinfo, &row);
+	}
+	return (Datum) 0;
+}
