@@ -1,9 +1,10 @@
 # shellcheck shell=bash
 # The command doctor. It checks each server in $DIR or each server of --dsn, and then what the leader knows about the other
-# members. cluster_checks.sh has the checks of single servers. Sourced by pgraft_cluster.
+# members. cluster_checks.sh has the checks of single servers, and cluster_poolers.sh those of poolers. Sourced by pgraft_cluster.
 # shellcheck disable=SC2004 # the keys of DSN_OF and SCHEMA_OF are names
 
 declare -a FINDINGS=() # problem and hint alternate
+declare -a NOTES=()    # advice that does not change the exit status
 declare -a SERVERS=()  # the servers of --dsn
 declare -a WITNESSES=()
 declare -A FACTS_OF=() PROBLEMS_OF=() FAILOVER_ON=() # by node name: output of inspect, pgraft.problem, and pgraft.failover
@@ -21,6 +22,15 @@ add_problem() { # add_problem PROBLEM HINT: two checks can find the same problem
 	done
 	FINDINGS+=("$1" "$2")
 	[ "$FORMAT" = json ] || printf '%s%s%s\n  %s\n' "$YELLOW" "$1" "$PLAIN" "$2"
+}
+
+add_note() { # add_note TEXT: not in a job. Several servers can give the same note
+	local note
+	for note in ${NOTES[@]+"${NOTES[@]}"}; do
+		[ "$note" != "$1" ] || return 0
+	done
+	NOTES+=("$1")
+	[ "$FORMAT" = json ] || echo "note: $1"
 }
 
 # log_of NODE, configuration_of NODE: for hints, the command or file to use; with --dsn, a description
@@ -436,6 +446,7 @@ command_doctor() {
 		if [ "${FAILOVER_ON[$node]}" = on ]; then
 			begin "the connections of $node" check_replication "$node"
 			begin "the archiving of $node" check_archiving "$node"
+			begin "the poolers of $node" quick "$node" "$POOLERS_QUERY"
 			begin "the settings of $node" check_catalog "$node" "$(settings_query)" "$RESTART_QUERY" "$FILES_QUERY" "${STANDBY_QUERIES[@]}"
 			begin "the service of $node" check_restart "$node"
 		else
@@ -450,9 +461,11 @@ command_doctor() {
 	done
 	finish_jobs
 	[ ${#answering[@]} -eq 0 ] || check_settings "${answering[@]}"
+	check_poolers ${answering[@]+"${answering[@]}"}
 	[ -n "$DSN" ] || check_certificates
 	if [ "$FORMAT" = json ]; then
-		jq -cn '{command: "doctor", findings: [$ARGS.positional | range(0; length; 2) as $i | {what: .[$i], hint: .[$i + 1]}]}' \
+		jq -cn '{command: "doctor", findings: [$ARGS.positional | range(0; length; 2) as $i | {what: .[$i], hint: .[$i + 1]}],
+			notes: ($notes | split("\n"))}' --arg notes "$(printf '%s\n' ${NOTES[@]+"${NOTES[@]}"})" \
 			--args ${FINDINGS[@]+"${FINDINGS[@]}"}
 	elif [ ${#FINDINGS[@]} -eq 0 ]; then
 		echo "no problems found on ${all[*]-}${WITNESSES[*]+ ${WITNESSES[*]}}"

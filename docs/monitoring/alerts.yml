@@ -71,6 +71,13 @@ groups:
         annotations:
           summary: 'The standby {{ $labels.instance }} is far behind the primary'
           description: Check its disk, and sessions that block replay.
+      - alert: PgraftPoolerNotReady
+        expr: max by (job, pooler) (pgraft_pooler_paused + 1 - pgraft_pooler_up) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The pooler {{ $labels.pooler }} of {{ $labels.job }} is paused or does not respond'
+          description: Its clients may not reach the primary. pgraft_cluster doctor says what to do.
       - alert: PgraftMemberUnreachable
         expr: min by (job, node) (pgraft_peer_reachable) == 0
         for: 1m

@@ -249,3 +249,20 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="PgraftSettingsRefused"}', value: 1}
+
+  # one pooler pauses for a switchover, one remains paused, and one does not respond
+  - interval: 1m
+    input_series:
+      [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
+       {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app1"}', values: '1x90'},
+       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app1"}', values: '0x19 1 0x69'},
+       {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app2"}', values: '1x90'},
+       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app2"}', values: '0x20 1x70'},
+       {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app3"}', values: '1x20 0x70'},
+       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app3"}', values: '0x90'}]
+    promql_expr_test:
+      - {eval_time: 20m, expr: *firing}
+      - eval_time: 40m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="PgraftPoolerNotReady"}', value: 2}

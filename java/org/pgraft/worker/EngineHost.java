@@ -72,6 +72,7 @@ final class EngineHost {
   private final LeaseWord lease;
   private final WatchBell bell;
   private final FailoverPage failover;
+  private final PoolerPage poolers;
   private final SlotTable.Handler handler = this::handle;
   private final AtomicBoolean mustRestart = new AtomicBoolean();
   private final Queue<Runnable> afterPublish = new ConcurrentLinkedQueue<>();
@@ -104,6 +105,7 @@ final class EngineHost {
     this.lease = new LeaseWord(memory, layout, server::boottimeNanos, System::currentTimeMillis);
     this.bell = new WatchBell(memory, server::wakeWorker);
     this.failover = new FailoverPage(memory, layout, server::wakeWorker);
+    this.poolers = new PoolerPage(memory, layout);
   }
 
   void boot(List<String> lines) {
@@ -131,7 +133,7 @@ final class EngineHost {
         new Engine(
             settings, credentials, new Host(failover, lease, server::boottimeNanos, this::changed, bell::ring, this::reportEvent));
     pauses = PauseWatch.ofThisJvm(engine.latencies());
-    metrics = new HttpPages(settings.metrics(), page, engine, failover, server::boottimeNanos);
+    metrics = new HttpPages(settings.metrics(), page, engine, failover, poolers, server::boottimeNanos);
     EngineThreads.daemon("pgraft-boot", this::start).start();
   }
 

@@ -5,6 +5,8 @@ import io.prometheus.client.CounterMetricFamily;
 import io.prometheus.client.GaugeMetricFamily;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EngineStatus;
@@ -14,6 +16,7 @@ import org.pgraft.common.EngineStatus.StoreStatus;
 import org.pgraft.engine.Engine;
 import org.pgraft.failover.ServerHealth;
 import org.pgraft.failover.ServerState;
+import org.pgraft.worker.PoolerPage.Pooler;
 
 /**
  * The metrics of the engine, computed when Prometheus reads them. {@code docs/reference/metrics.md} describes them. Unknown
@@ -27,13 +30,15 @@ final class EngineMetrics extends Collector {
 
   private final Engine engine;
   private final FailoverPage failover;
+  private final PoolerPage poolers;
   private final BootClock clock;
   private final BooleanSupplier settingsRefused;
 
   /** @param settingsRefused whether the last reload found an invalid setting */
-  EngineMetrics(Engine engine, FailoverPage failover, BootClock clock, BooleanSupplier settingsRefused) {
+  EngineMetrics(Engine engine, FailoverPage failover, PoolerPage poolers, BootClock clock, BooleanSupplier settingsRefused) {
     this.engine = engine;
     this.failover = failover;
+    this.poolers = poolers;
     this.clock = clock;
     this.settingsRefused = settingsRefused;
   }
@@ -47,7 +52,10 @@ final class EngineMetrics extends Collector {
     addLog(metrics, status);
     addStore(metrics, status.store());
     addMembers(metrics, status);
-    engine.serverHealth().ifPresent(server -> addServer(metrics, server));
+    engine.serverHealth().ifPresent(server -> {
+      addServer(metrics, server);
+      addPoolers(metrics);
+    });
     addGauge(
         metrics,
         "pgraft_certificate_expiry_timestamp_seconds",
@@ -177,6 +185,28 @@ final class EngineMetrics extends Collector {
         "pgraft_primary_outage_seconds",
         "Time without a primary at the last election; NaN if unknown.",
         server.election().map(last -> ifKnown(last.outageMillis()) / MILLIS).orElse(Double.NaN));
+  }
+
+  /** Prometheus rejects two samples with the same labels. So of several agents with one name, the latest report counts. */
+  private void addPoolers(List<MetricFamilySamples> metrics) {
+    final Map<String, Pooler> latest = new TreeMap<>();
+    for (Pooler pooler : poolers.read()) {
+      latest.merge(pooler.name(), pooler, (one, other) -> one.reportedMillis() > other.reportedMillis() ? one : other);
+    }
+    final List<String> labels = List.of("pooler");
+    final GaugeMetricFamily up =
+        new GaugeMetricFamily("pgraft_pooler_up", "1 if the agent of the pooler still reports, and reaches the pooler.", labels);
+    final GaugeMetricFamily paused =
+        new GaugeMetricFamily("pgraft_pooler_paused", "1 if the pooler holds back new transactions for the primary.", labels);
+    final GaugeMetricFamily waiting =
+        new GaugeMetricFamily("pgraft_pooler_waiting_clients", "Clients that wait in the pooler; NaN if unknown.", labels);
+    latest.forEach((name, pooler) -> {
+      up.addMetric(List.of(name), pooler.isUp(System.currentTimeMillis()) ? 1 : 0);
+      paused.addMetric(List.of(name), pooler.paused() ? 1 : 0);
+      waiting.addMetric(List.of(name), ifKnown(pooler.waitingClients()));
+    });
+    addGauge(metrics, "pgraft_poolers", "Connection poolers whose agents are connected to this server.", latest.size());
+    metrics.addAll(List.of(up, paused, waiting));
   }
 
   private static double ifKnown(long value) {

@@ -31,6 +31,7 @@ final class HttpPages implements AutoCloseable {
   private final StatusPage page;
   private final Engine engine;
   private final FailoverPage failover;
+  private final PoolerPage poolers;
   private final BootClock clock;
   private volatile MetricsServer server;
   private volatile String token = "";
@@ -38,11 +39,12 @@ final class HttpPages implements AutoCloseable {
   private HttpsCertificate certificate;
   private boolean tried;
 
-  HttpPages(MetricsSettings settings, StatusPage page, Engine engine, FailoverPage failover, BootClock clock) {
+  HttpPages(MetricsSettings settings, StatusPage page, Engine engine, FailoverPage failover, PoolerPage poolers, BootClock clock) {
     this.settings = settings;
     this.page = page;
     this.engine = engine;
     this.failover = failover;
+    this.poolers = poolers;
     this.clock = clock;
   }
 
@@ -69,9 +71,9 @@ final class HttpPages implements AutoCloseable {
                   new InetSocketAddress(settings.address(), settings.port()),
                   Optional.ofNullable(certificate).map(HttpsCertificate::context),
                   () -> token),
-              new EngineMetrics(engine, failover, clock, () -> settingsRefused),
+              new EngineMetrics(engine, failover, poolers, clock, () -> settingsRefused),
               this::health,
-              new StatusData(engine)::json,
+              new StatusData(engine, poolers)::json,
               engine.latencies());
       page.metrics(MetricsState.SERVING, (certificate == null ? "http://" : "https://") + where + "/metrics");
     } catch (ConfigException e) {

@@ -13,11 +13,12 @@ import java.nio.ByteOrder;
  * @param leases offset of the history of the leader lease
  * @param members offset of the members
  * @param failover offset of the state of failover
+ * @param poolers offset of the reports of connection poolers
  * @param firstSlot offset of the first slot
  * @param firstLarge offset of the first large buffer
  */
 record SharedLayout(
-    int slots, int largeBuffers, int largeBytes, int status, int leases, int members, int failover,
+    int slots, int largeBuffers, int largeBytes, int status, int leases, int members, int failover, int poolers,
     int firstSlot, int firstLarge) {
   /** Offset of the bitmap of slots with a new request. */
   static final int READY = 80;
@@ -26,6 +27,7 @@ record SharedLayout(
   static final int SLOT_BYTES = 8192;
 
   private static final int FAILOVER = 1192;
+  private static final int POOLERS = 1200;
   private static final long MAGIC = 0x5047524146543031L;
   private static final int VERSION = 11;
 
@@ -47,6 +49,7 @@ record SharedLayout(
         Math.toIntExact(header.getLong(40)),
         Math.toIntExact(header.getLong(48)),
         Math.toIntExact(header.getLong(FAILOVER)),
+        Math.toIntExact(header.getLong(POOLERS)),
         Math.toIntExact(header.getLong(56)),
         Math.toIntExact(header.getLong(64)));
   }

@@ -23,6 +23,7 @@ import org.pgraft.failover.ServerStatus;
 import org.pgraft.failover.ServerStatus.Role;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.metrics.Json;
+import org.pgraft.worker.PoolerPage.Pooler;
 
 /**
  * The data of the status page, computed when it is read. {@code docs/reference/metrics.md} describes it. Unknown values are
@@ -30,7 +31,7 @@ import org.pgraft.metrics.Json;
  *
  * <p>Threads: those of the metrics server.
  */
-record StatusData(Engine engine) {
+record StatusData(Engine engine, PoolerPage poolers) {
   /** How long a reader waits for the leader. */
   private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -59,6 +60,7 @@ record StatusData(Engine engine) {
     page.put("paused", now.map(Now::paused).orElse(null));
     page.put("members", members(status, now));
     page.put("elections", latest(failover.elections()));
+    page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
     return Json.encode(page) + "\n";
   }
 
@@ -130,6 +132,20 @@ record StatusData(Engine engine) {
       latest.add(0, fields);
     }
     return latest;
+  }
+
+  /** The columns of {@code pgraft.poolers}, and whether the pooler is up. */
+  private static Map<String, Object> pooler(Pooler pooler) {
+    final Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("name", pooler.name());
+    fields.put("address", pooler.address());
+    fields.put("version", pooler.version().isEmpty() ? null : pooler.version());
+    fields.put("paused", pooler.paused());
+    fields.put("waiting_clients", pooler.waitingClients() < 0 ? null : pooler.waitingClients());
+    fields.put("reported_at", time(pooler.reportedMillis()));
+    fields.put("pid", pooler.pid());
+    fields.put("up", pooler.isUp(System.currentTimeMillis()));
+    return fields;
   }
 
   private static String time(long millis) {

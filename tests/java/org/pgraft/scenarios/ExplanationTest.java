@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -163,5 +164,27 @@ final class ExplanationTest extends ClusterTest {
     }
     assertFalse(found.contains("plpgsql"), found);
     primary.rows("DROP FUNCTION only_here()");
+  }
+
+  @Test
+  void when_poolers_have_problems_then_the_doctor_names_them(FailoverCluster cluster) throws Exception {
+    TestNode primary = cluster.primary();
+    ClusterTool all = ClusterTool.throughEach(cluster.nodes());
+    try (Session silent = primary.connect(); Session paused = primary.connect(); Session alone = primary.connect()) {
+      silent.run("SELECT pgraft_pooler_poll(?, version => 'PgBouncer 1.21.0')", "a|b\nc");
+      List<String> expected = new ArrayList<>(List.of(
+          primary.name() + ": the agent of the pooler a?b?c has not reported for more than 5 seconds",
+          "the pooler web is paused, although there is a primary",
+          "the agent of the pooler batch does not reach its PgBouncer"));
+      cluster.standbys().forEach(standby -> expected.add("the pooler web is not connected to " + standby.name()));
+      String found = Await.value("the doctor finds " + expected, () -> {
+        paused.run("SELECT pgraft_pooler_poll('web', version => 'PgBouncer 1.18.0', paused => true)");
+        alone.run("SELECT pgraft_pooler_poll('batch')");
+        return all.run("--json", "doctor").text();
+      }, json -> ClusterTool.jq(".findings[].what", json).lines().toList().containsAll(expected));
+      assertFalse(found.contains("not connected to " + primary.name()), found);
+      assertEquals("the pooler web uses PgBouncer 1.18.0. Prepared statements need 1.21 or later.", ClusterTool.jq(".notes[]", found));
+    }
+    Await.value("the poolers have left", () -> all.run("doctor").text(), text -> !text.contains("pooler"));
   }
 }

@@ -1,6 +1,7 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonArray;
@@ -22,6 +23,7 @@ import org.pgraft.harness.Browser;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.Prometheus;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
 /** The status page of the metrics port and its data, during failovers. */
@@ -59,6 +61,7 @@ final class LiveStatusTest extends ClusterTest {
             && data.get("primary").getAsString().equals(cluster.primary().name());
       });
     }
+    assertPoolersAreShown(cluster.primary());
 
     TestNode lost = cluster.primary();
     cluster.kill(lost);
@@ -84,6 +87,18 @@ final class LiveStatusTest extends ClusterTest {
       assertTrue(member.getAsJsonObject().get("role").isJsonNull(), alone::toString);
     }
     assertEquals(elections, alone.getAsJsonArray("elections").size());
+  }
+
+  private void assertPoolersAreShown(TestNode node) throws Exception {
+    assertEquals(new JsonArray(), read(node).getAsJsonArray("poolers"));
+    try (Session first = node.connect(); Session second = node.connect()) {
+      first.run("SELECT pgraft_pooler_poll(?)", "a\"b\\c\nd");
+      second.run("SELECT pgraft_pooler_poll('web', version => 'PgBouncer 1.24.1', paused => true, waiting_clients => 7)");
+      assertEquals(view(node, """
+          SELECT json_agg(to_jsonb(p) || jsonb_build_object('reported_at',
+            to_char(reported_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')) ORDER BY name) FROM pgraft.poolers p"""),
+          without("up", read(node).getAsJsonArray("poolers")));
+    }
   }
 
   private JsonObject read(TestNode node) throws Exception {
@@ -129,8 +144,16 @@ final class LiveStatusTest extends ClusterTest {
       assertEquals("heading " + lost.name() + ": primary",
           browser.accessible("#members > li:nth-child(" + lost.number() + ") h3"));
       assertTrue(browser.accessible("#summary").startsWith("status"), "screen readers announce changes");
-      assertReadable(browser, 1280, 800);
-      assertReadable(browser, 360, 740);
+      assertFalse(browser.text().contains("Poolers"));
+      try (Session agent = shown.connect()) {
+        Await.until("the page shows a pooler, and its name as text", () -> {
+          agent.run("SELECT pgraft_pooler_poll('<b>web</b>', version => 'PgBouncer 1.24.1', paused => true, waiting_clients => 7)");
+          return browser.text().contains("<b>web</b>\tpaused\t7");
+        });
+        awaitText(browser, "<b>web</b>\tno report since");
+        assertReadable(browser, 1280, 800);
+        assertReadable(browser, 360, 740);
+      }
 
       cluster.kill(lost);
       TestNode next = Await.value("another server takes over", cluster::primary, found -> !found.equals(lost));

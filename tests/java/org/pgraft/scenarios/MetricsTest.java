@@ -165,12 +165,34 @@ class MetricsTest extends ClusterTest {
     assertEquals(next.number("SELECT max(epoch) FROM pgraft.failover_history"), page.get("pgraft_primary_epoch"));
     assertEquals(0, page.get("pgraft_failover_paused"));
     assertTrue(page.containsKey("pgraft_primary_elected_timestamp_seconds{reason=\"lost\",}"), page::toString);
+    assertEquals(0, page.get("pgraft_poolers"));
     assertDescribed(page);
+    assertPoolersAreShown(next, "http://" + next.host().address() + ":" + port + "/metrics");
     cluster.start(first);
     awaitPassing(cluster, port, "/replica", Set.copyOf(cluster.cluster().others(next)));
     awaitPassing(cluster, port, "/leader", Set.of(next));
     Await.until("the old primary has caught up", () ->
         read("http://" + first.host().address() + ":" + port + "/metrics").get("pgraft_standby_lag_bytes") == 0);
+  }
+
+  private static void assertPoolersAreShown(TestNode node, String where) throws Exception {
+    String report = "SELECT pgraft_pooler_poll(?, version => ?, paused => ?, waiting_clients => ?::int)";
+    try (Session old = node.connect(); Session again = node.connect(); Session strange = node.connect()) {
+      old.run(report, "app", null, false, null);
+      strange.run(report, "a\"b\\c\nd", null, false, null);
+      Map<String, Double> page = Await.value("the latest report of a name counts", () -> {
+        again.run(report, "app", "PgBouncer 1.24.1", true, 7);
+        return read(where);
+      }, found -> found.get("pgraft_pooler_up{pooler=\"app\",}") == 1);
+      assertEquals(2, page.get("pgraft_poolers"));
+      assertEquals(1, page.get("pgraft_pooler_paused{pooler=\"app\",}"));
+      assertEquals(7, page.get("pgraft_pooler_waiting_clients{pooler=\"app\",}"));
+      String escaped = "{pooler=\"a\\\"b\\\\c\\nd\",}";
+      assertEquals(0, page.get("pgraft_pooler_up" + escaped));
+      assertEquals(Double.NaN, page.get("pgraft_pooler_waiting_clients" + escaped));
+      assertDescribed(page);
+    }
+    Await.until("the poolers have left", () -> read(where).get("pgraft_poolers") == 0);
   }
 
   @Test

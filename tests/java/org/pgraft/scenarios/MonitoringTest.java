@@ -20,6 +20,7 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Load;
 import org.pgraft.harness.Panel;
 import org.pgraft.harness.Prometheus;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
@@ -38,7 +39,8 @@ final class MonitoringTest extends ClusterTest {
     servers.form();
     // the leadership is transferred to the node of the primary, which would delay the load
     Await.until("the primary leads", () -> servers.primary().leads());
-    try (Prometheus prometheus = Prometheus.start(targets, directory)) {
+    try (Prometheus prometheus = Prometheus.start(targets, directory); Session agent = cluster.node(1).connect()) {
+      agent.run("SELECT pgraft_pooler_poll('app')");
       Load load = Load.during(cluster.nodes(), 2, writing -> {
         for (String query : rules()) {
           Await.until("the rule has data: " + query, () -> prometheus.hasData(query));

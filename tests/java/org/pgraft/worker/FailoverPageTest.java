@@ -17,7 +17,7 @@ final class FailoverPageTest {
   private final SharedHeader c = new SharedHeader();
   private final ByteBuffer memory = ByteBuffer.allocateDirect(c.size("PgraftFailover")).order(ByteOrder.nativeOrder());
   private final FailoverPage page =
-      new FailoverPage(new SharedMemory(memory), new SharedLayout(0, 0, 0, 0, 0, 0, 0, 0, 0), () -> {});
+      new FailoverPage(new SharedMemory(memory), new SharedLayout(0, 0, 0, 0, 0, 0, 0, 0, 0, 0), () -> {});
 
   private void assertField(String name, int offset) {
     assertEquals(c.offset("PgraftFailover." + name), offset, name);

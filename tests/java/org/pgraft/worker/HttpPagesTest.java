@@ -34,7 +34,8 @@ final class HttpPagesTest {
             true, "127.0.0.1", 0, Optional.of(shown.certificate()), Optional.of(shown.key()), Optional.of(token));
     final StatusPage status = new StatusPage(area.shared(), area.layout());
     final FailoverPage failover = new FailoverPage(area.shared(), area.layout(), () -> {});
-    try (HttpPages page = new HttpPages(settings, status, engine(), failover, () -> 0)) {
+    final PoolerPage poolers = new PoolerPage(area.shared(), area.layout());
+    try (HttpPages page = new HttpPages(settings, status, engine(), failover, poolers, () -> 0)) {
       page.open();
       assertEquals(MetricsState.SERVING.ordinal(), area.status("metrics_state"), area.statusText("metrics_message"));
       assertEquals("", errors(page, settings));

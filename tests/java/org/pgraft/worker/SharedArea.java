@@ -10,6 +10,7 @@ final class SharedArea {
   static final int SLOTS = 70;
 
   static final int LARGE_BUFFERS = 2;
+  static final int POOLERS = 3;
 
   /** Gaps between the parts. Their offsets must be read from the header, not computed from the sizes. */
   private static final int GAP = 4096;
@@ -19,6 +20,7 @@ final class SharedArea {
   private final int status;
   private final int leases;
   private final int members;
+  private final int poolers;
   private final int slots;
   private final int large;
 
@@ -26,7 +28,8 @@ final class SharedArea {
     status = c.size("PgraftShared") + GAP;
     leases = status + c.size("PgraftStatus") + GAP;
     members = leases + c.size("PgraftLeaseHistory") + GAP;
-    slots = members + c.size("PgraftMember") * (int) c.constant("PGRAFT_MEMBERS_MAX") + GAP;
+    poolers = members + c.size("PgraftMember") * (int) c.constant("PGRAFT_MEMBERS_MAX") + GAP;
+    slots = poolers + c.size("PgraftPoolerPage") + c.size("PgraftPooler") * POOLERS + GAP;
     large = slots + c.size("PgraftSlot") * SLOTS + GAP;
     final int total = large + largeBytes() * LARGE_BUFFERS;
     memory = ByteBuffer.allocateDirect(total).order(ByteOrder.nativeOrder());
@@ -39,9 +42,11 @@ final class SharedArea {
     header("off_status", status);
     header("off_lease_history", leases);
     header("off_members", members);
+    header("off_poolers", poolers);
     header("off_slots", slots);
     header("off_large", large);
     header("total", total);
+    memory.putLong(poolers + c.offset("PgraftPoolerPage.count"), POOLERS);
   }
 
   void header(String field, long value) {
@@ -84,6 +89,11 @@ final class SharedArea {
   /** The offset of a field of a member. */
   int member(int number, String field) {
     return members + number * c.size("PgraftMember") + c.offset("PgraftMember." + field);
+  }
+
+  /** The offset of a field of a pooler. */
+  int pooler(int number, String field) {
+    return poolers + c.offset("PgraftPoolerPage.entries") + number * c.size("PgraftPooler") + c.offset("PgraftPooler." + field);
   }
 
   long leasesCounted() {

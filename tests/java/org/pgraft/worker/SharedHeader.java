@@ -5,13 +5,14 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The constants and structs of {@code native/shmem/shared.h} and {@code events.h}, with the layout of a 64-bit C compiler. Tests
- * take offsets from here, so they detect a change on one side only.
+ * The constants and structs of the shared memory in {@code native/shmem}, with the layout of a 64-bit C compiler. Tests take
+ * offsets from here, so they detect a change on one side only.
  */
 final class SharedHeader {
   private static final Pattern COMMENT = Pattern.compile("/\\*.*?\\*/", Pattern.DOTALL);
@@ -22,7 +23,7 @@ final class SharedHeader {
       Pattern.compile("typedef struct (\\w+)\\s*\\{(.*?)\\}\\s*\\1;", Pattern.DOTALL);
   private static final Pattern FIELD = Pattern.compile("(\\w+)\\s+(\\w+)(?:\\[([^\\]]+)\\])?;");
 
-  private final Map<String, Long> constants = new HashMap<>();
+  private final Map<String, Long> constants = new HashMap<>(Map.of("FLEXIBLE_ARRAY_MEMBER", 0L));
   private final Map<String, Integer> offsets = new HashMap<>();
   private final Map<String, Integer> sizes =
       new HashMap<>(
@@ -32,15 +33,15 @@ final class SharedHeader {
   private final Map<String, Integer> alignments = new HashMap<>(sizes);
 
   SharedHeader() {
-    final String text;
+    final StringBuilder source = new StringBuilder();
     try {
-      final Path folder = Path.of("native/shmem");
-      text =
-          COMMENT.matcher(Files.readString(folder.resolve("shared.h")) + Files.readString(folder.resolve("events.h")))
-              .replaceAll("");
+      for (String file : List.of("shared.h", "events.h", "pooler_page.h")) {
+        source.append(Files.readString(Path.of("native/shmem", file)));
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    final String text = COMMENT.matcher(source).replaceAll("");
     NUMBER.matcher(text).results().forEach(found -> constants.put(found.group(1), Long.decode(found.group(2))));
     ENUMERATOR.matcher(text).results().forEach(found -> constants.put(found.group(1), Long.decode(found.group(2))));
     STRUCT.matcher(text).results().forEach(found -> layOut(found.group(1), found.group(2)));
