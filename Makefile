@@ -174,7 +174,7 @@ matrix: ## build and test with all versions of PostgreSQL and Java, in container
 lint: ## check the scripts and the man pages
 	shellcheck -x -P scripts $(filter-out scripts/cluster_%.sh scripts/completion,$(wildcard scripts/*)) scripts/completion/* \
 		.ci/run tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh tests/pooler/pgbench packaging/container/entrypoint \
-		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool)
+		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
 	shellcheck -x -a -P scripts scripts/pgraft_cluster
 	@for page in docs/man/*.1; do \
 		if command -v mandoc >/dev/null; then mandoc -Tlint -W warning $$page || exit 1; fi; \
@@ -190,7 +190,7 @@ sbom: | require-jdk ## create a software bill of materials (CycloneDX)
 	@$(MAVEN) org.cyclonedx:cyclonedx-maven-plugin:makeBom
 	@echo "$(TARGET)/bom.json"
 
-deb: | $(if $(PG_CONFIG),require-server) ## build the Debian package in target/deb
+deb: | $(if $(PG_CONFIG),require-server) ## build the Debian packages in target/deb
 	@scripts/build_deb
 
 dist: sbom ## create the source archive for PGXN from the last commit
@@ -208,7 +208,7 @@ demo-picture: ## record the demo as the picture in README.md
 
 ##@ Other
 
-demo: ## start three servers on this machine and show a failover
+demo: ## start three servers on this machine and show a failover and a switchover
 	@scripts/demo
 
 clean: ## delete all build results

@@ -1,10 +1,10 @@
-# Three members with failover, each in its own container. See docs/how-to/containers.md.
+# Three members with failover and a pooler, each in its own container. See docs/how-to/containers.md.
 x-member: &member
   image: pgraft
   restart: on-failure
   # time to hand over to another member
   stop_grace_period: 1m
-  environment:
+  environment: &environment
     POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-secret}
 
 services:
@@ -29,6 +29,12 @@ services:
       -c pgraft.failover=on -c pgraft.cluster_id=orders -c pgraft.name=n3
       -c pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001
       -c pgraft.listen_address=* -c pgraft.allow_insecure=on
+  # Applications connect to pooler:6432 for the primary, and to pooler:6433 for reads from standbys.
+  pooler:
+    image: pgraft
+    restart: on-failure
+    environment: *environment
+    command: pooler --name pooler n1 n2 n3
 
 volumes:
   n1:

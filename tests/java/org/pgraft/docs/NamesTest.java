@@ -28,7 +28,7 @@ final class NamesTest {
 
   private static final Pattern MAKE = Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
   private static final Pattern PATH = Pattern.compile("(?<![\\w./…-])(?:scripts|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
-  private static final Pattern TOOL = Pattern.compile("\\b(pgraft_cluster|pgraft_certificates)((?: --[a-z-]+ (?:'[^']*'|\\S+))*) ([a-z][a-z-]+)");
+  private static final Pattern TOOL = Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler)((?: --[a-z-]+ (?:'[^']*'|\\S+))*) ([a-z][a-z-]+)");
 
   @Test
   void when_a_page_names_a_make_target_then_it_exists() throws IOException {
@@ -63,7 +63,7 @@ final class NamesTest {
       return Pattern.compile("\\b([A-Z_]+)=").matcher(call.group()).results()
           .allMatch(variable -> makefile.contains("$(" + variable.group(1) + ")") || environment.contains("${" + variable.group(1)));
     });
-    check(Pattern.compile("\\b(pgraft_cluster|pgraft_certificates) [^`\n|;&]*"), 40, call -> {
+    check(Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler) [^`\n|;&]*"), 40, call -> {
       String help = read(Path.of("scripts", call.group(1)));
       return Pattern.compile(" (--[a-z-]+)").matcher(call.group()).results().allMatch(option -> help.contains(option.group(1)));
     });

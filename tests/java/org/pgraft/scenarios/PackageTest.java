@@ -32,13 +32,14 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 
-/** Installs and uses the Debian package and the container image, which tests/container/package builds. */
+/** Installs and uses the Debian packages and the container image, which tests/container/package builds. */
 @Tag("cluster")
 @Tag("long")
 final class PackageTest {
   private static final long BUILD_SECONDS = 540;
   private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
   private static final String PACKAGE = "postgresql-17-pgraft";
+  private static final String POOLER = "pgraft-pooler";
   private static final String ANY_PRIMARY = "host=n1,n2,n3 user=postgres dbname=postgres target_session_attrs=read-write";
 
   private static String bare;
@@ -67,13 +68,18 @@ final class PackageTest {
   }
 
   @Test
-  void when_the_package_is_installed_then_it_works_and_can_be_removed_completely()
+  void when_the_packages_are_installed_then_they_work_and_can_be_removed_completely()
       throws Exception {
     GenericContainer<?> machine = container(bare).withCommand("sleep", "infinity")
         .waitingFor(Wait.forSuccessfulCommand("true"));
-    machine.withCopyFileToContainer(MountableFile.forHostPath(debianPackage()), "/srv/install/pgraft.deb").start();
-    root(machine, "apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends"
-        + " /srv/install/pgraft.deb");
+    machine.withCopyFileToContainer(MountableFile.forHostPath(debianPackage(PACKAGE)), "/srv/install/pgraft.deb")
+        .withCopyFileToContainer(MountableFile.forHostPath(debianPackage(POOLER)), "/srv/install/pooler.deb").start();
+    String install = "DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends ";
+    root(machine, "apt-get update -qq && " + install + "/srv/install/pooler.deb");
+    assertEquals("", root(machine, "find /usr/lib/postgresql -name postgres -o -name '*pgraft*'"), "the pooler needs no server");
+    assertTrue(root(machine, "pgraft_pooler setup localhost 2>&1 || true").contains("Connection refused"), "setup finds its programs");
+
+    root(machine, install + "/srv/install/pgraft.deb");
     assertEquals("", root(machine, "cd " + ENGINE + " && for jar in *.jar; do [ $jar = pgraft.jar ] ||"
         + " grep -q \" ${jar%%-[0-9]*}-\" /usr/share/doc/" + PACKAGE + "/copyright || echo $jar; done"),
         "libraries without license information");
@@ -106,7 +112,7 @@ final class PackageTest {
     root(machine, "pgraft_cluster --dir /srv/tool destroy --yes");
 
     root(machine, "pg_ctlcluster 17 main stop && rm /etc/postgresql/17/main/conf.d/pgraft.conf");
-    root(machine, "apt-get remove -qq -y " + PACKAGE);
+    root(machine, "apt-get remove -qq -y " + PACKAGE + " && apt-get purge -qq -y " + POOLER);
     assertEquals("/var/lib/postgresql/17/main.pgraft", root(machine,
         "find / -xdev -path /proc -prune -o -path /sys -prune -o -path /srv/install -prune -o -path '/var/lib/postgresql/*/main/*'"
             + " -prune -o -name '*pgraft*' -print -prune"), "only the data of the member stays");
@@ -171,19 +177,45 @@ final class PackageTest {
   }
 
   @Test
-  void when_the_compose_file_is_used_then_three_containers_form_a_cluster(@TempDir Path directory) throws Exception {
+  void when_the_compose_file_is_used_then_applications_reach_the_cluster_through_the_pooler(@TempDir Path directory)
+      throws Exception {
     Assumptions.assumeTrue(compose(directory, "version").status() == 0, "Docker Compose is not installed");
     String label = "labels: {\"" + ContainerBackend.OWNER + "\": \"" + Owner.self() + "\"}";
     StringBuilder changes = new StringBuilder("networks: {default: {" + label + "}}\nservices:\n");
     for (String name : List.of("n1", "n2", "n3")) {
-      changes.append("  ").append(name).append(": {image: \"").append(image).append("\", ").append(label).append("}\n");
+      changes.append("  %s: {image: \"%s\", %s}\n".formatted(name, image, label));
     }
+    changes.append("  pooler: {image: \"%s\", %s, volumes: [\"%s:/srv/pooler.deb:ro\"]}\n".formatted(image, label, debianPackage(POOLER)));
     Files.writeString(directory.resolve("changes.yaml"), changes);
 
     opened.add(() -> compose(directory, "down", "--volumes").orFail("down"));
     compose(directory, "up", "--detach").orFail("up");
     Await.until("two standbys stream from the primary", () -> compose(directory, "exec", "-T", "n1", "psql", ANY_PRIMARY, "-XAtqc",
         "SELECT 'streaming: ' || count(*) FROM pgraft.failover_status WHERE state = 'streaming'").text().contains("streaming: 2"));
+
+    inService(directory, "n1", "psql", ANY_PRIMARY, "-Xc", "CREATE ROLE shop LOGIN PASSWORD 'change-me'");
+    String shop = "host=pooler user=shop password=change-me dbname=postgres port=";
+    String role = "SELECT 'standby: ' || pg_is_in_recovery()";
+    Await.until("the first port is the primary",
+        () -> inService(directory, "n1", "psql", shop + 6432, "-XAtc", role).contains("standby: false"));
+    Await.until("the second port is a standby",
+        () -> inService(directory, "n1", "psql", shop + 6433, "-XAtc", role).contains("standby: true"));
+
+    // A session stays connected during an upgrade of the package, which restarts the agent.
+    String agent = inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid");
+    String upgrade = compose(directory, "exec", "-T", "--user", "root", "pooler", "psql", shop + 6432, "-XAt",
+        "-c", "\\! dpkg -i /srv/pooler.deb", "-c", role).orFail("upgrade").text();
+    assertTrue(upgrade.contains("standby: false"), upgrade);
+    Await.until("a new agent runs", () -> !inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid").equals(agent));
+
+    compose(directory, "stop", "pooler").orFail("stop");
+    inService(directory, "n1", "psql", ANY_PRIMARY, "-Xc", "DROP OWNED BY pgraft_pooler_pooler; DROP ROLE pgraft_pooler_pooler");
+  }
+
+  /** Runs a command in a container of Docker Compose, and returns its output. Throws an error if it fails. */
+  private static String inService(Path directory, String service, String... command) {
+    return compose(directory, Stream.concat(Stream.of("exec", "-T", service), Stream.of(command)).toArray(String[]::new))
+        .orFail(String.join(" ", command)).text();
   }
 
   /** Runs Docker Compose with the file of the sources and a file of the test. It is a plugin or a program, depending on its version. */
@@ -349,9 +381,9 @@ final class PackageTest {
         .values().stream().filter(joined -> network.getId().equals(joined.getNetworkID())).findFirst().orElseThrow().getIpAddress();
   }
 
-  private static Path debianPackage() throws Exception {
+  private static Path debianPackage(String name) throws Exception {
     try (Stream<Path> files = Files.list(Path.of("target/deb/container"))) {
-      return files.filter(file -> file.toString().endsWith(".deb")).findFirst().orElseThrow();
+      return files.filter(file -> file.getFileName().toString().startsWith(name + "_")).findFirst().orElseThrow().toAbsolutePath();
     }
   }
 
