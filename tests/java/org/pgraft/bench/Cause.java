@@ -14,6 +14,7 @@ enum Cause {
   KILL("node killed", 0.9, 2.5, FailoverCluster::kill, FailoverCluster::start),
   LOADED_KILL("node killed at full load", 1.5, Row.NO_LIMIT, FailoverCluster::kill, FailoverCluster::start),
   SWITCHOVER("switchover", 0.6, 1.5, FailoverCluster::switchOver, (cluster, old) -> {}),
+  POOLED_SWITCHOVER("switchover with PgBouncer", Row.NO_LIMIT, Row.NO_LIMIT, FailoverCluster::switchOver, (cluster, old) -> {}),
   ISOLATION("node isolated", 1.8, Row.NO_LIMIT,
       (cluster, old) -> cluster.cluster().isolate(old), (cluster, old) -> cluster.cluster().heal()),
   FREEZE("node frozen", 2, Row.NO_LIMIT, FailoverCluster::pause, FailoverCluster::resume),

@@ -35,6 +35,8 @@ final class FailoverBenchTest {
         FailoverBench bench = new FailoverBench(Failovers.PART, options);
         if (cause.falseAlarm.isPresent()) {
           new FalseAlarms(bench, cause).run();
+        } else if (cause == Cause.POOLED_SWITCHOVER) {
+          new PooledSwitchovers(bench).run();
         } else {
           new Failovers(bench, cause).run();
         }

@@ -38,6 +38,7 @@ public final class TableLoad {
   private final List<String> errors = new CopyOnWriteArrayList<>();
   private long lastNanos = System.nanoTime();
   private Gap longestGap;
+  private long longestWaitNanos;
 
   private TableLoad(Connector clients, Connector checks, long pauseMillis) {
     this.clients = clients;
@@ -127,6 +128,7 @@ public final class TableLoad {
   }
 
   private void insert(Session session, int number) throws SQLException {
+    final long begin = System.nanoTime();
     try {
       session.run("INSERT INTO load VALUES (?)", number);
       session.connection().commit();
@@ -136,7 +138,13 @@ public final class TableLoad {
         failed.put(number, e.getSQLState());
       }
       throw e;
+    } finally {
+      waited(System.nanoTime() - begin);
     }
+  }
+
+  private synchronized void waited(long nanos) {
+    longestWaitNanos = Math.max(longestWaitNanos, nanos);
   }
 
   private synchronized void acknowledged(int number) {
@@ -175,8 +183,9 @@ public final class TableLoad {
     return errors.isEmpty() ? "none" : errors.get(errors.size() - 1);
   }
 
-  /** Forgets earlier gaps, except the time since the last acknowledged row. */
+  /** Forgets earlier gaps and waits, except the time since the last acknowledged row. */
   public synchronized void resetGap() {
+    longestWaitNanos = 0;
     longestGap = null;
   }
 
@@ -189,6 +198,11 @@ public final class TableLoad {
   /** The longest time between two acknowledged rows since {@link #resetGap}. At least one row must have been acknowledged. */
   public synchronized Gap longestGap() {
     return longestGap;
+  }
+
+  /** The duration of the longest transaction since {@link #resetGap}. One client can still wait while others commit again. */
+  public synchronized double longestWaitSeconds() {
+    return longestWaitNanos / 1e9;
   }
 
   /** Waits until the given number of further rows is acknowledged. */
