@@ -70,6 +70,7 @@ nav:
           - Connect applications: how-to/connect-applications.md
           - Pooler: how-to/pooler.md
           - HAProxy: how-to/load-balancers.md
+          - Virtual IP address: how-to/virtual-ip.md
           - Run a job on one server: how-to/run-a-job-on-one-server.md
           - Logical replication: how-to/logical-replication.md
       - Operate:

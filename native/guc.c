@@ -185,6 +185,11 @@ define_failover(void)
 	define_switch("pgraft.failover_on_shutdown", "Promotes another server after a normal shutdown of the primary.",
 				  NULL,
 				  NULL, true, PGC_POSTMASTER, NULL);
+	define_text("pgraft.role_command", "Shell command that runs when this server becomes or stops being the primary.",
+				"Its arguments are the new role and the name of the primary.",
+				NULL, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY, NULL);
+	define_number("pgraft.role_command_timeout", "Time after which pgraft.role_command is killed.", NULL,
+				  NULL, 30000, 100, 3600000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_text("pgraft.replication_options", "Connection parameters for replication between the members.",
 				"In the format of libpq, without host and port.",
 				&pgraft_replication_options, "user=postgres", PGC_POSTMASTER, GUC_SUPERUSER_ONLY, pgraft_check_replication_options);

@@ -299,13 +299,13 @@ serve(void)
 		{
 			stopping = true;
 			pgraft_crash_stopping();
+			pgraft_jvm_shutdown();
 			if (pgraft_hand_over_is_done() && pgraft_status()->leader_id != pgraft_status()->node_id)
 			{
 				/* This node does not lead.  The new primary waits until this process has exited. */
 				exit_reason = STOP_REQUESTED;
 				return;
 			}
-			pgraft_jvm_shutdown();
 		}
 		pgraft_watch_wake();
 		/* Before the tick, in which the engine looks for progress of the server. */

@@ -103,6 +103,16 @@ public final class Settings {
     return FailoverSettings.of(raw);
   }
 
+  /** Shell command that runs when the role of the server changes; may be empty. */
+  public String roleCommand() {
+    return raw.text("role_command");
+  }
+
+  /** Time after which the {@link #roleCommand} is killed. */
+  public int roleCommandTimeoutMillis() {
+    return raw.integer("role_command_timeout");
+  }
+
   /** PostgreSQL's data directory. */
   public Path pgdata() {
     return Path.of(raw.text("pgdata"));

@@ -326,6 +326,12 @@ public final class Engine {
         : settings.failover().enabled() ? Optional.of(ServerHealth.STARTING) : Optional.empty();
   }
 
+  /** The name of the primary that this node's server follows; empty if there is none. */
+  public String followedPrimary() {
+    final Replica current = replica;
+    return current == null ? "" : current.followedPrimary();
+  }
+
   /** What this node knows about the primary, for people. Completes soon after the timeout, with less if no leader answers. */
   public CompletableFuture<FailoverOverview> failoverOverview(long timeoutNanos) {
     final Replica current = replica;

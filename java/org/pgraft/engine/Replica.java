@@ -286,6 +286,11 @@ final class Replica {
     return settings.failover().enabled() ? Optional.of(failover.service().health()) : Optional.empty();
   }
 
+  /** See {@link Engine#followedPrimary}. */
+  String followedPrimary() {
+    return serverHealth().flatMap(health -> health.followed(settings.nodeId())).map(failover.names()::apply).orElse("");
+  }
+
   /** See {@link Engine#failoverOverview}. */
   CompletableFuture<FailoverOverview> failoverOverview(long timeoutNanos) {
     return failover.service().overview(timeoutNanos);

@@ -62,4 +62,10 @@ public record ServerHealth(
         state.orders().paused(),
         state.promotions().stream().reduce((earlier, later) -> later));
   }
+
+  /** The node of the primary, if the server of the given node streams from it or is a witness. */
+  public Optional<Integer> followed(int self) {
+    final boolean follows = state == ServerState.STREAMING || state == ServerState.VOTING;
+    return election.map(Promotion::node).filter(node -> follows && node != self);
+  }
 }

@@ -81,6 +81,10 @@ final class EngineHost {
   private Engine engine;
   private HttpPages metrics;
   private PauseWatch pauses;
+
+  /** Null if the settings cannot be parsed. */
+  private RoleWatch roles;
+
   private volatile String crashReason = CRASHED;
   private volatile boolean started;
   private volatile boolean stopped;
@@ -114,6 +118,7 @@ final class EngineHost {
     final Credentials credentials;
     try {
       settings = Settings.parse(lines);
+      roles = new RoleWatch(settings, failover);
       credentials = Credentials.load(settings.tls(), settings.advertisedHost());
     } catch (ConfigException e) {
       rejectSettings(e.getMessage(), e.hint());
@@ -199,6 +204,11 @@ final class EngineHost {
   }
 
   Tick tick() {
+    final long now = server.boottimeNanos();
+    // Also if the engine does not work, because a former primary must still report its new role.
+    if (roles != null) {
+      roles.check(now);
+    }
     if (mustRestart.get()) {
       page.state(WorkerState.ERROR, crashReason);
       return Tick.RESTART;
@@ -210,7 +220,6 @@ final class EngineHost {
       slots.takeReady((request, deadline) -> CompletableFuture.completedFuture(notRunning()));
       return Tick.CONTINUE;
     }
-    final long now = server.boottimeNanos();
     pauses.roundStarted(now);
     failover.check();
     final Tick seen = checkIsDue(now) ? checkEngine(now) : Tick.CONTINUE;
@@ -314,6 +323,7 @@ final class EngineHost {
     final EngineStatus status = engine.status();
     final String message = message(status.phase());
     page.engine(status);
+    roles.follows(engine.followedPrimary());
     if (status.phase() == EngineStatus.Phase.WAITING) {
       failover.explain(List.of(new Obstacle(message, engine.waitHint())));
     } else if (!settings.failover().enabled()) {
@@ -386,6 +396,7 @@ final class EngineHost {
       return;
     }
     ServerLog.instance().setThreshold(settings.logLevel());
+    roles.reload(settings);
     final Reload reload = new Reload();
     reload.apply(() -> engine.reload(settings));
     metrics.reload(settings.metrics(), reload);
@@ -403,6 +414,9 @@ final class EngineHost {
   }
 
   void shutdown() {
+    if (roles != null) {
+      roles.stop(server.boottimeNanos());
+    }
     if (engine == null || !started) {
       stopped = true;
       return;

@@ -21,7 +21,7 @@ import org.pgraft.failover.WalEnd;
  * {@code native/shmem/shared.h}).
  *
  * <p>One thread of the engine calls the methods, except {@link #check}, and {@link #renewLease}, {@link #serves},
- * {@link #fencedCommits}, {@link #hasArchivingFailed} and {@link #explain}, which any thread may call.
+ * {@link #servesWrites}, {@link #fencedCommits}, {@link #hasArchivingFailed} and {@link #explain}, which any thread may call.
  */
 final class FailoverPage implements PostgresServer {
   /** The offsets of the fields, in the order of the struct. */
@@ -352,6 +352,12 @@ final class FailoverPage implements PostgresServer {
   public synchronized boolean serves(long epoch, long waitNanos, long nowNanos) {
     final long expiry = read(Offsets.LEASE_EXPIRY);
     return read(Offsets.LEASE_EPOCH) == epoch && nowNanos < (expiry == read(Offsets.LOST_LEASE) ? expiry : expiry + waitNanos);
+  }
+
+  /** Whether this server has admitted clients as the primary, and still {@link #serves} them. */
+  boolean servesWrites(long waitNanos, long nowNanos) {
+    final long epoch = read(Offsets.ADMITTED_EPOCH);
+    return epoch != 0 && serves(epoch, waitNanos, nowNanos);
   }
 
   @Override

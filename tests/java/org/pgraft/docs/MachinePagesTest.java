@@ -32,7 +32,8 @@ final class MachinePagesTest {
           GUIDES.resolve("pooler.md"), List.of("pgbouncer"),
           GUIDES.resolve("move-from-patroni.md"), List.of("patroni", "etcd", "haproxy"),
           GUIDES.resolve("move-from-streaming-replication.md"), List.of("pgbackrest"),
-          GUIDES.resolve("pgbackrest.md"), List.of("pgbackrest"));
+          GUIDES.resolve("pgbackrest.md"), List.of("pgbackrest"),
+          GUIDES.resolve("virtual-ip.md"), List.of("sudo", "arping"));
 
   /** Part of the names of the pages to test; empty for all. */
   private static final String PAGE = System.getProperty("pgraft.docs.page", "");
