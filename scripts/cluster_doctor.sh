@@ -52,7 +52,7 @@ SAME_SETTINGS=(pgraft.cluster_id pgraft.failover pgraft.election_timeout pgraft.
 
 # With failover, also those that matter when another server becomes the primary.
 SERVER_SETTINGS=(pgraft.durability pgraft.maximum_lag pgraft.standby_timeout pgraft.fence_reads shared_preload_libraries archive_mode
-	archive_command data_checksums)
+	archive_command data_checksums pgraft.pooler_timeout)
 
 # lines NODE STATEMENT…: like quick, for several statements in one session. The first error ends it, unless STOP_ON_ERROR is 0.
 lines() {
