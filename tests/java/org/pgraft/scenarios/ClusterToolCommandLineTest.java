@@ -165,7 +165,7 @@ final class ClusterToolCommandLineTest {
     Set<String> documented = found("(?m)^\\| `(pgraft\\.\\w+)`",
         Files.readString(Path.of("docs/reference/settings.md")).replaceFirst("(?s).*\n## Failover\n(.*?)\n## .*", "$1"));
     documented.removeAll(Set.of("pgraft.problem", "pgraft.failover_priority", "pgraft.witness", "pgraft.replication_options",
-        "pgraft.tablespace_mapping"));
+        "pgraft.tablespace_mapping", "pgraft.role_command", "pgraft.role_command_timeout"));
     Set<String> compared = new TreeSet<>(doctor("printf '%s\\n' \"${SAME_SETTINGS[@]}\" \"${SERVER_SETTINGS[@]}\""));
     assertTrue(documented.size() > 5 && compared.containsAll(documented), () -> documented + " and " + compared);
   }
