@@ -76,7 +76,7 @@ final class ClassArchiveTest extends ClusterTest {
       all = files.map(file -> classes.relativize(file).toString())
           .filter(name -> name.endsWith(".class") && !name.endsWith("package-info.class"))
           // these run in a process of their own, without the archive
-          .filter(name -> !name.startsWith("org/pgraft/failover/offline/"))
+          .filter(name -> !name.startsWith("org/pgraft/failover/offline/") && !name.startsWith("org/pgraft/pooler/"))
           .map(name -> name.substring(0, name.length() - ".class".length())).toList();
     }
     List<String> unlisted = all.stream().filter(name -> !listed.contains(name)).toList();
