@@ -1360,7 +1360,7 @@ CREATE FUNCTION pgraft_pooler_poll(
     known_state text DEFAULT NULL,
     drained boolean DEFAULT false,
     version text DEFAULT NULL,
-    paused boolean DEFAULT false,
+    paused boolean DEFAULT NULL,
     waiting_clients integer DEFAULT NULL)
 RETURNS TABLE (state text, timeline bigint, lsn pg_lsn)
 AS 'MODULE_PATHNAME', 'pgraft_pooler_poll'

@@ -69,13 +69,20 @@ begin(Step next, int64 limit_ns)
 	step_ends = pgraft_boottime() + limit_ns;
 }
 
+/* Admits new transactions again, also those of poolers. */
+static void
+reopen(void)
+{
+	pgraft_failover()->closing = 0;
+	pgraft_poolers_resume();
+}
+
 /* Until the next attempt, the server works as before. */
 static void
 postpone(const char *reason)
 {
 	ereport(LOG, (errmsg("postponing the switchover"), errdetail_internal("%s", reason)));
-	pgraft_failover()->closing = 0;
-	pgraft_poolers_resume();
+	reopen();
 	begin(POSTPONED, POSTPONE_NS);
 }
 
@@ -165,8 +172,7 @@ pgraft_hand_over(void)
 			/* FALLTHROUGH */
 		case NOT_STARTED:
 			ereport(LOG, (errmsg("another server is going to take over as the primary")));
-			failover->closing = 0;
-			pgraft_poolers_resume();
+			reopen();
 			checkpoint_start = GetXLogInsertRecPtr();
 			RequestCheckpoint(CHECKPOINT_AT_ONCE);
 			begin(CHECKPOINT, failover->stopping != 0 ? STOPPING_LIMIT_NS : CHECKPOINT_LIMIT_NS);
@@ -237,15 +243,11 @@ pgraft_hand_over_cancel(void)
 
 	/* An earlier worker can have ended in the middle. */
 	if (first && step == NOT_STARTED)
-	{
-		pgraft_failover()->closing = 0;
-		pgraft_poolers_resume();
-	}
+		reopen();
 	first = false;
 	if (step == NOT_STARTED || (step == RESTART && is_stopping()))
 		return;
 	ereport(LOG, (errmsg("this server remains the primary")));
-	pgraft_failover()->closing = 0;
-	pgraft_poolers_resume();
+	reopen();
 	step = NOT_STARTED;
 }

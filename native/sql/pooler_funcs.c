@@ -80,7 +80,7 @@ record_report(FunctionCallInfo fcinfo)
 	strlcpy(report.address, MyProcPort->remote_host, sizeof(report.address));
 	report.reported_ms = (GetCurrentTimestamp() - pgraft_timestamp(0)) / 1000;
 	report.drained_for = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2) ? known_closing_ns : 0;
-	report.paused = !PG_ARGISNULL(4) && PG_GETARG_BOOL(4);
+	report.paused = PG_ARGISNULL(4) ? -1 : PG_GETARG_BOOL(4);
 	report.waiting_clients = PG_ARGISNULL(5) ? -1 : Max(PG_GETARG_INT32(5), -1);
 	if (own_entry()->pid == 0)
 		before_shmem_exit(leave, (Datum) 0);
@@ -122,7 +122,7 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 	record_report(fcinfo);
 	InitMaterializedSRF(fcinfo, 0);
 	state = await_change(fcinfo, PG_ARGISNULL(1) ? "" : text_to_cstring(PG_GETARG_TEXT_PP(1)));
-	/* A smart shutdown would wait for this session for ever. */
+	/* A smart shutdown would never end while this session is open. */
 	if (!pgraft_server_accepts_connections())
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
@@ -151,7 +151,7 @@ pgraft_poolers(PG_FUNCTION_ARGS)
 		pgraft_row_add_text(&row, pgraft_lossy_text(pooler.name, sizeof(pooler.name)), true);
 		pgraft_row_add_text(&row, pgraft_lossy_text(pooler.address, sizeof(pooler.address)), true);
 		pgraft_row_add_text(&row, pgraft_lossy_text(pooler.version, sizeof(pooler.version)), pooler.version[0] != '\0');
-		pgraft_row_add(&row, BoolGetDatum(pooler.paused != 0), true);
+		pgraft_row_add(&row, BoolGetDatum(pooler.paused == 1), pooler.paused >= 0);
 		pgraft_row_add_int(&row, (int32) pooler.waiting_clients, pooler.waiting_clients >= 0);
 		pgraft_row_add_time(&row, pooler.reported_ms, true);
 		pgraft_row_add_int(&row, (int32) pooler.pid, true);

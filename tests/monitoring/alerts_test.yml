@@ -259,7 +259,7 @@ tests:
        {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app2"}', values: '1x90'},
        {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app2"}', values: '0x20 1x70'},
        {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app3"}', values: '1x20 0x70'},
-       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app3"}', values: '0x90'}]
+       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app3"}', values: '0x20 NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m

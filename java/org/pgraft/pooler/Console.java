@@ -19,7 +19,7 @@ final class Console implements Closeable {
     this.socket = new ConsoleSocket(path);
   }
 
-  /** Holds back new transactions. PAUSE would answer only when no transaction is open, so it gets a connection of its own. */
+  /** Holds back new transactions. PAUSE would answer only when no transaction is open, so it uses a separate connection. */
   void pause() throws IOException {
     try (ConsoleSocket other = new ConsoleSocket(path)) {
       other.sendLast("PAUSE");

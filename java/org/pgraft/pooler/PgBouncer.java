@@ -37,8 +37,13 @@ final class PgBouncer {
   /** The route that PgBouncer follows; null if unknown. */
   private List<Address> applied;
 
-  /** What a PgBouncer does. {@code drained}: it has no transaction on a certain server, and starts none. */
-  record Status(String version, boolean paused, int waitingClients, boolean drained) {}
+  /**
+   * What a PgBouncer does.
+   *
+   * @param paused null until the agent has paused or resumed it
+   * @param drained whether it has no transaction on the server that closes, and starts none
+   */
+  record Status(String version, Boolean paused, int waitingClients, boolean drained) {}
 
   /** @param directory contains the Unix socket, and the file with the servers */
   PgBouncer(String name, int port, Path directory) throws IOException {
@@ -122,17 +127,17 @@ final class PgBouncer {
     }
     try {
       connect();
-      final boolean paused = List.of().equals(applied);
-      return Optional.of(new Status(version, paused, console.waitingClients(), closing.isPresent() && isDrained(closing.get(), paused)));
+      final Boolean paused = applied == null ? null : applied.isEmpty();
+      return Optional.of(new Status(version, paused, console.waitingClients(), closing.isPresent() && isDrained(closing.get())));
     } catch (IOException e) {
       failed(e);
       return Optional.empty();
     }
   }
 
-  private boolean isDrained(Address server, boolean paused) throws IOException {
+  private boolean isDrained(Address server) throws IOException {
     final Console.Servers open = console.servers();
-    return servers.contains(server) ? paused && open.active() == 0 : open.obsolete() == 0;
+    return servers.contains(server) ? List.of().equals(applied) && open.active() == 0 : open.obsolete() == 0;
   }
 
   private void connect() throws IOException {

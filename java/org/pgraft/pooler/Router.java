@@ -15,12 +15,8 @@ final class Router {
   private final PgBouncer writes;
   private final PgBouncer reads;
 
-  /**
-   * The arguments of {@code pgraft_pooler_poll()}.
-   *
-   * @param version null if the PgBouncer for writes does not answer, as {@code waitingClients}
-   */
-  record Report(boolean drained, String version, boolean paused, Integer waitingClients) {}
+  /** The arguments of {@code pgraft_pooler_poll()}. Null means unknown. */
+  record Report(boolean drained, String version, Boolean paused, Integer waitingClients) {}
 
   Router(Routes routes, PgBouncer writes, PgBouncer reads) {
     this.routes = routes;
@@ -28,7 +24,7 @@ final class Router {
     this.reads = reads;
   }
 
-  /** Acts on news of a server, and returns what to report to it. */
+  /** Acts on the answer or the failure of a server, and returns what to report to it. */
   synchronized Report see(Address server, ServerView view) {
     routes.see(server, view, System.nanoTime());
     final Optional<List<Address>> primary = routes.forWrites(writes.servers());
@@ -43,7 +39,7 @@ final class Router {
     return new Report(
         writing.filter(Status::drained).isPresent() && reading.filter(Status::drained).isPresent(),
         writing.map(Status::version).orElse(null),
-        writing.filter(Status::paused).isPresent(),
+        writing.map(Status::paused).orElse(null),
         writing.map(status -> status.waitingClients() + reading.map(Status::waitingClients).orElse(0)).orElse(null));
   }
 

@@ -82,14 +82,14 @@ final class ServerSession {
   private void poll(Connection connection) throws SQLException, InterruptedException {
     try (PreparedStatement poll = connection.prepareStatement(
         "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM " + settings.schema() + ".pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
-      Router.Report report = new Router.Report(false, null, false, null);
+      Router.Report report = new Router.Report(false, null, null, null);
       String known = null;
       while (true) {
         poll.setString(1, settings.name());
         poll.setString(2, known);
         poll.setBoolean(3, report.drained());
         poll.setString(4, report.version());
-        poll.setBoolean(5, report.paused());
+        poll.setObject(5, report.paused(), Types.BOOLEAN);
         poll.setObject(6, report.waitingClients(), Types.INTEGER);
         final ServerView view;
         try (ResultSet answer = poll.executeQuery()) {

@@ -197,12 +197,12 @@ final class EngineMetrics extends Collector {
     final GaugeMetricFamily up =
         new GaugeMetricFamily("pgraft_pooler_up", "1 if the agent of the pooler still reports, and reaches the pooler.", labels);
     final GaugeMetricFamily paused =
-        new GaugeMetricFamily("pgraft_pooler_paused", "1 if the pooler holds back new transactions for the primary.", labels);
+        new GaugeMetricFamily("pgraft_pooler_paused", "1 if the pooler holds back new transactions for the primary; NaN if unknown.", labels);
     final GaugeMetricFamily waiting =
         new GaugeMetricFamily("pgraft_pooler_waiting_clients", "Clients that wait in the pooler; NaN if unknown.", labels);
     latest.forEach((name, pooler) -> {
       up.addMetric(List.of(name), pooler.isUp(System.currentTimeMillis()) ? 1 : 0);
-      paused.addMetric(List.of(name), pooler.paused() ? 1 : 0);
+      paused.addMetric(List.of(name), ifKnown(pooler.paused()));
       waiting.addMetric(List.of(name), ifKnown(pooler.waitingClients()));
     });
     addGauge(metrics, "pgraft_poolers", "Connection poolers whose agents are connected to this server.", latest.size());

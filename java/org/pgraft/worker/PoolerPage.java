@@ -34,10 +34,11 @@ final class PoolerPage {
    * The last report of an agent: a row of {@code pgraft.poolers}. Several agents can have the same name.
    *
    * @param version empty if the agent does not reach its pooler
+   * @param paused 1 or 0, negative if unknown
    * @param waitingClients negative if unknown
    * @param reportedMillis Unix time
    */
-  record Pooler(String name, String address, String version, boolean paused, long waitingClients, long reportedMillis, long pid) {
+  record Pooler(String name, String address, String version, long paused, long waitingClients, long reportedMillis, long pid) {
     /** Whether the agent still reports, and reaches its pooler. */
     boolean isUp(long nowMillis) {
       return nowMillis - reportedMillis <= SILENCE_MILLIS && !version.isEmpty();
@@ -62,7 +63,7 @@ final class PoolerPage {
                 memory.readText(entry + NAME, TEXT_BYTES),
                 memory.readText(entry + ADDRESS, TEXT_BYTES),
                 memory.readText(entry + VERSION, TEXT_BYTES),
-                memory.read(entry + PAUSED) != 0,
+                memory.read(entry + PAUSED),
                 memory.read(entry + WAITING_CLIENTS),
                 memory.read(entry + REPORTED),
                 pid));

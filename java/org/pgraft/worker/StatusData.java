@@ -140,7 +140,7 @@ record StatusData(Engine engine, PoolerPage poolers) {
     fields.put("name", pooler.name());
     fields.put("address", pooler.address());
     fields.put("version", pooler.version().isEmpty() ? null : pooler.version());
-    fields.put("paused", pooler.paused());
+    fields.put("paused", pooler.paused() < 0 ? null : pooler.paused() == 1);
     fields.put("waiting_clients", pooler.waitingClients() < 0 ? null : pooler.waitingClients());
     fields.put("reported_at", time(pooler.reportedMillis()));
     fields.put("pid", pooler.pid());

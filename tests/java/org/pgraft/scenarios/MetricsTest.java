@@ -179,7 +179,7 @@ class MetricsTest extends ClusterTest {
     String report = "SELECT pgraft_pooler_poll(?, version => ?, paused => ?, waiting_clients => ?::int)";
     try (Session old = node.connect(); Session again = node.connect(); Session strange = node.connect()) {
       old.run(report, "app", null, false, null);
-      strange.run(report, "a\"b\\c\nd", null, false, null);
+      strange.run(report, "a\"b\\c\nd", null, null, null);
       Map<String, Double> page = Await.value("the latest report of a name counts", () -> {
         again.run(report, "app", "PgBouncer 1.24.1", true, 7);
         return read(where);
@@ -189,6 +189,7 @@ class MetricsTest extends ClusterTest {
       assertEquals(7, page.get("pgraft_pooler_waiting_clients{pooler=\"app\",}"));
       String escaped = "{pooler=\"a\\\"b\\\\c\\nd\",}";
       assertEquals(0, page.get("pgraft_pooler_up" + escaped));
+      assertEquals(Double.NaN, page.get("pgraft_pooler_paused" + escaped));
       assertEquals(Double.NaN, page.get("pgraft_pooler_waiting_clients" + escaped));
       assertDescribed(page);
     }

@@ -84,7 +84,7 @@ final class SwitchoverTest extends ClusterTest {
     void run(Session session) throws SQLException;
   }
 
-  /** Repeats a call in a session of its own, and returns the error that ends it. */
+  /** Repeats a call in a new session, and returns the error that ends it. */
   private static FutureTask<SQLException> repeat(TestNode node, Call call) {
     FutureTask<SQLException> task = new FutureTask<>(() -> {
       try (Session session = node.connect()) {

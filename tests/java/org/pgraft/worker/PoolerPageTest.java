@@ -16,10 +16,10 @@ final class PoolerPageTest {
 
   @Test
   void when_sessionsHaveReported_then_thoseThatStillExistAreReadInOrder() {
-    final Pooler web = new Pooler("web", "10.0.0.8", "PgBouncer 1.24.1", true, 17, 1000, 41);
-    final Pooler batch = new Pooler("b".repeat(63), "[local]", "", false, -1, 2000, 42);
+    final Pooler web = new Pooler("web", "10.0.0.8", "PgBouncer 1.24.1", 1, 17, 1000, 41);
+    final Pooler batch = new Pooler("b".repeat(63), "[local]", "", -1, -1, 2000, 42);
     write(0, web);
-    write(1, new Pooler("ended", "10.0.0.9", "", false, 0, 3000, 0));
+    write(1, new Pooler("ended", "10.0.0.9", "", -1, 0, 3000, 0));
     write(SharedArea.POOLERS - 1, batch);
 
     assertEquals(List.of(batch, web), page.read());
@@ -27,17 +27,17 @@ final class PoolerPageTest {
 
   @Test
   void when_anAgentIsSilentOrDoesNotReachItsPooler_then_thePoolerIsNotUp() {
-    final Pooler pooler = new Pooler("web", "", "PgBouncer 1.24.1", false, 0, 1000, 41);
+    final Pooler pooler = new Pooler("web", "", "PgBouncer 1.24.1", -1, 0, 1000, 41);
 
     assertTrue(pooler.isUp(1000 + PoolerPage.SILENCE_MILLIS));
     assertFalse(pooler.isUp(1001 + PoolerPage.SILENCE_MILLIS));
-    assertFalse(new Pooler("web", "", "", false, -1, 1000, 41).isUp(1000));
+    assertFalse(new Pooler("web", "", "", -1, -1, 1000, 41).isUp(1000));
   }
 
   private void write(int number, Pooler pooler) {
     area.memory.putLong(area.pooler(number, "pid"), pooler.pid());
     area.memory.putLong(area.pooler(number, "reported_ms"), pooler.reportedMillis());
-    area.memory.putLong(area.pooler(number, "paused"), pooler.paused() ? 1 : 0);
+    area.memory.putLong(area.pooler(number, "paused"), pooler.paused());
     area.memory.putLong(area.pooler(number, "waiting_clients"), pooler.waitingClients());
     area.memory.put(area.pooler(number, "name"), pooler.name().getBytes(StandardCharsets.UTF_8));
     area.memory.put(area.pooler(number, "address"), pooler.address().getBytes(StandardCharsets.UTF_8));
