@@ -72,7 +72,7 @@ groups:
           summary: 'The standby {{ $labels.instance }} is far behind the primary'
           description: Check its disk, and sessions that block replay.
       - alert: PgraftPoolerNotReady
-        expr: max by (job, pooler) (pgraft_pooler_paused == 1 or pgraft_pooler_up == 0)
+        expr: max by (job, pooler) ((pgraft_pooler_paused == bool 1) + 1 - pgraft_pooler_up) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
