@@ -1,0 +1,24 @@
+package org.pgraft.fauxdb.command;
+
+/** The state of one connection of a client. Its commands run one after the other. */
+public final class Client {
+  final long id;
+  /** The address at which the client has reached this instance. */
+  final String localAddress;
+  final String remoteAddress;
+
+  /** The role that has logged in; otherwise null. */
+  volatile String user;
+  volatile String application;
+  volatile Login login;
+
+  public Client(long id, String localAddress, String remoteAddress) {
+    this.id = id;
+    this.localAddress = localAddress;
+    this.remoteAddress = remoteAddress;
+  }
+
+  public boolean isLoggedIn() {
+    return user != null;
+  }
+}

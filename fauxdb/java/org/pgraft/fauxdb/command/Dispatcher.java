@@ -1,0 +1,157 @@
+package org.pgraft.fauxdb.command;
+
+import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import io.prometheus.client.Counter;
+import io.prometheus.client.Histogram;
+import java.util.List;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.command.Commands.Command;
+import org.pgraft.fauxdb.command.Commands.Kind;
+import org.pgraft.fauxdb.session.WriteId;
+import org.pgraft.fauxdb.storage.SqlFailure;
+import org.pgraft.fauxdb.storage.Work;
+
+/**
+ * Executes commands: it checks the login and the role, provides the connection and the transaction, and repeats a command after a
+ * conflict with another session. Thread-safe. Calls block, unless {@link #lane} says otherwise.
+ */
+public final class Dispatcher {
+  /** Which threads run a command. Those that wait for a connection must not hold up the commands that free one. */
+  public enum Lane { IMMEDIATE, NEEDS_CONNECTION, HAS_CONNECTION }
+
+  private static final int MAX_ATTEMPTS = 10;
+  private static final Histogram DURATION = Histogram.build("fauxdb_command_duration_seconds", "Time to execute a command.")
+      .labelNames("command").buckets(0.001, 0.01, 0.1, 1, 10).register();
+  private static final Counter ERRORS = Counter.build("fauxdb_command_errors_total", "Commands that failed.").labelNames("command").register();
+
+  private final Services services;
+
+  public Dispatcher(Services services) {
+    this.services = services;
+  }
+
+  public Lane lane(Request request) {
+    if ((request.isHello() || request.name().equals("ping")) && !services.failPoints().isAnyActive()) {
+      return Lane.IMMEDIATE;
+    }
+    boolean continues = request.inTransaction() ? !request.body().containsKey("startTransaction")
+        : List.of("getMore", "killCursors", "endSessions").contains(request.name());
+    return continues ? Lane.HAS_CONNECTION : Lane.NEEDS_CONNECTION;
+  }
+
+  /** Returns the reply, also for an error; null if a fail point closes the connection. */
+  public Document execute(Client client, Request request) {
+    long start = System.nanoTime();
+    String label = Commands.names().contains(request.name()) ? request.name() : "other";
+    Document reply;
+    try {
+      reply = services.failPoints().around(client, request, () -> run(client, request).append("ok", 1.0));
+    } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+      if (e instanceof SqlFailure failure && failure.lostConnection()) {
+        services.monitor().verify();
+      }
+      ERRORS.labels(label).inc();
+      reply = Replies.failure(e);
+    }
+    DURATION.labels(label).observe((System.nanoTime() - start) / 1e9);
+    return reply == null ? null : Replies.complete(request, reply);
+  }
+
+  private Document run(Client client, Request request) {
+    Command command = Commands.of(request);
+    if (command.kind() != Kind.OPEN && services.settings().authentication() && !client.isLoggedIn()) {
+      throw Code.Unauthorized.error("command " + request.name() + " requires authentication");
+    }
+    boolean writes = command.kind() == Kind.WRITE || command.kind() == Kind.SCHEMA || Reads.hasOutput(request);
+    if (writes || request.inTransaction() || command.kind() == Kind.READ) {
+      Concerns.checkRole(request, writes || request.inTransaction(), services.monitor().status().role());
+    }
+    Document unsatisfied = Concerns.checkWriteConcern(request, Math.max(1, services.settings().members().size()));
+    Document reply;
+    try {
+      if (request.inTransaction() && !request.name().endsWith("Transaction")) {
+        reply = inTransaction(client, request, command);
+      } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL) {
+        reply = command.run().apply(new Call(services, client, request, null, false));
+      } else {
+        reply = withConnection(client, request, command, writes);
+      }
+    } finally {
+      if (command.kind() == Kind.SCHEMA) {
+        services.catalog().forget();
+      }
+    }
+    reply.putIfNotNull("writeConcernError", unsatisfied);
+    return reply;
+  }
+
+  private Document inTransaction(Client client, Request request, Command command) {
+    WriteId id = SessionCommands.writeId(client, request);
+    if (request.fields().flag("startTransaction", false)) {
+      services.transactions().begin(id, client.user);
+    }
+    return services.transactions().run(id, work -> {
+      work.limitTime(Concerns.maxTime(request));
+      try {
+        return command.run().apply(new Call(services, client, request, work, false));
+      } catch (SqlFailure e) {
+        if (e.isConflict()) {
+          services.catalog().forget();
+        }
+        throw e;
+      }
+    });
+  }
+
+  private Document withConnection(Client client, Request request, Command command, boolean writes) {
+    WriteId id = command.kind() == Kind.WRITE && request.body().containsKey("txnNumber") ? SessionCommands.writeId(client, request) : null;
+    if (id != null) {
+      services.transactions().supersede(id);
+    }
+    try (Work work = services.postgres().open(client.user)) {
+      for (int attempt = 1;; attempt++) {
+        boolean optimistic = attempt == 1 && command.kind() == Kind.WRITE && Writes.isSingleWrite(request) && Concerns.maxTime(request) == 0;
+        try {
+          work.limitTime(Concerns.maxTime(request));
+          if (optimistic) {
+            work.deferWrite();
+          } else if (writes) {
+            work.begin();
+          }
+          Document reply = command.run().apply(new Call(services, client, request, work, optimistic));
+          if (!writes || work.commit(id == null ? null : id.record(reply))) {
+            return reply;
+          }
+        } catch (SqlFailure e) {
+          boolean again = e.isConflict() && attempt < MAX_ATTEMPTS || optimistic && e.isDocumentError();
+          if (e.lostConnection() || !again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError())) {
+            throw e;
+          }
+          if (!again) {
+            return earlierReply(work, id, e.toError());
+          }
+          if (e.isConflict()) {
+            services.catalog().forget();
+          }
+        } catch (MongoServerError e) {
+          if (!optimistic) {
+            return earlierReply(work, id, e);
+          }
+        }
+        work.rollback();
+      }
+    }
+  }
+
+  /** A retried write can fail only because its first attempt has succeeded. The client then gets the reply of that attempt. */
+  private static Document earlierReply(Work work, WriteId id, MongoServerError error) {
+    work.rollback();
+    work.limitTime(0);
+    Document reply = id == null ? null : id.finalReply(work);
+    if (reply == null) {
+      throw error;
+    }
+    return reply;
+  }
+}

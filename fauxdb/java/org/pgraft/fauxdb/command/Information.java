@@ -1,0 +1,69 @@
+package org.pgraft.fauxdb.command;
+
+import de.bwaldvogel.mongo.bson.Document;
+import java.lang.management.ManagementFactory;
+import java.time.Instant;
+import java.util.List;
+import org.pgraft.fauxdb.bson.Bson;
+import org.pgraft.fauxdb.bson.Code;
+
+/** The commands with which drivers and tools ask about the server. */
+final class Information {
+  /** The version of MongoDB whose protocol FauxDB speaks. */
+  private static final String VERSION = "5.0.0";
+
+  private Information() {}
+
+  static Document hello(Call call) {
+    Document request = call.request().body();
+    if (request.get("client") instanceof Document client && client.get("application") instanceof Document application && application.get("name") instanceof String name) {
+      call.client().application = name;
+    }
+    Document reply = call.services().hello().describe(!call.request().name().equals("hello"), call.client().localAddress).append("connectionId", (int) call.client().id);
+    reply.putIfNotNull("helloOk", request.get("helloOk"));
+    reply.putIfNotNull("saslSupportedMechs", request.containsKey("saslSupportedMechs") ? List.of(Login.MECHANISM) : null);
+    return reply;
+  }
+
+  static Document buildInfo(Call call) {
+    return new Document("version", VERSION).append("versionArray", List.of(5, 0, 0, 0)).append("modules", List.of()).append("bits", 64)
+        .append("maxBsonObjectSize", Bson.MAX_SIZE).append("fauxdb", true);
+  }
+
+  static Document connectionStatus(Call call) {
+    List<Document> users = call.client().isLoggedIn() ? List.of(new Document("user", call.client().user).append("db", "admin")) : List.of();
+    return new Document("authInfo", new Document("authenticatedUsers", users).append("authenticatedUserRoles", List.of()));
+  }
+
+  static Document serverStatus(Call call) {
+    return new Document("host", call.client().localAddress).append("version", VERSION).append("process", "fauxdb").append("pid", ProcessHandle.current().pid())
+        .append("uptime", ManagementFactory.getRuntimeMXBean().getUptime() / 1000.0).append("localTime", Instant.now())
+        .append("storageEngine", new Document("name", "postgresql")).append("transactions", new Document("currentOpen", call.services().transactions().count()))
+        .append("metrics", new Document("cursor", new Document("open", new Document("total", call.services().cursors().count()))));
+  }
+
+  static Document getParameter(Call call) {
+    Document parameters = new Document("featureCompatibilityVersion", new Document("version", "5.0")).append("enableTestCommands", call.services().settings().testCommands())
+        .append("authenticationMechanisms", List.of(Login.MECHANISM));
+    if (!"*".equals(call.fields().get("getParameter"))) {
+      parameters.keySet().retainAll(call.request().body().keySet());
+    }
+    if (parameters.isEmpty()) {
+      throw Code.InvalidOptions.error("no option found to get");
+    }
+    return parameters;
+  }
+
+  /** The settings for which MongoDB has an option. */
+  static Document commandLine(Call call) {
+    Document parsed = new Document("replication", new Document("replSet", call.services().settings().replicaSet()));
+    parsed.putIfNotNull("security", call.services().settings().authentication() ? new Document("authorization", "enabled") : null);
+    parsed.putIfNotNull("setParameter", call.services().settings().testCommands() ? new Document("enableTestCommands", "1") : null);
+    return new Document("argv", List.of("fauxdb")).append("parsed", parsed);
+  }
+
+  static Document hostInfo(Call call) {
+    return new Document("system", new Document("currentTime", Instant.now()).append("hostname", call.client().localAddress)
+        .append("numCores", Runtime.getRuntime().availableProcessors())).append("os", new Document("type", System.getProperty("os.name")));
+  }
+}

@@ -1,0 +1,71 @@
+package org.pgraft.fauxdb.command;
+
+import de.bwaldvogel.mongo.bson.BinData;
+import de.bwaldvogel.mongo.bson.BsonTimestamp;
+import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import de.bwaldvogel.mongo.exception.MongoServerException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.storage.DuplicateKey;
+import org.pgraft.fauxdb.storage.SqlFailure;
+import org.slf4j.LoggerFactory;
+
+/** Turns exceptions into replies, and adds the labels by which drivers decide whether to retry. */
+public final class Replies {
+  /** The codes in MongoDB's specification "Retryable Writes". */
+  private static final Set<Integer> RETRYABLE = Set.of(11600, 11602, 10107, 13435, 13436, 189, 91, 7, 6, 89, 9001, 262);
+
+  /** Conflicts, after which a transaction is known to be aborted. */
+  private static final Set<Integer> ABORTED = Set.of(112, 251, 24, 246, 267);
+  private static final int MAX_MESSAGE = 4000;
+
+  private Replies() {}
+
+  public static Document failure(Throwable cause) {
+    return new Document("ok", 0.0).appendAll(describe(cause));
+  }
+
+  static Document describe(Throwable cause) {
+    MongoServerError error = error(cause);
+    String message = error.getMessageWithoutErrorCode();
+    Document fields = new Document("errmsg", message.substring(0, Math.min(message.length(), MAX_MESSAGE))).append("code", error.getCode())
+        .append("codeName", error.getCodeName());
+    return error instanceof DuplicateKey duplicate ? fields.appendAll(duplicate.details()) : fields;
+  }
+
+  private static MongoServerError error(Throwable cause) {
+    if (cause instanceof MongoServerError error) {
+      return error;
+    } else if (cause instanceof SqlFailure failure) {
+      return failure.toError();
+    } else if (cause instanceof MongoServerException) {
+      return Code.BadValue.error(cause.getMessage());
+    } else if (cause instanceof OutOfMemoryError) {
+      return Code.ExceededMemoryLimit.error("FauxDB has not enough memory for this command");
+    } else if (cause instanceof StackOverflowError) {
+      return Code.Overflow.error("the command is nested too deeply");
+    }
+    LoggerFactory.getLogger(Replies.class).warn("command failed unexpectedly", cause);
+    return Code.InternalError.error(cause.toString());
+  }
+
+  static Document complete(Request request, Document reply) {
+    Object code = reply.get("writeConcernError") instanceof Document error ? error.get("code") : reply.get("code");
+    boolean ends = request.name().endsWith("Transaction");
+    if (code instanceof Integer number && !reply.containsKey("errorLabels")) {
+      // After a lost connection, the outcome of a commit is unknown. The driver must repeat the commit, not the transaction.
+      if (request.inTransaction() && !reply.containsKey("writeConcernError") && (ABORTED.contains(number) || !ends && RETRYABLE.contains(number))) {
+        reply.put("errorLabels", List.of("TransientTransactionError"));
+      } else if (request.body().containsKey("txnNumber") && (ends || !request.inTransaction()) && RETRYABLE.contains(number)) {
+        reply.put("errorLabels", List.of("RetryableWriteError"));
+      }
+    }
+    // With this time, drivers mark the reads that must see their own writes. A secondary refuses those.
+    BsonTimestamp time = new BsonTimestamp(Instant.now(), 1);
+    return reply.append("$clusterTime", new Document("clusterTime", time).append("signature", new Document("hash", new BinData(new byte[20])).append("keyId", 0L)))
+        .append("operationTime", time);
+  }
+}

@@ -1,0 +1,20 @@
+package org.pgraft.fauxdb.command;
+
+import org.pgraft.fauxdb.config.Settings;
+import org.pgraft.fauxdb.replica.Hello;
+import org.pgraft.fauxdb.replica.Monitor;
+import org.pgraft.fauxdb.session.Cursors;
+import org.pgraft.fauxdb.session.Transactions;
+import org.pgraft.fauxdb.storage.Catalog;
+import org.pgraft.fauxdb.storage.Postgres;
+
+/** The parts of an instance that all commands share. All are thread-safe. */
+public record Services(Settings settings, Postgres postgres, Monitor monitor, Hello hello, Catalog catalog, Cursors cursors,
+    Transactions transactions, FailPoints failPoints) {
+  public static Services create(Settings settings) {
+    Postgres postgres = new Postgres(settings);
+    Monitor monitor = new Monitor(postgres);
+    Cursors cursors = new Cursors(settings.maxPostgresConnections());
+    return new Services(settings, postgres, monitor, new Hello(settings, monitor), new Catalog(), cursors, new Transactions(postgres, cursors), new FailPoints());
+  }
+}

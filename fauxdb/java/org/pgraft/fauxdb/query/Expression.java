@@ -1,0 +1,243 @@
+package org.pgraft.fauxdb.query;
+
+import de.bwaldvogel.mongo.backend.aggregation.ExpressionOperators;
+import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Values;
+
+/**
+ * An aggregation expression. This class evaluates paths, variables and the operators that control evaluation. All other operators
+ * receive finished values, from {@link Operators} or mongo-java-server. So a stored value is never read as an expression. Immutable.
+ */
+public final class Expression {
+  private static final Set<String> LIBRARY = Arrays.stream(de.bwaldvogel.mongo.backend.aggregation.Expression.values())
+      .map(Enum::name).collect(Collectors.toSet());
+  private static final Set<String> NAMED_ARGUMENTS = Set.of("$convert", "$dateToString");
+  private static final Set<String> DATE_PARTS = Set.of("$year", "$month", "$dayOfMonth", "$dayOfWeek", "$dayOfYear", "$hour", "$minute", "$second");
+
+  private interface Node {
+    Object evaluate(Document root, Variables variables);
+  }
+
+  private final Node node;
+  private final Variables variables;
+
+  private Expression(Node node, Variables variables) {
+    this.node = node;
+    this.variables = variables;
+  }
+
+  /** Parses an expression. Unknown operators and variables fail here. */
+  public static Expression parse(Object source, Variables variables) {
+    return new Expression(node(source, variables), variables);
+  }
+
+  /** The value for a document; may be {@link Values#MISSING}. It can share parts with the document. */
+  public Object evaluate(Document document) {
+    return node.evaluate(document, variables);
+  }
+
+  /** @param scope the variables that exist here; their values are not used */
+  private static Node node(Object source, Variables scope) {
+    if (source instanceof String text && text.startsWith("$")) {
+      return reference(text, scope);
+    }
+    if (source instanceof List<?> list) {
+      List<Node> elements = nodes(list, scope);
+      return (root, variables) -> map(elements, element -> orNull(element.evaluate(root, variables)));
+    }
+    if (FilterParser.isOperators(source)) {
+      Document call = (Document) source;
+      if (call.size() > 1) {
+        throw new MongoServerError(15983, "An object representing an expression must have exactly one field: " + call.keySet());
+      }
+      String name = call.keySet().iterator().next();
+      return operator(name, call.get(name), scope);
+    }
+    if (source instanceof Document document) {
+      Map<String, Node> fields = new LinkedHashMap<>();
+      document.forEach((name, value) -> fields.put(name, node(value, scope)));
+      return (root, variables) -> {
+        Document result = new Document();
+        fields.forEach((name, field) -> result.put(name, field.evaluate(root, variables)));
+        result.values().removeIf(value -> value == Values.MISSING);
+        return result;
+      };
+    }
+    return (root, variables) -> source;
+  }
+
+  private static List<Node> nodes(Object operand, Variables scope) {
+    return map(operand instanceof List<?> list ? list : Collections.singletonList(operand), source -> node(source, scope));
+  }
+
+  private static <T, R> List<R> map(List<? extends T> list, Function<T, R> function) {
+    return list.stream().map(function).collect(Collectors.toCollection(ArrayList::new));
+  }
+
+  private static Object orNull(Object value) {
+    return value == Values.MISSING ? null : value;
+  }
+
+  private static Node reference(String text, Variables scope) {
+    List<String> steps = Path.strict(text.startsWith("$$") ? text.substring(2) : "ROOT." + text.substring(1)).steps();
+    String name = steps.get(0);
+    if (name.equals("ROOT") || name.equals("CURRENT")) {
+      return (root, variables) -> follow(root, steps, 1);
+    }
+    scope.get(name);
+    return (root, variables) -> follow(variables.get(name), steps, 1);
+  }
+
+  private static Object follow(Object value, List<String> steps, int step) {
+    if (step == steps.size()) {
+      return value;
+    }
+    if (value instanceof List<?> list) {
+      List<Object> values = map(list, element -> element instanceof Document ? follow(element, steps, step) : Values.MISSING);
+      values.removeIf(element -> element == Values.MISSING);
+      return values;
+    }
+    return value instanceof Document document ? follow(document.getOrMissing(steps.get(step)), steps, step + 1) : Values.MISSING;
+  }
+
+  private static Node operator(String name, Object operand, Variables scope) {
+    return switch (name) {
+      case "$literal" -> (root, variables) -> operand;
+      case "$and", "$or" -> {
+        List<Node> parts = nodes(operand, scope);
+        boolean decisive = name.equals("$or");
+        yield (root, variables) -> parts.stream().anyMatch(part -> Values.isTrue(part.evaluate(root, variables)) == decisive) == decisive;
+      }
+      case "$ifNull" -> ifNull(nodes(operand, scope));
+      case "$cond" -> cond(operand, scope);
+      case "$switch" -> branches(Fields.of(name, operand).allow(Set.of("branches", "default")), scope);
+      case "$let" -> let(Fields.of(name, operand).allow(Set.of("vars", "in")), scope);
+      case "$map", "$filter", "$reduce" -> loop(Fields.of(name, operand), scope);
+      default -> call(name, operand, scope);
+    };
+  }
+
+  private static Node ifNull(List<Node> choices) {
+    if (choices.size() < 2) {
+      throw new MongoServerError(1257300, "$ifNull needs at least two arguments");
+    }
+    return (root, variables) -> {
+      Object value = null;
+      for (int i = 0; i < choices.size() && Values.rank(value) == Values.Rank.NULL; i++) {
+        value = choices.get(i).evaluate(root, variables);
+      }
+      return value;
+    };
+  }
+
+  private static Node cond(Object operand, Variables scope) {
+    Fields named = operand instanceof Document ? Fields.of("$cond", operand).allow(Set.of("if", "then", "else")) : null;
+    List<Node> parts = nodes(named == null ? operand : Arrays.asList(named.required("if"), named.required("then"), named.required("else")), scope);
+    Operators.checkCount("$cond", parts.size(), 3, 3);
+    return (root, variables) -> parts.get(Values.isTrue(parts.get(0).evaluate(root, variables)) ? 1 : 2).evaluate(root, variables);
+  }
+
+  private static Node branches(Fields fields, Variables scope) {
+    List<Node> cases = map(fields.documents("branches"), branch -> node(new Fields("$switch", branch).required("case"), scope));
+    List<Node> results = map(fields.documents("branches"), branch -> node(new Fields("$switch", branch).required("then"), scope));
+    Node otherwise = fields.document().containsKey("default") ? node(fields.get("default"), scope) : (root, variables) -> {
+      throw new MongoServerError(40066, "$switch could not find a matching branch for an input, and no default was specified.");
+    };
+    return (root, variables) -> {
+      for (int i = 0; i < cases.size(); i++) {
+        if (Values.isTrue(cases.get(i).evaluate(root, variables))) {
+          return results.get(i).evaluate(root, variables);
+        }
+      }
+      return otherwise.evaluate(root, variables);
+    };
+  }
+
+  private static Node let(Fields fields, Variables scope) {
+    List<String> names = List.copyOf(fields.document("vars").keySet());
+    List<Node> values = map(names, name -> node(fields.document("vars").get(name), scope));
+    Variables inner = scope;
+    for (String name : names) {
+      inner = inner.with(name, null);
+    }
+    Node body = node(fields.required("in"), inner);
+    return (root, variables) -> {
+      Variables all = variables;
+      for (int i = 0; i < names.size(); i++) {
+        all = all.with(names.get(i), values.get(i).evaluate(root, variables));
+      }
+      return body.evaluate(root, all);
+    };
+  }
+
+  private static Node loop(Fields fields, Variables scope) {
+    boolean reduce = fields.context().equals("$reduce");
+    boolean filter = fields.context().equals("$filter");
+    fields.allow(Set.of("input", reduce ? "initialValue" : "as", filter ? "cond" : "in"));
+    String name = fields.string("as", "this");
+    Node input = node(fields.required("input"), scope);
+    Node initial = node(reduce ? fields.required("initialValue") : null, scope);
+    Node body = node(fields.required(filter ? "cond" : "in"), (reduce ? scope.with("value", null) : scope).with(name, null));
+    return (root, variables) -> {
+      Object array = input.evaluate(root, variables);
+      if (Values.rank(array) == Values.Rank.NULL) {
+        return null;
+      }
+      Object value = initial.evaluate(root, variables);
+      List<Object> results = new ArrayList<>();
+      for (Object element : Operators.array(fields.context(), array)) {
+        value = body.evaluate(root, (reduce ? variables.with("value", value) : variables).with(name, element));
+        if (!reduce && (!filter || Values.isTrue(value))) {
+          results.add(filter ? element : orNull(value));
+        }
+      }
+      return reduce ? value : results;
+    };
+  }
+
+  private static Node call(String name, Object operand, Variables scope) {
+    boolean named = operand instanceof Document && !FilterParser.isOperators(operand);
+    Operators.Operator own = Operators.find(name);
+    if (own != null) {
+      List<Node> arguments = nodes(operand, scope);
+      Operators.checkCount(name, arguments.size(), own.fewest(), own.most());
+      return (root, variables) -> own.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
+    }
+    if (!LIBRARY.contains(name)) {
+      throw Code.InvalidPipelineOperator.error("FauxDB does not support the expression '" + name + "'");
+    }
+    // The library reads each argument from a field of a scratch document.
+    List<Node> arguments = new ArrayList<>();
+    Function<Object, Object> field = source -> {
+      boolean constant = !(source instanceof Document || source instanceof List || source instanceof String text && text.startsWith("$"));
+      return constant || !arguments.add(node(source, scope)) ? source : "$a" + (arguments.size() - 1);
+    };
+    Object rewritten;
+    if (named && (NAMED_ARGUMENTS.contains(name) || DATE_PARTS.contains(name) || name.equals("$rand"))) {
+      Document document = new Document();
+      ((Document) operand).forEach((key, source) -> document.put(key, field.apply(source)));
+      rewritten = document;
+    } else {
+      rewritten = operand instanceof List<?> list ? map(list, field::apply) : field.apply(operand);
+    }
+    return (root, variables) -> {
+      Document scratch = new Document();
+      arguments.forEach(argument -> scratch.put("a" + scratch.size(), argument.evaluate(root, variables)));
+      Object result = ExpressionOperators.apply(name, rewritten, scratch);
+      return result instanceof Collection<?> set && !(result instanceof List) ? new ArrayList<>(set) : result;
+    };
+  }
+}

@@ -1,0 +1,185 @@
+package org.pgraft.fauxdb.query;
+
+import de.bwaldvogel.mongo.backend.UpdateOperators;
+import de.bwaldvogel.mongo.backend.Utils;
+import de.bwaldvogel.mongo.bson.Document;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Values;
+
+/**
+ * One update operator for one field. mongo-java-server applies most operators. Those that compare values are applied here, because
+ * the library compares large numbers as doubles and evaluates conditions with other rules than MongoDB.
+ */
+record Modifier(String operator, Path path, Object operand, Variables variables) {
+  private static final Set<String> OPERATORS = Set.of("$set", "$setOnInsert", "$unset", "$inc", "$mul", "$min", "$max", "$rename",
+      "$currentDate", "$push", "$addToSet", "$pop", "$pull", "$pullAll", "$bit");
+  private static final Set<String> REMOVING = Set.of("$unset", "$pop", "$pull", "$pullAll", "$rename");
+  private static final int MAX_PADDING = 1_500_000;
+
+  static List<Modifier> parse(String operator, Object fields, Variables variables) {
+    if (!OPERATORS.contains(operator)) {
+      throw Code.FailedToParse.error("Unknown modifier: " + operator + ". Expected a valid update modifier or pipeline-style update specified as an array");
+    }
+    if (!(fields instanceof Document document)) {
+      throw Code.FailedToParse.error("Modifiers operate on fields but we found type " + Values.type(fields) + " instead, for " + operator);
+    }
+    List<Modifier> modifiers = new ArrayList<>();
+    document.forEach((name, operand) -> {
+      if ((operator.equals("$inc") || operator.equals("$mul")) && !(operand instanceof Number)) {
+        throw Code.TypeMismatch.error("Cannot " + (operator.equals("$inc") ? "increment" : "multiply") + " with non-numeric argument: " + new Document(name, operand).toString(true));
+      }
+      if (operator.equals("$rename") && !(operand instanceof String)) {
+        throw Code.BadValue.error("The 'to' field for $rename must be a string: " + name);
+      }
+      modifiers.add(new Modifier(operator, path(name), operand, variables));
+    });
+    return modifiers;
+  }
+
+  static Path path(String name) {
+    Path path = Path.of(name);
+    if (path.steps().contains("")) {
+      throw Code.EmptyFieldName.error("The update path '" + name + "' contains an empty field name, which is not allowed.");
+    }
+    return path;
+  }
+
+  /** Changes the document at a path without positional operators. */
+  void apply(Document document, Path target) {
+    Object old = target.get(document);
+    if (old == Values.MISSING) {
+      if (REMOVING.contains(operator)) {
+        return;
+      }
+      checkViable(document, target);
+    }
+    // Later changes must not reach the operand.
+    Object value = new Document("", operand).cloneDeeply().get("");
+    switch (operator) {
+      case "$set", "$setOnInsert" -> set(document, target, value);
+      case "$min", "$max" -> {
+        if (old == Values.MISSING || Integer.signum(Values.compare(value, old)) == (operator.equals("$min") ? -1 : 1)) {
+          set(document, target, value);
+        }
+      }
+      case "$addToSet" -> set(document, target, addToSet(array(old, target), value));
+      case "$pull" -> set(document, target, without(array(old, target), pulled()));
+      case "$pullAll" -> set(document, target, without(array(old, target),
+          ((Filter.In) FilterParser.in(target, new Fields(operator, new Document("values", value)).list("values")))::accepts));
+      case "$bit" -> set(document, target, bit(old));
+      case "$rename" -> {
+        Path destination = path((String) operand);
+        for (Path end : List.of(target, destination)) {
+          for (int length = 1; length < end.steps().size(); length++) {
+            if (end.prefix(length).get(document) instanceof List) {
+              throw Code.BadValue.error("$rename cannot move an array element: '" + end + "'");
+            }
+          }
+        }
+        checkViable(document, destination);
+        Utils.removeSubdocumentValue(document, target.toString());
+        set(document, destination, old);
+      }
+      default -> {
+        checkOld(old, target);
+        UpdateOperators.apply(document, operator, target.toString(), value);
+      }
+    }
+  }
+
+  /** The library treats null like a missing field, and lets a long overflow. */
+  private void checkOld(Object old, Path target) {
+    if (operator.equals("$push") || operator.equals("$pop")) {
+      array(old, target);
+    } else if (operator.equals("$inc") || operator.equals("$mul")) {
+      if (old == null) {
+        throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '" + target + "' is null");
+      }
+      if (isInteger(old) && isInteger(operand)) {
+        java.math.BigDecimal a = Values.decimal((Number) old);
+        java.math.BigDecimal b = Values.decimal((Number) operand);
+        if ((operator.equals("$inc") ? a.add(b) : a.multiply(b)).toBigInteger().bitLength() > 63) {
+          throw Code.BadValue.error("Failed to apply " + operator + " to the field '" + target + "': the result is too large for a long");
+        }
+      }
+    }
+  }
+
+  private static boolean isInteger(Object value) {
+    return value instanceof Integer || value instanceof Long;
+  }
+
+  static void set(Document document, Path path, Object value) {
+    Utils.changeSubdocumentValue(document, path.toString(), value);
+  }
+
+  static void checkViable(Document document, Path path) {
+    for (int length = 1; length < path.steps().size(); length++) {
+      Object parent = path.prefix(length).get(document);
+      int position = Path.position(path.steps().get(length));
+      if (parent instanceof List<?> list ? position < 0 : parent != Values.MISSING && !(parent instanceof Document)) {
+        throw Code.PathNotViable.error("Cannot create field '" + path.steps().get(length) + "' in element "
+            + new Document(path.steps().get(length - 1), parent).toString(true));
+      }
+      if (parent instanceof List<?> list && position > list.size() + MAX_PADDING) {
+        throw Code.BadValue.error("can't backfill more than " + MAX_PADDING + " elements");
+      }
+    }
+  }
+
+  private List<Object> array(Object old, Path target) {
+    if (old != Values.MISSING && !(old instanceof List)) {
+      throw (operator.equals("$pop") ? Code.TypeMismatch : Code.BadValue)
+          .error("Cannot apply " + operator + " to non-array field. The field '" + target + "' must be an array but is of type " + Values.type(old));
+    }
+    return old instanceof List<?> list ? new ArrayList<>(list) : new ArrayList<>();
+  }
+
+  private List<Object> addToSet(List<Object> list, Object value) {
+    Set<Object> present = new java.util.TreeSet<>(Values::compare);
+    present.addAll(list);
+    boolean each = value instanceof Document document && document.containsKey("$each");
+    for (Object element : each ? Fields.of(operator, value).allow(Set.of("$each")).list("$each") : Collections.singletonList(value)) {
+      if (present.add(element)) {
+        list.add(element);
+      }
+    }
+    return list;
+  }
+
+  private Predicate<Object> pulled() {
+    Filter.ElemMatch match = FilterParser.elements(operand, variables);
+    if (match.onlyDocuments() || !(operand instanceof Document || operand instanceof de.bwaldvogel.mongo.bson.BsonRegularExpression)) {
+      return element -> !(match.onlyDocuments() && element instanceof List) && match.acceptsElement(element);
+    }
+    // Unlike in $elemMatch, operators look into an element that is an array.
+    Filter filter = FilterParser.parse(new Document("element", operand), variables);
+    return element -> filter.matches(new Document("element", element));
+  }
+
+  private static List<Object> without(List<Object> list, Predicate<Object> removed) {
+    list.removeIf(removed);
+    return list;
+  }
+
+  private Object bit(Object old) {
+    Object result = old == Values.MISSING ? Integer.valueOf(0) : old;
+    for (Map.Entry<String, Object> step : Fields.of(operator, operand).allow(Set.of("and", "or", "xor")).document().entrySet()) {
+      if (!isInteger(result) || !isInteger(step.getValue())) {
+        throw Code.BadValue.error("$bit needs integers");
+      }
+      long a = ((Number) result).longValue();
+      long b = ((Number) step.getValue()).longValue();
+      long bits = step.getKey().equals("and") ? a & b : step.getKey().equals("or") ? a | b : a ^ b;
+      result = result instanceof Integer && step.getValue() instanceof Integer ? (Object) (int) bits : (Object) bits;
+    }
+    return result;
+  }
+}

@@ -1,0 +1,59 @@
+package org.pgraft.fauxdb.query;
+
+import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Values;
+
+/** A sort order. An array sorts by its smallest element, or by its largest if the order is descending. */
+public record Sort(List<Key> keys) implements Comparator<Document> {
+  public static final Sort NONE = new Sort(List.of());
+  private static final int MAX_KEYS = 32;
+
+  public record Key(Path path, boolean descending) {}
+
+  public static Sort parse(Document specification) {
+    List<Key> keys = new ArrayList<>();
+    specification.forEach((name, direction) -> {
+      if (name.equals("$natural") || direction instanceof Document) {
+        throw Code.unsupported("sorting by $natural or $meta; sort by _id or another field");
+      }
+      if (!(direction instanceof Number number) || Math.abs(number.doubleValue()) != 1) {
+        throw new MongoServerError(15975, "$sort key ordering must be 1 (for ascending) or -1 (for descending)");
+      }
+      keys.add(new Key(Path.strict(name), number.doubleValue() < 0));
+    });
+    if (keys.size() > MAX_KEYS) {
+      throw Code.BadValue.error("a sort can have at most " + MAX_KEYS + " keys");
+    }
+    return new Sort(keys);
+  }
+
+  @Override
+  public int compare(Document a, Document b) {
+    for (Key key : keys) {
+      int order = Values.compare(value(key, a), value(key, b));
+      if (order != 0) {
+        return key.descending ? -order : order;
+      }
+    }
+    return 0;
+  }
+
+  private static Object value(Key key, Document document) {
+    List<Object> values = new ArrayList<>(1);
+    key.path.anyValue(document, value -> {
+      if (value instanceof List<?> list) {
+        values.addAll(list.isEmpty() ? List.of(Values.Rank.EMPTY_ARRAY) : list);
+      } else {
+        values.add(value);
+      }
+      return false;
+    });
+    Comparator<Object> order = Values::compare;
+    return values.isEmpty() ? null : java.util.Collections.min(values, key.descending ? order.reversed() : order);
+  }
+}

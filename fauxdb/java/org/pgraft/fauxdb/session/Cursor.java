@@ -1,0 +1,130 @@
+package org.pgraft.fauxdb.session;
+
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Bson;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.storage.SqlFailure;
+import org.pgraft.fauxdb.storage.Work;
+import org.slf4j.LoggerFactory;
+
+/** The rest of a result. It holds a connection until its source is read to the end. All calls need {@link #lock}. */
+final class Cursor {
+  private static final int BATCH_BYTES = 4 << 20;
+
+  /** Reading this far ahead frees the connection of a small result, whatever the batch size is. */
+  private static final int AHEAD_DOCUMENTS = 102;
+  private static final int AHEAD_BYTES = 64 << 10;
+
+  final ReentrantLock lock = new ReentrantLock();
+  final String namespace;
+  final String user;
+  /** The connection of the transaction to which the cursor belongs; otherwise null. */
+  final Work transaction;
+  volatile long usedNanos = System.nanoTime();
+
+  private final Deque<byte[]> ahead = new ArrayDeque<>();
+  private final Stream<byte[]> stream;
+  private Iterator<byte[]> source;
+  private volatile Work work;
+  private SpillFile file;
+  private MongoServerError failure;
+
+  Cursor(String namespace, String user, Work work, boolean inTransaction, Stream<byte[]> stream) {
+    this.namespace = namespace;
+    this.user = user;
+    this.stream = stream;
+    this.work = work;
+    transaction = inTransaction ? work : null;
+    source = stream.iterator();
+    work.retain();
+  }
+
+  /** Whether the cursor keeps a connection from other clients. Needs no lock. */
+  boolean holdsConnection() {
+    return work != null && transaction == null;
+  }
+
+  void removeTimeLimit() {
+    if (work != null) {
+      work.limitTime(0);
+    }
+  }
+
+  List<Bson.Raw> next(long count) {
+    if (failure != null) {
+      throw failure;
+    }
+    List<Bson.Raw> batch = new ArrayList<>();
+    long bytes = 0;
+    while (batch.size() < count && (!ahead.isEmpty() || read()) && (batch.isEmpty() || bytes + ahead.peek().length <= BATCH_BYTES)) {
+      bytes += ahead.peek().length + 16;
+      batch.add(new Bson.Raw(ahead.poll()));
+    }
+    bytes = ahead.stream().mapToLong(document -> document.length).sum();
+    while (ahead.size() < AHEAD_DOCUMENTS && bytes < AHEAD_BYTES && read()) {
+      bytes += ahead.peekLast().length;
+    }
+    usedNanos = System.nanoTime();
+    return batch;
+  }
+
+  private boolean read() {
+    if (source != null && source.hasNext()) {
+      byte[] document = source.next();
+      if (document.length > Bson.MAX_SIZE) {
+        throw Code.BSONObjectTooLarge.error("a document of the result has " + document.length + " bytes; the limit is " + Bson.MAX_SIZE);
+      }
+      return ahead.add(document);
+    }
+    source = null;
+    releaseConnection();
+    return false;
+  }
+
+  boolean isExhausted() {
+    return ahead.isEmpty();
+  }
+
+  /** Moves the rest of the result to a file. If that fails, the client gets the error with its next batch. */
+  void spill() {
+    try {
+      removeTimeLimit();
+      file = new SpillFile();
+      source.forEachRemaining(file::add);
+      source = file.read();
+    } catch (RuntimeException e) {
+      failure = e instanceof SqlFailure sql ? sql.toError() : e instanceof MongoServerError error ? error : Code.QueryPlanKilled.error("cursor failed: " + e);
+      close();
+    }
+    releaseConnection();
+  }
+
+  private void releaseConnection() {
+    if (work != null) {
+      try {
+        stream.close();
+      } catch (SqlFailure e) {
+        LoggerFactory.getLogger(Cursor.class).debug("could not close a cursor; the end of its transaction does that", e);
+      }
+      work.close();
+      work = null;
+    }
+  }
+
+  void close() {
+    source = null;
+    ahead.clear();
+    releaseConnection();
+    if (file != null) {
+      file.close();
+      file = null;
+    }
+  }
+}

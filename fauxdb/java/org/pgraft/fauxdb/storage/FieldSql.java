@@ -1,0 +1,50 @@
+package org.pgraft.fauxdb.storage;
+
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.pgraft.fauxdb.bson.Json;
+import org.pgraft.fauxdb.query.Path;
+
+/** The SQL expressions for a field. Queries and indexes take them from here, because PostgreSQL needs them to be identical. */
+record FieldSql(Path path) {
+  /** What a part of a query assumes about a field. */
+  enum Shape { PLAIN, ARRAY, ANY }
+
+  boolean isId() {
+    return path.equals(Path.ID);
+  }
+
+  /** The value as jsonb. Valid for the shape PLAIN. */
+  String value() {
+    return "doc" + path.steps().stream().map(step -> "->" + Sql.literal(Json.name(step))).collect(Collectors.joining());
+  }
+
+  /** The key of the value. Valid for the shape PLAIN. */
+  String key() {
+    return isId() ? "key" : "fauxdb.key(" + value() + ") COLLATE \"C\"";
+  }
+
+  /** True if the path leads through an array or ends at one; otherwise false or null. */
+  String isArray() {
+    return IntStream.rangeClosed(1, path.steps().size()).mapToObj(length -> "jsonb_typeof(" + new FieldSql(path.prefix(length)).value() + ") = 'array'")
+        .collect(Collectors.joining(" OR ", "(", ")"));
+  }
+
+  String isPlain() {
+    return isArray() + " IS NOT TRUE";
+  }
+
+  /** The arguments for the functions that look into arrays. */
+  String arguments() {
+    return path.steps().stream().map(step -> Sql.literal(Json.name(step))).collect(Collectors.joining(", ", "doc, ARRAY[", "]"));
+  }
+
+  String keys() {
+    return "fauxdb.keys(" + arguments() + ") COLLATE \"C\"";
+  }
+
+  String sortKey(Shape shape, boolean descending) {
+    String ofArray = "fauxdb.sort_key(" + arguments() + ", " + descending + ") COLLATE \"C\"";
+    return isId() || shape == Shape.PLAIN ? key() : "CASE WHEN " + isArray() + " THEN " + ofArray + " ELSE " + key() + " END";
+  }
+}

@@ -1,0 +1,130 @@
+package org.pgraft.fauxdb.storage;
+
+import de.bwaldvogel.mongo.bson.Document;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Json;
+import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Path;
+import org.pgraft.fauxdb.query.Sort;
+import org.pgraft.fauxdb.query.Variables;
+
+/**
+ * An index of MongoDB. In PostgreSQL it is a B-tree on the keys of its fields, and for each field an index of the documents with an
+ * array there. Each of them has the specification as its comment.
+ *
+ * @param specification as {@code listIndexes} reports it
+ * @param partial the documents in the index
+ */
+public record Index(Document specification, List<Sort.Key> keys, Filter partial) {
+  public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
+
+  private static final int MAX_FIELDS = 32;
+
+  /** Checks the specification of a client. */
+  public static Index parse(Document given) {
+    Fields fields = new Fields("an index", given);
+    Document specification = new Document("v", 2).append("key", fields.document("key")).append("name", fields.string("name"));
+    List<Sort.Key> keys = new ArrayList<>();
+    fields.document("key").forEach((name, kind) -> {
+      if (name.contains("$**") || kind instanceof String && !kind.equals("hashed")) {
+        throw Code.CannotCreateIndex.error("FauxDB does not support indexes of the type " + (kind instanceof String ? kind : "wildcard"));
+      }
+      if (!(kind instanceof Number || kind instanceof String || kind instanceof Boolean) || !Values.isTrue(kind)) {
+        throw Code.CannotCreateIndex.error("Values in the index key pattern must be numbers other than 0, or strings: " + name);
+      }
+      keys.add(new Sort.Key(Path.strict(name), kind instanceof Number number && number.doubleValue() < 0));
+    });
+    if (keys.isEmpty() || keys.size() > MAX_FIELDS || fields.string("name").isEmpty()) {
+      throw Code.CannotCreateIndex.error("an index needs a name and 1 to " + MAX_FIELDS + " fields");
+    }
+    given.forEach((name, value) -> {
+      switch (name) {
+        case "key", "name", "v", "ns", "dropDups" -> { }
+        case "unique", "sparse", "background" -> specification.putIfNotNull(name, fields.flag(name, false) ? true : null);
+        case "expireAfterSeconds" -> specification.put(name, (int) Math.min(fields.count(name, 0), Integer.MAX_VALUE));
+        case "partialFilterExpression" -> specification.put(name, fields.document(name));
+        case "collation" -> Definition.checkCollation(value);
+        default -> throw Code.InvalidIndexSpecificationOption.error("FauxDB does not support the index option '" + name + "'");
+      }
+    });
+    if (specification.containsKey("expireAfterSeconds") && keys.size() > 1) {
+      throw Code.CannotCreateIndex.error("TTL indexes are single-field indexes, compound indexes do not support TTL");
+    }
+    Index index = new Index(specification, keys, FilterParser.parse(fields.document("partialFilterExpression"), Variables.at(Instant.EPOCH)));
+    if (!index.condition().exact()) {
+      throw Code.CannotCreateIndex.error("FauxDB supports only comparisons with single values and $exists in partialFilterExpression");
+    }
+    return index;
+  }
+
+  public String name() {
+    return (String) specification.get("name");
+  }
+
+  /** Whether the other index differs at most in its name. */
+  boolean isEquivalent(Index other) {
+    return List.of("key", "unique", "sparse", "expireAfterSeconds", "partialFilterExpression").stream()
+        .allMatch(option -> Values.equal(specification.get(option), other.specification.get(option)));
+  }
+
+  private FilterSql.Condition condition() {
+    return new FilterSql(Map.of(), path -> true).translate(partial);
+  }
+
+  Set<Path> partialPaths() {
+    Set<Path> paths = new HashSet<>();
+    collectPaths(partial, paths);
+    return paths;
+  }
+
+  static void collectPaths(Filter filter, Set<Path> paths) {
+    if (filter instanceof Filter.Leaf leaf) {
+      paths.add(leaf.path());
+    } else if (filter instanceof Filter.And and) {
+      and.parts().forEach(part -> collectPaths(part, paths));
+    } else if (filter instanceof Filter.Or or) {
+      or.parts().forEach(part -> collectPaths(part, paths));
+    }
+  }
+
+  /** The statements that create the indexes in PostgreSQL. */
+  List<String> create(Namespace namespace, String suffix) {
+    boolean unique = specification.containsKey("unique");
+    boolean sparse = specification.containsKey("sparse");
+    String where = condition().sql().text();
+    String columns = keys.stream().map(key -> "(" + new FieldSql(key.path()).key() + ")" + (key.descending() ? " DESC" : ""))
+        .collect(Collectors.joining(", ", "(", ")"));
+    List<String> definitions = new ArrayList<>();
+    for (Sort.Key key : keys) {
+      FieldSql field = new FieldSql(key.path());
+      // PostgreSQL cannot keep the elements of arrays unique, so a unique index refuses arrays.
+      String method = unique ? "(fauxdb.reject_array(doc, " + Sql.literal(key.path().toString()) + "))" : "USING gin ((" + field.keys() + ")) WITH (fastupdate = off)";
+      if (!field.isId()) {
+        definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
+      }
+    }
+    definitions.add((unique && !sparse ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + where).replace("%", "%%"));
+    if (unique && sparse) {
+      String present = keys.stream().map(key -> new FieldSql(key.path()).value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ")"));
+      definitions.add("UNIQUE INDEX %s " + (columns + " WHERE " + present + " AND " + where).replace("%", "%%"));
+    }
+    List<String> statements = new ArrayList<>();
+    for (int i = 0; i < definitions.size(); i++) {
+      // No collection has "$" in its name.
+      String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + (i < keys.size() && i + 1 < definitions.size() ? "$array" + i : "$" + i) + "$" + suffix);
+      statements.add("CREATE " + definitions.get(i).formatted(name + " ON " + namespace.sql()));
+      statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS " + Sql.literal(Catalog.MARK + Json.write(specification)));
+    }
+    return statements;
+  }
+}

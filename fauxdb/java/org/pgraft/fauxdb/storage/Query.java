@@ -1,0 +1,13 @@
+package org.pgraft.fauxdb.storage;
+
+import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.Sort;
+
+/** Which documents to read. The filter applies first, then the sort, the skip and the limit. */
+public record Query(Filter filter, Sort sort, long skip, long limit) {
+  public static final long NO_LIMIT = Long.MAX_VALUE;
+
+  public static Query of(Filter filter) {
+    return new Query(filter, Sort.NONE, 0, NO_LIMIT);
+  }
+}

@@ -1,0 +1,158 @@
+package org.pgraft.fauxdb.storage;
+
+import de.bwaldvogel.mongo.bson.Document;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Json;
+import org.pgraft.fauxdb.bson.Values;
+
+/**
+ * Creates, changes and drops one collection. An advisory lock orders these changes until the transaction ends. Nothing here uses
+ * CASCADE or touches a table that is not a collection.
+ */
+public final class Schema {
+  private static final int LOCK_CLASS = 27017;
+  private static final int MAX_INDEXES = 64;
+
+  private final Work work;
+  private final Namespace namespace;
+
+  Schema(Work work, Namespace namespace) {
+    this.work = work;
+    this.namespace = namespace;
+    work.execute(Sql.of("SELECT pg_advisory_xact_lock(?, ?)", LOCK_CLASS, namespace.toString().hashCode()));
+  }
+
+  /** Runs a change with the lock of the collection. */
+  public static <T> T change(Work work, Namespace namespace, Function<Schema, T> change) {
+    return work.changeSchema(() -> change.apply(new Schema(work, namespace)));
+  }
+
+  /** The current definition; null if the collection does not exist. */
+  public Definition find() {
+    return Catalog.load(work, namespace);
+  }
+
+  public Definition require() {
+    Definition definition = find();
+    if (definition == null) {
+      throw Code.NamespaceNotFound.error("ns not found");
+    }
+    return definition;
+  }
+
+  public Definition ensure() {
+    Definition definition = find();
+    return definition != null ? definition : create(new Document());
+  }
+
+  private void run(String statement) {
+    work.execute(Sql.of(statement));
+  }
+
+  private boolean exists(String query, Object... parameters) {
+    return !work.query(Sql.of(query, parameters), row -> true).isEmpty();
+  }
+
+  private void prepareName() {
+    if (exists("SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ?::name AND c.relname = ?::name",
+        namespace.database(), namespace.table())) {
+      throw Code.NamespaceExists.error("PostgreSQL has a relation " + namespace.sql() + " that is not a collection");
+    }
+    // CREATE SCHEMA IF NOT EXISTS would need the privilege to create one.
+    if (!exists("SELECT FROM pg_namespace WHERE nspname = ?::name", namespace.database())) {
+      run("CREATE SCHEMA " + Sql.identifier(namespace.database()));
+    }
+  }
+
+  private static String suffix() {
+    return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+  }
+
+  public Definition create(Document options) {
+    prepareName();
+    // The key is a column, so that an update that changes no indexed field can stay in its page without a new index entry.
+    run("CREATE TABLE " + namespace.sql() + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
+        + " CONSTRAINT " + Sql.identifier(Namespace.truncate(namespace.table(), 44) + "$_id_$" + suffix()) + " PRIMARY KEY)");
+    run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
+        + " FOR EACH ROW WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION fauxdb.discard_bson()");
+    setOptions(options);
+    return new Definition(namespace, options, Map.of());
+  }
+
+  public void setOptions(Document options) {
+    Document comment = new Document("options", options);
+    comment.putIfNotNull("name", namespace.table().equals(namespace.collection()) ? null : namespace.collection());
+    run("COMMENT ON TABLE " + namespace.sql() + " IS " + Sql.literal(Catalog.MARK + Json.write(comment)));
+  }
+
+  /** Drops the collection, and returns what it was. */
+  public Definition drop() {
+    Definition definition = require();
+    run("DROP TABLE " + namespace.sql());
+    return definition;
+  }
+
+  /** Gives another collection this name. */
+  public void takeOver(Namespace source) {
+    Document options = new Schema(work, source).require().options();
+    prepareName();
+    // The name in between is free in both schemas.
+    String between = Sql.identifier("$" + suffix());
+    run("ALTER TABLE " + source.sql() + " RENAME TO " + between);
+    run("ALTER TABLE " + Sql.identifier(source.database()) + "." + between + " SET SCHEMA " + Sql.identifier(namespace.database()));
+    run("ALTER TABLE " + Sql.identifier(namespace.database()) + "." + between + " RENAME TO " + Sql.identifier(namespace.table()));
+    setOptions(options);
+  }
+
+  /** Creates an index, unless it exists. Writes to the collection wait meanwhile. */
+  public void createIndex(Index index) {
+    List<Index> existing = ensure().indexes();
+    for (Index other : existing) {
+      boolean sameKey = Values.equal(other.specification().get("key"), index.specification().get("key"));
+      boolean sameName = other.name().equals(index.name());
+      if (sameKey && (other == Index.ID || sameName && other.isEquivalent(index))) {
+        if (other == Index.ID && !other.isEquivalent(index)) {
+          throw Code.InvalidIndexSpecificationOption.error("an index on _id cannot have options");
+        }
+        return;
+      }
+      if (sameName) {
+        boolean onlyTtl = sameKey && !Values.equal(other.specification().get("expireAfterSeconds"), index.specification().get("expireAfterSeconds"));
+        throw (onlyTtl ? Code.IndexOptionsConflict : Code.IndexKeySpecsConflict).error("An existing index has the same name as the requested index."
+            + " Requested index: " + index.specification() + ", existing index: " + other.specification());
+      }
+      if (other.isEquivalent(index)) {
+        throw Code.IndexOptionsConflict.error("Index already exists with a different name: " + other.name());
+      }
+    }
+    if (existing.size() >= MAX_INDEXES) {
+      throw Code.CannotCreateIndex.error("a collection can have at most " + MAX_INDEXES + " indexes");
+    }
+    index.create(namespace, suffix()).forEach(this::run);
+    // The planner has no statistics for the expressions of a new index. Those of an empty table would mislead it.
+    if (exists("SELECT WHERE pg_relation_size(?::regclass) > 100000", namespace.sql())) {
+      run("ANALYZE " + namespace.sql());
+    }
+  }
+
+  public void dropIndex(Index index) {
+    require().parts().forEach((name, owner) -> {
+      if (owner.name().equals(index.name())) {
+        run("DROP INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name));
+      }
+    });
+  }
+
+  /** Drops the schema of a database if it is empty and belongs to the role. */
+  public static void dropIfEmpty(Work work, String database) {
+    if (!database.equals("public") && !work.query(Sql.of("SELECT FROM pg_namespace n WHERE nspname = ?::name AND pg_has_role(nspowner, 'USAGE') AND nspacl IS NULL"
+        + " AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid)", database), row -> true).isEmpty()) {
+      work.execute(Sql.of("DROP SCHEMA " + Sql.identifier(database)));
+    }
+  }
+}

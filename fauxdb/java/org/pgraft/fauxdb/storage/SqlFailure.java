@@ -1,0 +1,69 @@
+package org.pgraft.fauxdb.storage;
+
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.sql.SQLException;
+import java.util.Set;
+import org.pgraft.fauxdb.bson.Code;
+import org.postgresql.util.PSQLException;
+import org.postgresql.util.ServerErrorMessage;
+
+/** An error of PostgreSQL or of the connection to it. */
+public final class SqlFailure extends RuntimeException {
+  private static final long serialVersionUID = 1;
+  private static final Set<String> CONFLICTS = Set.of("40001", "40P01", "55P03");
+  private static final Set<String> SCHEMA_RACES = Set.of("42P01", "3F000", "42P06", "42P07", "42710", "2BP01");
+
+  private final String state;
+  private final ServerErrorMessage details;
+
+  public SqlFailure(SQLException cause) {
+    super(cause);
+    // A batch reports its real error as the next exception.
+    SQLException error = cause.getNextException() != null ? cause.getNextException() : cause;
+    state = error.getSQLState() == null ? "08000" : error.getSQLState();
+    details = error instanceof PSQLException server ? server.getServerErrorMessage() : null;
+  }
+
+  /** Whether the connection is gone. The outcome of a commit is then unknown. */
+  public boolean lostConnection() {
+    return state.startsWith("08") && !state.equals("08P01") || state.startsWith("57P")
+        || details != null && "FATAL".equals(details.getSeverity()) && !state.startsWith("28");
+  }
+
+  /** Whether another session was in the way, so that a new attempt can succeed. */
+  public boolean isConflict() {
+    return CONFLICTS.contains(state) || SCHEMA_RACES.contains(state) || state.equals("23505") && "pg_catalog".equals(details.getSchema());
+  }
+
+  /** Whether the document is the cause, so that the other documents of a batch can still be written. */
+  public boolean isDocumentError() {
+    return !isConflict() && (state.startsWith("23") || state.startsWith("22") || state.startsWith("54") || state.equals("0A000") || state.equals("P0001"));
+  }
+
+  /** Whether {@code fauxdb.record_reply()} found that the write was executed before. */
+  public boolean isRepeatedWrite() {
+    return state.equals("FX001");
+  }
+
+  /** The name of the unique index that was violated; null for other errors. */
+  String violatedIndex() {
+    return state.equals("23505") && !isConflict() ? details.getConstraint() : null;
+  }
+
+  /** The error for the client. */
+  public MongoServerError toError() {
+    String message = details == null ? getCause().getMessage() : details.getMessage() + (details.getHint() == null ? "" : ". " + details.getHint());
+    Code code = lostConnection() ? Code.InterruptedDueToReplStateChange : isConflict() ? Code.WriteConflict : switch (state) {
+      case "25006" -> Code.NotWritablePrimary;
+      case "42501" -> Code.Unauthorized;
+      case "57014" -> Code.MaxTimeMSExpired;
+      case "23505" -> Code.DuplicateKey;
+      case "23514", "23503", "23502" -> Code.DocumentValidationFailure;
+      case "0A000" -> Code.CommandNotSupported;
+      case "54000" -> Code.KeyTooLong;
+      case "53100" -> Code.OutOfDiskSpace;
+      default -> Code.OperationFailed;
+    };
+    return code.error((code == Code.DuplicateKey ? "E11000 duplicate key error: " : "") + message + " (SQLSTATE " + state + ")");
+  }
+}

@@ -1,0 +1,214 @@
+package org.pgraft.fauxdb.wire;
+
+import de.bwaldvogel.mongo.bson.Document;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.pgraft.fauxdb.bson.Bson;
+import org.pgraft.fauxdb.command.Client;
+import org.pgraft.fauxdb.command.Dispatcher.Lane;
+import org.pgraft.fauxdb.command.Replies;
+import org.pgraft.fauxdb.command.Request;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One connection of a client. It reads a message, lets a worker execute it, writes the reply, and only then reads the next one. So a
+ * client can hold one message and one reply in memory, and only for a limited time.
+ *
+ * <p>All fields belong to the event loop. Only {@link #parse} and {@link #execute} may run in other threads.
+ */
+final class Connection extends ChannelInboundHandlerAdapter {
+  private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+  private static final int TRANSFER_SECONDS = 30;
+  private static final int RETRY_MILLIS = 20;
+
+  private final Server server;
+  private final Client client;
+  private final Deque<ByteBuf> received = new ArrayDeque<>();
+  private final ByteBuf header = Unpooled.buffer(Message.HEADER, Message.HEADER);
+  private ChannelHandlerContext context;
+  /** The message that is being received. */
+  private ByteBuf message;
+  /** Whether a command is running, or its message waits for memory. */
+  private boolean busy;
+  private boolean closed;
+  private Future<?> timeout;
+  private int lastId;
+
+  Connection(Server server, Client client) {
+    this.server = server;
+    this.client = client;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext added) {
+    context = added;
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext ignored, Object data) {
+    received.add((ByteBuf) data);
+    proceed();
+  }
+
+  private void proceed() {
+    while (!busy && !closed && (message == null && !header.isWritable() || !received.isEmpty()) && context.channel().isActive()) {
+      if (message == null && !header.isWritable()) {
+        startMessage();
+        continue;
+      }
+      ByteBuf target = message == null ? header : message;
+      target.writeBytes(received.peek(), Math.min(target.writableBytes(), received.peek().readableBytes()));
+      if (!received.peek().isReadable()) {
+        received.poll().release();
+      }
+      if (message != null && !message.isWritable()) {
+        Message complete = new Message(message.array());
+        message = null;
+        header.clear();
+        cancelTimeout();
+        busy = true;
+        (complete.bytes().length > Budget.SMALL ? server.executor(Lane.HAS_CONNECTION) : server.executor(Lane.IMMEDIATE)).execute(() -> parse(complete));
+      }
+    }
+    if (closed || !context.channel().isActive()) {
+      discardInput();
+    }
+    context.channel().config().setAutoRead(received.isEmpty() && !closed);
+  }
+
+  private void startMessage() {
+    int length = header.getIntLE(0);
+    if (!Message.isValidHeader(length, header.getIntLE(12)) || length > Budget.SMALL && !server.allowsLargeMessages(client)) {
+      close("invalid message header, or a large message before the login");
+    } else if (server.requests.reserve(length)) {
+      message = Unpooled.wrappedBuffer(new byte[length]).clear().writeBytes(header, 0, Message.HEADER);
+      limitTransfer(length);
+    } else {
+      busy = true;
+      context.executor().schedule(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void resume() {
+    busy = false;
+    proceed();
+  }
+
+  private void limitTransfer(int length) {
+    if (length > Budget.SMALL) {
+      timeout = context.executor().schedule(() -> close("message took more than " + TRANSFER_SECONDS + " seconds"), TRANSFER_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  private void cancelTimeout() {
+    if (timeout != null) {
+      timeout.cancel(false);
+      timeout = null;
+    }
+  }
+
+  private void parse(Message complete) {
+    try {
+      submit(complete, complete.parse(), complete.id());
+    } catch (RuntimeException | OutOfMemoryError e) {
+      byte[] reply = Bson.encode(Replies.failure(e));
+      context.executor().execute(() -> send(complete, complete.id(), reply, null));
+    }
+  }
+
+  private void submit(Message complete, Request request, int responseTo) {
+    CompletableFuture<Void> ready = request.isHello() ? server.hello.ready(request.body()) : CompletableFuture.completedFuture(null);
+    ready.thenRun(() -> server.executor(server.dispatcher.lane(request)).execute(() -> execute(complete, request, responseTo)));
+  }
+
+  private void execute(Message complete, Request request, int responseTo) {
+    byte[] encoded = null;
+    Request next = null;
+    try {
+      Document reply = server.dispatcher.execute(client, request);
+      encoded = reply == null ? null : Bson.encode(reply);
+      if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply() && request.body().get("maxAwaitTimeMS") instanceof Number && reply.containsKey("topologyVersion")) {
+        next = new Request(new Document(request.body()).append("topologyVersion", reply.get("topologyVersion")), request.sequences());
+      }
+    } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+      encoded = Bson.encode(Replies.failure(e));
+    } finally {
+      byte[] reply = encoded;
+      Request following = next;
+      context.executor().execute(() -> send(complete, responseTo, reply, following));
+    }
+  }
+
+  /**
+   * @param reply null to close the connection
+   * @param next the request to execute afterwards, for a stream of replies; otherwise null
+   */
+  private void send(Message complete, int responseTo, byte[] reply, Request next) {
+    if (reply != null && !complete.expectsReply()) {
+      finish(complete);
+    } else if (reply == null || !server.replies.reserve(reply.length)) {
+      close(reply == null ? "the command has no reply" : "too many large replies are waiting for their clients");
+      finish(complete);
+    } else {
+      int id = ++lastId;
+      limitTransfer(reply.length);
+      context.writeAndFlush(Unpooled.wrappedBuffer(complete.replyHeader(id, responseTo, next != null, reply.length), reply)).addListener(written -> {
+        cancelTimeout();
+        server.replies.release(reply.length);
+        if (!written.isSuccess()) {
+          context.close();
+        }
+        if (next != null && written.isSuccess()) {
+          submit(complete, next, id);
+        } else {
+          finish(complete);
+        }
+      });
+    }
+  }
+
+  private void finish(Message complete) {
+    server.requests.release(complete.bytes().length);
+    resume();
+  }
+
+  private void close(String reason) {
+    if (!closed) {
+      closed = true;
+      LOG.info("closing the connection from {}: {}", context.channel().remoteAddress(), reason);
+    }
+    context.close();
+  }
+
+  private void discardInput() {
+    received.forEach(ByteBuf::release);
+    received.clear();
+    if (message != null) {
+      server.requests.release(message.capacity());
+      message = null;
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ignored) {
+    cancelTimeout();
+    discardInput();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
+    if (cause instanceof java.io.IOException) {
+      context.close();
+    } else {
+      close(cause.toString());
+    }
+  }
+}

@@ -1,0 +1,276 @@
+/*
+ * The schema fauxdb: the functions that queries and indexes call, and the results of retryable writes.
+ * A superuser runs this file once per database; "fauxdb setup" does that. Running it again is harmless.
+ *
+ * A key is a text that sorts in the collation "C" as its value sorts in MongoDB. Indexes store keys, so the key of a value
+ * must never change. Keys.java computes the same keys for the values in filters.
+ */
+BEGIN;
+SET LOCAL search_path = pg_catalog;
+SET LOCAL client_min_messages = warning;
+
+DO $$
+BEGIN
+    IF getdatabaseencoding() <> 'UTF8' THEN
+        RAISE 'FauxDB needs a database with the encoding UTF8' USING ERRCODE = 'feature_not_supported',
+            HINT = 'Create the database with ENCODING ''UTF8'' TEMPLATE template0.';
+    END IF;
+    -- The owner of the schema could replace functions that other roles call.
+    IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper) THEN
+        RAISE 'schema "fauxdb" is not owned by a superuser' USING ERRCODE = 'insufficient_privilege', HINT = 'Rename the schema.';
+    END IF;
+END
+$$;
+
+CREATE SCHEMA IF NOT EXISTS fauxdb;
+GRANT USAGE ON SCHEMA fauxdb TO PUBLIC;
+
+/* ---------- keys ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.number_key(n numeric) RETURNS text
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+DECLARE
+    digits text := ltrim(replace(n::text, '.', ''), '-0');
+BEGIN
+    -- The exponent, shifted to five digits, and the significant digits.
+    digits := (length(digits) - scale(n) + 50000)::text || rtrim(digits, '0');
+    IF n > 0 THEN
+        RETURN 'D3' || digits;
+    ELSIF n = 0 THEN
+        RETURN 'D3';
+    END IF;
+    RETURN 'D2' || translate(digits, '0123456789', '9876543210') || '~';
+END
+$$;
+COMMENT ON FUNCTION fauxdb.number_key(numeric) IS 'key of a finite number';
+
+CREATE OR REPLACE FUNCTION fauxdb.key(value jsonb, nested boolean DEFAULT false) RETURNS text
+LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
+DECLARE
+    kind text := jsonb_typeof(value);
+    result text;
+BEGIN
+    IF kind = 'string' THEN
+        result := 'E' || (value #>> '{}');
+    ELSIF kind = 'number' THEN
+        RETURN fauxdb.number_key(value::numeric);
+    ELSIF value ? '$oid' AND kind = 'object' THEN
+        RETURN 'I' || lower(value ->> '$oid');
+    ELSIF kind IS NULL OR kind = 'null' THEN
+        RETURN 'C';
+    ELSIF kind = 'boolean' THEN
+        RETURN 'J' || value::text;
+    ELSIF kind = 'array' THEN
+        -- Queries look into arrays with fauxdb.keys().
+        IF NOT nested THEN
+            RETURN 'G';
+        END IF;
+        result := 'G' || (SELECT coalesce(string_agg(fauxdb.key(e, true) || E'\001~', '' ORDER BY n), '')
+                            FROM jsonb_array_elements(value) WITH ORDINALITY a(e, n)) || '!';
+    ELSIF value ? '$date' THEN
+        result := value ->> '$date';
+        IF length(result) = 24 AND result LIKE '%.___Z' THEN
+            RETURN 'K1' || result;
+        ELSIF result ~ '^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$' THEN
+            RETURN 'K1' || to_char(result::timestamptz AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
+        END IF;
+        -- before the year 1 or after 9999
+        result := value -> '$date' ->> '$numberLong';
+        RETURN coalesce(CASE WHEN result LIKE '-%' THEN 'K0' ELSE 'K2' END || fauxdb.number_key(result::numeric), 'F');
+    ELSIF value ? '$binary' THEN
+        result := encode(decode(value -> '$binary' ->> 'base64', 'base64'), 'hex');
+        result := 'H' || lpad((length(result) / 2)::text, 8, '0') || (value -> '$binary' ->> 'subType') || result;
+    ELSIF value ? '$numberDouble' THEN
+        RETURN CASE value ->> '$numberDouble' WHEN 'NaN' THEN 'D0' WHEN '-Infinity' THEN 'D1' ELSE 'D4' END;
+    ELSIF value ? '$timestamp' THEN
+        RETURN 'L' || lpad(value -> '$timestamp' ->> 't', 10, '0') || lpad(value -> '$timestamp' ->> 'i', 10, '0');
+    ELSIF value ? '$regularExpression' THEN
+        result := 'M' || (value -> '$regularExpression' ->> 'pattern') || E'\001' || (value -> '$regularExpression' ->> 'options');
+    ELSIF value ? '$code' THEN
+        result := 'N' || (value ->> '$code');
+    ELSIF value ? '$minKey' THEN
+        RETURN 'A';
+    ELSIF value ? '$maxKey' THEN
+        RETURN 'O';
+    ELSE
+        result := 'F' || (SELECT coalesce(string_agg(left(k, 1) || name || E'\001' || k || E'\001~', '' ORDER BY n), '')
+                            FROM jsonb_each(value) WITH ORDINALITY f(name, v, n), fauxdb.key(v, true) k) || '!';
+    END IF;
+    -- An entry of a B-tree has at most 2,700 bytes.
+    IF length(result) > 257 THEN
+        RETURN left(result, 257) || encode(sha256(convert_to(result, 'UTF8')), 'hex');
+    END IF;
+    RETURN result;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.key(jsonb, boolean) IS
+    'key of a value; a missing value has the key of null; all arrays have the same key, unless nested is true';
+
+CREATE OR REPLACE FUNCTION fauxdb.id(doc jsonb) RETURNS text
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+BEGIN
+    IF jsonb_typeof(doc -> '_id') <> 'array' THEN
+        RETURN fauxdb.key(doc -> '_id');
+    END IF;
+    RAISE 'document has no valid _id' USING ERRCODE = 'check_violation',
+        HINT = 'A document is a JSON object with the field "_id", which must not be an array.';
+END
+$$;
+COMMENT ON FUNCTION fauxdb.id(jsonb) IS 'key of the _id of a document; an error if it has none';
+
+/* ---------- arrays ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.resolve(value jsonb, path text[]) RETURNS jsonb[]
+LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
+DECLARE
+    result jsonb[] := '{}';
+    element jsonb;
+BEGIN
+    FOR step IN 1 .. cardinality(path) LOOP
+        IF jsonb_typeof(value) = 'array' THEN
+            FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
+                element := value -> i;
+                -- Other objects stand for values such as dates.
+                IF jsonb_typeof(element) = 'object' AND NOT element ?| ARRAY['$oid', '$date', '$binary', '$numberDouble', '$timestamp',
+                                                                             '$regularExpression', '$code', '$minKey', '$maxKey'] THEN
+                    result := result || fauxdb.resolve(element, path[step:]);
+                END IF;
+                IF path[step] = i::text THEN
+                    result := result || fauxdb.resolve(element, path[step + 1:]);
+                END IF;
+            END LOOP;
+            RETURN result;
+        END IF;
+        value := value -> path[step];
+    END LOOP;
+    RETURN ARRAY[value];
+END
+$$;
+COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[]) IS 'values at a path that may lead through arrays; NULL for each missing field';
+
+CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], empty text DEFAULT NULL) RETURNS text[]
+LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
+DECLARE
+    result text[] := '{}';
+    value jsonb;
+BEGIN
+    FOREACH value IN ARRAY fauxdb.resolve(doc, path) LOOP
+        IF jsonb_typeof(value) IS DISTINCT FROM 'array' THEN
+            result := result || fauxdb.key(value);
+        ELSIF jsonb_array_length(value) = 0 AND empty IS NOT NULL THEN
+            result := result || empty;
+        ELSE
+            FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
+                result := result || fauxdb.key(value -> i, true);
+            END LOOP;
+        END IF;
+    END LOOP;
+    RETURN result;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], text) IS
+    'keys of the values at a path; an array counts with its elements, and an empty array with the key in "empty"';
+
+CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+DECLARE
+    key text COLLATE "C";
+BEGIN
+    FOREACH key IN ARRAY keys LOOP
+        IF key >= low COLLATE "C" AND key < high COLLATE "C" THEN
+            RETURN true;
+        END IF;
+    END LOOP;
+    RETURN false;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.any_between(text[], text, text) IS 'whether a key is at least low and less than high';
+
+CREATE OR REPLACE FUNCTION fauxdb.sort_key(doc jsonb, path text[], descending boolean) RETURNS text
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+BEGIN
+    RETURN (SELECT coalesce(CASE WHEN descending THEN max(k COLLATE "C") ELSE min(k COLLATE "C") END, 'C')
+              FROM unnest(fauxdb.keys(doc, path, 'B')) k);
+END
+$$;
+COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS 'key by which a document with an array at the path sorts';
+
+CREATE OR REPLACE FUNCTION fauxdb.reject_array(doc jsonb, field text) RETURNS boolean
+LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+BEGIN
+    RAISE 'arrays are not supported in the field "%", because it has a unique index', field USING ERRCODE = 'feature_not_supported';
+END
+$$;
+COMMENT ON FUNCTION fauxdb.reject_array(jsonb, text) IS 'raise the error for an array in a unique index';
+
+/* ---------- changes by SQL ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.discard_bson() RETURNS trigger
+LANGUAGE plpgsql AS $$
+BEGIN
+    NEW.bson := NULL;
+    RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.discard_bson() IS 'trigger: discard the original BSON of a document that SQL has changed';
+
+/* ---------- retryable writes ---------- */
+
+CREATE TABLE IF NOT EXISTS fauxdb.sessions (
+    id bytea PRIMARY KEY,
+    number bigint NOT NULL,
+    reply bytea,
+    written_at timestamptz NOT NULL
+) WITH (fillfactor = 30);
+COMMENT ON TABLE fauxdb.sessions IS 'the last retryable write or transaction of each client session';
+COMMENT ON COLUMN fauxdb.sessions.id IS 'SHA-256 of the user and the session ID';
+COMMENT ON COLUMN fauxdb.sessions.reply IS 'reply in BSON; null for a transaction that must not commit anymore';
+
+CREATE OR REPLACE FUNCTION fauxdb.record_reply(bytea, bigint, bytea) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    UPDATE fauxdb.sessions SET number = $2, reply = $3, written_at = now() WHERE id = $1 AND number < $2;
+    IF NOT FOUND THEN
+        INSERT INTO fauxdb.sessions VALUES ($1, $2, $3, now()) ON CONFLICT (id) DO NOTHING;
+        IF NOT FOUND THEN
+            RAISE 'write % of this session has already been executed', $2 USING ERRCODE = 'FX001';
+        END IF;
+    END IF;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.record_reply(bytea, bigint, bytea) IS
+    'record the reply to a write of a session; error FX001 if the session has already used this number';
+
+CREATE OR REPLACE FUNCTION fauxdb.final_reply(bytea, bigint, OUT last_number bigint, OUT last_reply bytea)
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    -- This waits for a commit in progress. Because it always writes, the caller's commit waits for the synchronous standby.
+    INSERT INTO fauxdb.sessions AS s VALUES ($1, $2, NULL, now())
+        ON CONFLICT (id) DO UPDATE SET number = greatest(s.number, $2), reply = CASE WHEN s.number >= $2 THEN s.reply END, written_at = now()
+        RETURNING s.number, s.reply INTO last_number, last_reply;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.final_reply(bytea, bigint) IS
+    'last reply of a session; if the write with this number has not committed, make sure that it never will';
+
+CREATE OR REPLACE FUNCTION fauxdb.expire_sessions() RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    DELETE FROM fauxdb.sessions WHERE written_at < now() - interval '1 hour'
+$$;
+COMMENT ON FUNCTION fauxdb.expire_sessions() IS 'delete the replies of sessions that have not written for an hour';
+
+/* ---------- users ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.password(role text) RETURNS text
+LANGUAGE sql STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    SELECT a.rolpassword
+      FROM pg_authid a
+     WHERE a.rolname::text = role AND a.rolname <> session_user AND pg_has_role(session_user, a.oid, 'MEMBER')
+       AND a.rolcanlogin AND NOT a.rolsuper AND NOT a.rolreplication AND has_database_privilege(a.oid, current_database(), 'CONNECT')
+       AND a.rolpassword LIKE 'SCRAM-SHA-256$%' AND (a.rolvaliduntil IS NULL OR a.rolvaliduntil > now())
+$$;
+COMMENT ON FUNCTION fauxdb.password(text) IS 'SCRAM secret of a role that was granted to the caller and may log in; otherwise null';
+REVOKE ALL ON FUNCTION fauxdb.password(text) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION fauxdb.password(text) TO fauxdb;
+
+COMMIT;

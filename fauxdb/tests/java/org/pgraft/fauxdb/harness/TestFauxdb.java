@@ -1,0 +1,68 @@
+package org.pgraft.fauxdb.harness;
+
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** An instance of FauxDB, started as users start it. Its log is in target/logs. */
+public final class TestFauxdb implements AutoCloseable {
+  private final int port;
+  private final Path log;
+  private final Process process;
+
+  /** @param settings of the form name=value */
+  public TestFauxdb(int port, String postgresUrl, String... settings) {
+    this.port = port;
+    List<String> command = new ArrayList<>(List.of("bin/fauxdb", "run", "port=" + port, "postgres_url=" + postgresUrl));
+    command.addAll(List.of(settings));
+    try {
+      log = Files.createTempFile(Files.createDirectories(Path.of("target/logs")), "fauxdb-" + port + "-", ".log");
+      process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    Programs.await("FauxDB listens", () -> log().contains("listening on") || !process.isAlive());
+    if (!process.isAlive()) {
+      throw new AssertionError(log());
+    }
+  }
+
+  public TestFauxdb(TestPostgres postgres, String... settings) {
+    this(Programs.freePort(), postgres.url(), settings);
+  }
+
+  public int port() {
+    return port;
+  }
+
+  public long pid() {
+    return process.pid();
+  }
+
+  public String uri() {
+    return "mongodb://127.0.0.1:" + port + "/";
+  }
+
+  public MongoClient connect() {
+    return MongoClients.create(uri());
+  }
+
+  public String log() {
+    try {
+      return Files.readString(log);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Kills the process. */
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}
