@@ -120,23 +120,28 @@ COMMENT ON FUNCTION fauxdb.id(jsonb) IS 'key of the _id of a document; an error 
 
 /* ---------- arrays ---------- */
 
-CREATE OR REPLACE FUNCTION fauxdb.resolve(value jsonb, path text[]) RETURNS jsonb[]
+CREATE OR REPLACE FUNCTION fauxdb.resolve(value jsonb, path text[], sorting boolean DEFAULT false) RETURNS jsonb[]
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
     result jsonb[] := '{}';
     element jsonb;
+    is_document boolean;
 BEGIN
     FOR step IN 1 .. cardinality(path) LOOP
         IF jsonb_typeof(value) = 'array' THEN
             FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
                 element := value -> i;
                 -- Other objects stand for values such as dates.
-                IF jsonb_typeof(element) = 'object' AND NOT element ?| ARRAY['$oid', '$date', '$binary', '$numberDouble', '$timestamp',
-                                                                             '$regularExpression', '$code', '$minKey', '$maxKey'] THEN
-                    result := result || fauxdb.resolve(element, path[step:]);
+                is_document := jsonb_typeof(element) = 'object' AND NOT element ?| ARRAY['$oid', '$date', '$binary', '$numberDouble',
+                    '$timestamp', '$regularExpression', '$code', '$minKey', '$maxKey'];
+                IF sorting AND path[step] !~ '^(0|[1-9]\d{0,8})$' OR is_document AND NOT sorting THEN
+                    result := result || fauxdb.resolve(CASE WHEN is_document THEN element END, path[step:], sorting);
                 END IF;
-                IF path[step] = i::text THEN
-                    result := result || fauxdb.resolve(element, path[step + 1:]);
+                IF path[step] = i::text AND step = cardinality(path) THEN
+                    -- A filter does not look into an array that it has reached by a position.
+                    result := result || CASE WHEN sorting THEN element ELSE jsonb_build_array(element) END;
+                ELSIF path[step] = i::text AND (is_document OR jsonb_typeof(element) = 'array') THEN
+                    result := result || fauxdb.resolve(element, path[step + 1:], sorting);
                 END IF;
             END LOOP;
             RETURN result;
@@ -146,19 +151,19 @@ BEGIN
     RETURN ARRAY[value];
 END
 $$;
-COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[]) IS 'values at a path that may lead through arrays; NULL for each missing field';
+COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[], boolean) IS 'values at a path that may lead through arrays; NULL for each missing field';
 
-CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], empty text DEFAULT NULL) RETURNS text[]
+CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], sorting boolean DEFAULT false) RETURNS text[]
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
     result text[] := '{}';
     value jsonb;
 BEGIN
-    FOREACH value IN ARRAY fauxdb.resolve(doc, path) LOOP
+    FOREACH value IN ARRAY fauxdb.resolve(doc, path, sorting) LOOP
         IF jsonb_typeof(value) IS DISTINCT FROM 'array' THEN
             result := result || fauxdb.key(value);
-        ELSIF jsonb_array_length(value) = 0 AND empty IS NOT NULL THEN
-            result := result || empty;
+        ELSIF jsonb_array_length(value) = 0 AND sorting THEN
+            result := result || 'B'::text;
         ELSE
             FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
                 result := result || fauxdb.key(value -> i, true);
@@ -168,8 +173,8 @@ BEGIN
     RETURN result;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], text) IS
-    'keys of the values at a path; an array counts with its elements, and an empty array with the key in "empty"';
+COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], boolean) IS
+    'keys of the values at a path; an array counts with its elements, and for sorting, an empty array has a key below null';
 
 CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
@@ -190,7 +195,7 @@ CREATE OR REPLACE FUNCTION fauxdb.sort_key(doc jsonb, path text[], descending bo
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
 BEGIN
     RETURN (SELECT coalesce(CASE WHEN descending THEN max(k COLLATE "C") ELSE min(k COLLATE "C") END, 'C')
-              FROM unnest(fauxdb.keys(doc, path, 'B')) k);
+              FROM unnest(fauxdb.keys(doc, path, true)) k);
 END
 $$;
 COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS 'key by which a document with an array at the path sorts';
@@ -198,10 +203,10 @@ COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS 'key by which a d
 CREATE OR REPLACE FUNCTION fauxdb.reject_array(doc jsonb, field text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 BEGIN
-    RAISE 'arrays are not supported in the field "%", because it has a unique index', field USING ERRCODE = 'feature_not_supported';
+    RAISE 'arrays are not supported in the field "%", because it has a unique index', field USING ERRCODE = 'FX002';
 END
 $$;
-COMMENT ON FUNCTION fauxdb.reject_array(jsonb, text) IS 'raise the error for an array in a unique index';
+COMMENT ON FUNCTION fauxdb.reject_array(jsonb, text) IS 'raise the error FX002 for an array in a unique index';
 
 /* ---------- changes by SQL ---------- */
 

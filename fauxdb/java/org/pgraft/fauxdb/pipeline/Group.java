@@ -1,6 +1,5 @@
 package org.pgraft.fauxdb.pipeline;
 
-import de.bwaldvogel.mongo.backend.aggregation.accumulator.Accumulator;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
@@ -15,9 +14,10 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.expression.Arithmetic;
 import org.pgraft.fauxdb.query.Expression;
 
-/** The stage {@code $group}, and those that are a form of it. mongo-java-server adds and averages. */
+/** The stage {@code $group}, and those that are a form of it. */
 final class Group implements Pipeline.Stage {
   private static final Set<String> ACCUMULATORS = Set.of("$sum", "$avg", "$min", "$max", "$first", "$last", "$push", "$addToSet", "$mergeObjects");
 
@@ -127,8 +127,14 @@ final class Group implements Pipeline.Stage {
     String operator = output.operator;
     return switch (operator) {
       case "$sum", "$avg" -> {
-        Accumulator accumulator = Accumulator.parse(new Document(output.name, new Document(operator, 0))).get(output.name).get();
-        yield new State(accumulator::aggregate, accumulator::getResult);
+        Object[] sum = {0};
+        long[] count = {0};
+        yield new State(value -> {
+          if (value instanceof Number) {
+            sum[0] = Arithmetic.sum(sum[0], value);
+            count[0]++;
+          }
+        }, () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]));
       }
       case "$push", "$addToSet" -> {
         java.util.Collection<Object> values = operator.equals("$push") ? new ArrayList<>() : new TreeSet<>(Values::compare);

@@ -1,11 +1,9 @@
 package org.pgraft.fauxdb.query;
 
-import de.bwaldvogel.mongo.backend.aggregation.ExpressionOperators;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,20 +11,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.expression.Operators;
 
 /**
  * An aggregation expression. This class evaluates paths, variables and the operators that control evaluation. All other operators
- * receive finished values, from {@link Operators} or mongo-java-server. So a stored value is never read as an expression. Immutable.
+ * are in {@link Operators} and receive finished values. So a stored value is never read as an expression. Immutable.
  */
 public final class Expression {
-  private static final Set<String> LIBRARY = Arrays.stream(de.bwaldvogel.mongo.backend.aggregation.Expression.values())
-      .map(Enum::name).collect(Collectors.toSet());
-  private static final Set<String> NAMED_ARGUMENTS = Set.of("$convert", "$dateToString");
-  private static final Set<String> DATE_PARTS = Set.of("$year", "$month", "$dayOfMonth", "$dayOfWeek", "$dayOfYear", "$hour", "$minute", "$second");
-
   private interface Node {
     Object evaluate(Document root, Variables variables);
   }
@@ -146,7 +139,7 @@ public final class Expression {
   private static Node cond(Object operand, Variables scope) {
     Fields named = operand instanceof Document ? Fields.of("$cond", operand).allow(Set.of("if", "then", "else")) : null;
     List<Node> parts = nodes(named == null ? operand : Arrays.asList(named.required("if"), named.required("then"), named.required("else")), scope);
-    Operators.checkCount("$cond", parts.size(), 3, 3);
+    checkCount("$cond", parts.size(), 3, 3);
     return (root, variables) -> parts.get(Values.isTrue(parts.get(0).evaluate(root, variables)) ? 1 : 2).evaluate(root, variables);
   }
 
@@ -209,35 +202,19 @@ public final class Expression {
   }
 
   private static Node call(String name, Object operand, Variables scope) {
-    boolean named = operand instanceof Document && !FilterParser.isOperators(operand);
-    Operators.Operator own = Operators.find(name);
-    if (own != null) {
-      List<Node> arguments = nodes(operand, scope);
-      Operators.checkCount(name, arguments.size(), own.fewest(), own.most());
-      return (root, variables) -> own.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
+    Operators.Operator operator = Operators.find(name);
+    if (!operator.names().isEmpty()) {
+      Fields.of(name, operand).allow(operator.names());
     }
-    if (!LIBRARY.contains(name)) {
-      throw Code.InvalidPipelineOperator.error("FauxDB does not support the expression '" + name + "'");
+    List<Node> arguments = nodes(operand, scope);
+    checkCount(name, arguments.size(), operator.fewest(), operator.most());
+    return (root, variables) -> operator.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
+  }
+
+  private static void checkCount(String name, int count, int fewest, int most) {
+    if (count < fewest || count > most) {
+      throw new MongoServerError(16020, "Expression " + name + " takes " + (fewest == most ? "exactly " + most : fewest + " to " + most)
+          + " arguments. " + count + " were passed in.");
     }
-    // The library reads each argument from a field of a scratch document.
-    List<Node> arguments = new ArrayList<>();
-    Function<Object, Object> field = source -> {
-      boolean constant = !(source instanceof Document || source instanceof List || source instanceof String text && text.startsWith("$"));
-      return constant || !arguments.add(node(source, scope)) ? source : "$a" + (arguments.size() - 1);
-    };
-    Object rewritten;
-    if (named && (NAMED_ARGUMENTS.contains(name) || DATE_PARTS.contains(name) || name.equals("$rand"))) {
-      Document document = new Document();
-      ((Document) operand).forEach((key, source) -> document.put(key, field.apply(source)));
-      rewritten = document;
-    } else {
-      rewritten = operand instanceof List<?> list ? map(list, field::apply) : field.apply(operand);
-    }
-    return (root, variables) -> {
-      Document scratch = new Document();
-      arguments.forEach(argument -> scratch.put("a" + scratch.size(), argument.evaluate(root, variables)));
-      Object result = ExpressionOperators.apply(name, rewritten, scratch);
-      return result instanceof Collection<?> set && !(result instanceof List) ? new ArrayList<>(set) : result;
-    };
   }
 }

@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.bson.Values.Rank;
+import org.pgraft.fauxdb.expression.Regex;
 
 /** A parsed query filter. It can test a document in memory, and {@code FilterSql} translates it to SQL. Immutable. */
 public sealed interface Filter {
@@ -66,8 +67,7 @@ public sealed interface Filter {
 
     @Override
     default boolean matches(Object root) {
-      boolean elements = appliesToElements() && !path().steps().isEmpty();
-      return path().anyValue(root, value -> accepts(value) || elements && value instanceof List<?> list && list.stream().anyMatch(this::accepts));
+      return path().anyValue(root, appliesToElements() ? Path.Yield.VALUES_AND_ELEMENTS : Path.Yield.VALUES, this::accepts);
     }
   }
 

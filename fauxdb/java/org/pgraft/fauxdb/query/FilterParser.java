@@ -15,6 +15,7 @@ import org.bson.BsonBinary;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.expression.Regex;
 
 /** Parses the query operators of MongoDB. An invalid filter fails here, also if there is no document to test. */
 public final class FilterParser {

@@ -12,10 +12,11 @@ import java.util.function.Predicate;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.expression.Arithmetic;
 
 /**
- * One update operator for one field. mongo-java-server applies most operators. Those that compare values are applied here, because
- * the library compares large numbers as doubles and evaluates conditions with other rules than MongoDB.
+ * One update operator for one field. Operators that compare or calculate are applied here, because mongo-java-server compares large
+ * numbers as doubles and lets them overflow. The library applies the others.
  */
 record Modifier(String operator, Path path, Object operand, Variables variables) {
   private static final Set<String> OPERATORS = Set.of("$set", "$setOnInsert", "$unset", "$inc", "$mul", "$min", "$max", "$rename",
@@ -55,10 +56,12 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
   void apply(Document document, Path target) {
     Object old = target.get(document);
     if (old == Values.MISSING) {
+      if (!operator.equals("$unset")) {
+        checkViable(document, target);
+      }
       if (REMOVING.contains(operator)) {
         return;
       }
-      checkViable(document, target);
     }
     // Later changes must not reach the operand.
     Object value = new Document("", operand).cloneDeeply().get("");
@@ -87,29 +90,27 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         Utils.removeSubdocumentValue(document, target.toString());
         set(document, destination, old);
       }
-      default -> {
-        checkOld(old, target);
+      case "$inc", "$mul" -> set(document, target, calculate(old == Values.MISSING ? 0 : old, target));
+      case "$push", "$pop" -> {
+        int size = array(old, target).size();
+        if (value instanceof Document push && push.containsKey("$each") && push.get("$position") instanceof Number position) {
+          push.put("$position", (int) Math.max(-size, Math.min(position.longValue(), size)));
+        }
         UpdateOperators.apply(document, operator, target.toString(), value);
       }
+      default -> UpdateOperators.apply(document, operator, target.toString(), value);
     }
   }
 
-  /** The library treats null like a missing field, and lets a long overflow. */
-  private void checkOld(Object old, Path target) {
-    if (operator.equals("$push") || operator.equals("$pop")) {
-      array(old, target);
-    } else if (operator.equals("$inc") || operator.equals("$mul")) {
-      if (old == null) {
-        throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '" + target + "' is null");
-      }
-      if (isInteger(old) && isInteger(operand)) {
-        java.math.BigDecimal a = Values.decimal((Number) old);
-        java.math.BigDecimal b = Values.decimal((Number) operand);
-        if ((operator.equals("$inc") ? a.add(b) : a.multiply(b)).toBigInteger().bitLength() > 63) {
-          throw Code.BadValue.error("Failed to apply " + operator + " to the field '" + target + "': the result is too large for a long");
-        }
-      }
+  private Object calculate(Object old, Path target) {
+    if (!(old instanceof Number)) {
+      throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '" + target + "' has the type " + Values.type(old));
     }
+    Object result = operator.equals("$inc") ? Arithmetic.sum(old, operand) : Arithmetic.multiply(old, operand);
+    if (isInteger(old) && isInteger(operand) && !isInteger(result)) {
+      throw Code.BadValue.error("Failed to apply " + operator + " to the field '" + target + "': the result is too large for a long");
+    }
+    return result;
   }
 
   private static boolean isInteger(Object value) {

@@ -47,31 +47,47 @@ public record Path(List<String> steps) {
     return number ? Integer.parseInt(step) : -1;
   }
 
-  /** Whether a value at this path passes the test. The path leads into each document of an array. A missing field is tested, too. */
-  public boolean anyValue(Object root, Predicate<Object> test) {
-    return anyValue(root, 0, test);
+  /** Which values a path yields. In all cases, it leads into each document of an array, and a missing field yields MISSING. */
+  enum Yield {
+    /** The values at its end. */
+    VALUES,
+    /** Also the elements of an array at its end, unless the last step is a position. */
+    VALUES_AND_ELEMENTS,
+    /** The values at its end, and MISSING for each element on the way that is not a document. */
+    SORT_VALUES
   }
 
-  private boolean anyValue(Object value, int step, Predicate<Object> test) {
+  /** Whether a value that this path yields passes the test. */
+  boolean anyValue(Object root, Yield what, Predicate<Object> test) {
+    return steps.isEmpty() ? test.test(root) : anyValue(root, 0, what, test);
+  }
+
+  private boolean anyValue(Object value, int step, Yield what, Predicate<Object> test) {
     if (step == steps.size()) {
-      return test.test(value);
+      return test.test(value) || what == Yield.VALUES_AND_ELEMENTS && value instanceof List<?> list && list.stream().anyMatch(test);
     }
-    if (value instanceof List<?> list) {
-      int position = position(steps.get(step));
-      for (int i = 0; i < list.size(); i++) {
-        if (list.get(i) instanceof Document && anyValue(list.get(i), step, test) || i == position && anyValue(list.get(i), step + 1, test)) {
-          return true;
-        }
+    if (!(value instanceof List<?> list)) {
+      return anyValue(value instanceof Document document ? document.getOrMissing(steps.get(step)) : Values.MISSING, step + 1, what, test);
+    }
+    int position = position(steps.get(step));
+    for (int i = 0; i < list.size(); i++) {
+      Object element = list.get(i);
+      boolean byName = element instanceof Document ? what != Yield.SORT_VALUES || position < 0 : what == Yield.SORT_VALUES && position < 0;
+      if (byName && anyValue(element instanceof Document ? element : null, step, what, test)) {
+        return true;
       }
-      return false;
+      if (i == position && (step + 1 == steps.size() ? test.test(element)
+          : (element instanceof Document || element instanceof List) && anyValue(element, step + 1, what, test))) {
+        return true;
+      }
     }
-    return anyValue(value instanceof Document document ? document.getOrMissing(steps.get(step)) : Values.MISSING, step + 1, test);
+    return false;
   }
 
   /** All values at this path that exist. An array counts with its elements. */
   public List<Object> values(Document document) {
     List<Object> values = new ArrayList<>();
-    anyValue(document, value -> {
+    anyValue(document, Yield.VALUES, value -> {
       values.addAll(value instanceof List<?> list ? list : value == Values.MISSING ? List.of() : Collections.singletonList(value));
       return false;
     });

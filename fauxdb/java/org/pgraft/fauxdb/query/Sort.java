@@ -45,7 +45,7 @@ public record Sort(List<Key> keys) implements Comparator<Document> {
 
   private static Object value(Key key, Document document) {
     List<Object> values = new ArrayList<>(1);
-    key.path.anyValue(document, value -> {
+    key.path.anyValue(document, Path.Yield.SORT_VALUES, value -> {
       if (value instanceof List<?> list) {
         values.addAll(list.isEmpty() ? List.of(Values.Rank.EMPTY_ARRAY) : list);
       } else {

@@ -120,10 +120,12 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
   private Condition elemMatch(Filter.ElemMatch match) {
     List<Filter> implied = new ArrayList<>();
     for (Filter part : match.element().conjuncts()) {
-      if (part instanceof Filter.In in && !in.values().contains(null) && in.path().steps().stream().noneMatch(step -> step.matches("\\d+"))) {
+      if (part instanceof Filter.In in && !in.values().contains(null)) {
         List<String> steps = new ArrayList<>(match.path().steps());
         steps.addAll(in.path().steps());
-        implied.add(new Filter.In(new Path(steps), in.values()));
+        if (steps.stream().noneMatch(step -> step.matches("\\d+"))) {
+          implied.add(new Filter.In(new Path(steps), in.values()));
+        }
       }
     }
     return new Condition(combine(implied, " AND ").sql, false);

@@ -113,7 +113,10 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
       }
     }
-    definitions.add((unique && !sparse ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + where).replace("%", "%%"));
+    // Without this condition, the planner could search the whole B-tree for arrays.
+    FieldSql first = new FieldSql(keys.get(0).path());
+    String plain = first.isId() ? where : first.isPlain() + " AND " + where;
+    definitions.add((unique && !sparse ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + plain).replace("%", "%%"));
     if (unique && sparse) {
       String present = keys.stream().map(key -> new FieldSql(key.path()).value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ")"));
       definitions.add("UNIQUE INDEX %s " + (columns + " WHERE " + present + " AND " + where).replace("%", "%%"));

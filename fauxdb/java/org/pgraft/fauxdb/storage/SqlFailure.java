@@ -37,7 +37,7 @@ public final class SqlFailure extends RuntimeException {
 
   /** Whether the document is the cause, so that the other documents of a batch can still be written. */
   public boolean isDocumentError() {
-    return !isConflict() && (state.startsWith("23") || state.startsWith("22") || state.startsWith("54") || state.equals("0A000") || state.equals("P0001"));
+    return !isConflict() && (state.startsWith("23") || state.startsWith("22") || state.startsWith("54") || state.equals("FX002") || state.equals("P0001"));
   }
 
   /** Whether {@code fauxdb.record_reply()} found that the write was executed before. */
@@ -59,7 +59,7 @@ public final class SqlFailure extends RuntimeException {
       case "57014" -> Code.MaxTimeMSExpired;
       case "23505" -> Code.DuplicateKey;
       case "23514", "23503", "23502" -> Code.DocumentValidationFailure;
-      case "0A000" -> Code.CommandNotSupported;
+      case "FX002" -> Code.CommandNotSupported;
       case "54000" -> Code.KeyTooLong;
       case "53100" -> Code.OutOfDiskSpace;
       default -> Code.OperationFailed;

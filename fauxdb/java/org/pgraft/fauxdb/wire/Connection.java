@@ -59,26 +59,24 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void proceed() {
-    while (!busy && !closed && (message == null && !header.isWritable() || !received.isEmpty()) && context.channel().isActive()) {
-      if (message == null && !header.isWritable()) {
-        startMessage();
-        continue;
-      }
+    while (!busy && !closed && !received.isEmpty() && (message == null || message.isWritable() || grow())) {
       ByteBuf target = message == null ? header : message;
       target.writeBytes(received.peek(), Math.min(target.writableBytes(), received.peek().readableBytes()));
       if (!received.peek().isReadable()) {
         received.poll().release();
       }
-      if (message != null && !message.isWritable()) {
+      if (message == null && !header.isWritable()) {
+        startMessage();
+      } else if (message != null && message.writerIndex() == message.maxCapacity()) {
         Message complete = new Message(message.array());
         message = null;
         header.clear();
         cancelTimeout();
         busy = true;
-        (complete.bytes().length > Budget.SMALL ? server.executor(Lane.HAS_CONNECTION) : server.executor(Lane.IMMEDIATE)).execute(() -> parse(complete));
+        server.executor(complete.bytes().length > Budget.SMALL ? Lane.HAS_CONNECTION : Lane.IMMEDIATE).execute(() -> parse(complete));
       }
     }
-    if (closed || !context.channel().isActive()) {
+    if (closed) {
       discardInput();
     }
     context.channel().config().setAutoRead(received.isEmpty() && !closed);
@@ -88,13 +86,22 @@ final class Connection extends ChannelInboundHandlerAdapter {
     int length = header.getIntLE(0);
     if (!Message.isValidHeader(length, header.getIntLE(12)) || length > Budget.SMALL && !server.allowsLargeMessages(client)) {
       close("invalid message header, or a large message before the login");
-    } else if (server.requests.reserve(length)) {
-      message = Unpooled.wrappedBuffer(new byte[length]).clear().writeBytes(header, 0, Message.HEADER);
-      limitTransfer(length);
     } else {
-      busy = true;
-      context.executor().schedule(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+      message = Unpooled.buffer(Math.min(length, Budget.SMALL), length).writeBytes(header, 0, Message.HEADER);
+      limitTransfer(length);
     }
+  }
+
+  /** The buffer grows with the bytes that have arrived. The length in a header alone reserves nothing. */
+  private boolean grow() {
+    int capacity = Math.min(4 * message.capacity(), message.maxCapacity());
+    busy = !server.requests.reserve(this, capacity);
+    if (busy) {
+      context.executor().schedule(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    } else {
+      message.capacity(capacity);
+    }
+    return !busy;
   }
 
   private void resume() {
@@ -153,30 +160,30 @@ final class Connection extends ChannelInboundHandlerAdapter {
    */
   private void send(Message complete, int responseTo, byte[] reply, Request next) {
     if (reply != null && !complete.expectsReply()) {
-      finish(complete);
-    } else if (reply == null || !server.replies.reserve(reply.length)) {
+      finish();
+    } else if (reply == null || !server.replies.reserve(this, reply.length)) {
       close(reply == null ? "the command has no reply" : "too many large replies are waiting for their clients");
-      finish(complete);
+      finish();
     } else {
       int id = ++lastId;
       limitTransfer(reply.length);
       context.writeAndFlush(Unpooled.wrappedBuffer(complete.replyHeader(id, responseTo, next != null, reply.length), reply)).addListener(written -> {
         cancelTimeout();
-        server.replies.release(reply.length);
+        server.replies.release(this);
         if (!written.isSuccess()) {
           context.close();
         }
         if (next != null && written.isSuccess()) {
           submit(complete, next, id);
         } else {
-          finish(complete);
+          finish();
         }
       });
     }
   }
 
-  private void finish(Message complete) {
-    server.requests.release(complete.bytes().length);
+  private void finish() {
+    server.requests.release(this);
     resume();
   }
 
@@ -192,13 +199,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     received.forEach(ByteBuf::release);
     received.clear();
     if (message != null) {
-      server.requests.release(message.capacity());
+      server.requests.release(this);
       message = null;
     }
   }
 
   @Override
   public void channelInactive(ChannelHandlerContext ignored) {
+    closed = true;
     cancelTimeout();
     discardInput();
   }

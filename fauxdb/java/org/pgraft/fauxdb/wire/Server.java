@@ -32,7 +32,7 @@ import org.pgraft.fauxdb.replica.Hello;
 public final class Server {
   final Dispatcher dispatcher;
   final Hello hello;
-  final Budget requests = new Budget(2L * Hello.MAX_MESSAGE_SIZE);
+  final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
   final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
 
   private final Settings settings;

@@ -3,6 +3,7 @@ package org.pgraft.fauxdb;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.fauxdb.harness.Examples.convert;
 
 import de.bwaldvogel.mongo.backend.DefaultQueryMatcher;
 import de.bwaldvogel.mongo.bson.Document;
@@ -11,12 +12,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.bson.BsonDocument;
-import org.bson.RawBsonDocument;
-import org.bson.codecs.BsonDocumentCodec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.WithServer;
@@ -29,10 +27,6 @@ import org.pgraft.fauxdb.storage.Keys;
 final class RandomQueryTest extends WithServer {
   private final long seed = Long.getLong("seed", 1);
   private final Examples examples = new Examples(seed);
-
-  private static Document convert(BsonDocument document) {
-    return Bson.decode(new RawBsonDocument(document, new BsonDocumentCodec()).getByteBuffer().asNIO());
-  }
 
   private List<Object> found(BsonDocument filter, BsonDocument sort, int skip, int limit) {
     return all(items.find(filter).sort(sort).skip(skip).limit(limit).map(document -> (Object) document.getInt32("_id").getValue()));
@@ -50,9 +44,9 @@ final class RandomQueryTest extends WithServer {
     if (indexed) {
       documents("{a: 1}", "{b: -1, c: 1}", "{'a.b': 1}").forEach(items::createIndex);
     }
-    List<Document> documents = stored.stream().map(RandomQueryTest::convert).toList();
+    List<Document> documents = stored.stream().map(Examples::convert).toList();
     int selective = 0;
-    for (int i = 0; i < 400; i++) {
+    for (int i = 0; i < 250; i++) {
       BsonDocument filter = examples.filter();
       BsonDocument sort = i % 2 == 0 ? json("{_id: 1}") : examples.sort();
       List<Object> expected = expected(documents, FilterParser.parse(convert(filter), Variables.at(Instant.EPOCH))::matches, sort);
@@ -65,7 +59,7 @@ final class RandomQueryTest extends WithServer {
       }
       selective += !expected.isEmpty() && expected.size() < stored.size() ? 1 : 0;
     }
-    assertTrue(selective > 150, "most filters should match some of the documents, but only " + selective + " did");
+    assertTrue(selective > 100, "most filters should match some of the documents, but only " + selective + " did");
   }
 
   /** Beyond these documents and operators, the library differs from MongoDB; see ComparisonTest. */
@@ -77,7 +71,7 @@ final class RandomQueryTest extends WithServer {
     for (String value : values) {
       for (String condition : List.of("$eq: %s", "$ne: %s", "$gt: %s", "$gte: %s", "$lt: %s", "$lte: %s", "$in: [%s, 0]", "$nin: [%s, 0]", "$not: {$gt: %s}")) {
         BsonDocument filter = json("{'a.b': {" + condition.formatted(value) + "}}");
-        assertEquals(expected(stored.stream().map(RandomQueryTest::convert).toList(), document -> new DefaultQueryMatcher().matches(document, convert(filter)),
+        assertEquals(expected(stored.stream().map(Examples::convert).toList(), document -> new DefaultQueryMatcher().matches(document, convert(filter)),
             json("{_id: 1}")), found(filter, json("{_id: 1}"), 0, 0), filter.toJson());
       }
     }

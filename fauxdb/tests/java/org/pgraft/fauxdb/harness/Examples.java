@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.harness;
 
+import de.bwaldvogel.mongo.bson.Document;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -11,6 +12,9 @@ import org.bson.BsonInt32;
 import org.bson.BsonRegularExpression;
 import org.bson.BsonString;
 import org.bson.BsonValue;
+import org.bson.RawBsonDocument;
+import org.bson.codecs.BsonDocumentCodec;
+import org.pgraft.fauxdb.bson.Bson;
 
 /** Random documents, filters, sorts and updates. They use few names and values, so that they often meet. */
 public final class Examples {
@@ -30,6 +34,11 @@ public final class Examples {
 
   public Examples(long seed) {
     random = new Random(seed);
+  }
+
+  /** A document of the driver as FauxDB represents it. */
+  public static Document convert(BsonDocument document) {
+    return Bson.decode(new RawBsonDocument(document, new BsonDocumentCodec()).getByteBuffer().asNIO());
   }
 
   private <T> T one(List<T> choices) {

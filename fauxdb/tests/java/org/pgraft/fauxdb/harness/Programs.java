@@ -6,8 +6,11 @@ import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 /** Runs programs, and waits for conditions. */
 public final class Programs {
@@ -28,6 +31,12 @@ public final class Programs {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Runs a task in so many threads, each with its number, and waits for all of them. */
+  public static void inParallel(int threads, IntConsumer task) {
+    IntStream.range(0, threads).mapToObj(number -> CompletableFuture.runAsync(() -> task.accept(number), body -> new Thread(body).start())).toList()
+        .forEach(CompletableFuture::join);
   }
 
   public static int freePort() {

@@ -1,5 +1,8 @@
 package org.pgraft.fauxdb.harness;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.mongodb.MongoException;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
@@ -8,8 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
+import org.junit.jupiter.api.function.Executable;
 
 /** Gives each test an empty database on servers that all test classes share. */
 public abstract class WithServer {
@@ -44,6 +49,16 @@ public abstract class WithServer {
 
   protected static List<BsonDocument> pipeline(String stages) {
     return BsonArray.parse("[" + stages + "]").stream().map(stage -> stage.asDocument()).toList();
+  }
+
+  /** Documents with the _id 0, 1, 2 and so on, and with the same other fields. */
+  protected static List<BsonDocument> numbered(int count, String fields) {
+    return IntStream.range(0, count).mapToObj(id -> json("{_id: " + id + ", " + fields + "}")).toList();
+  }
+
+  /** The code of the error with which a call must fail. */
+  protected static int code(Executable call) {
+    return assertThrows(MongoException.class, call).getCode();
   }
 
   protected static <T> List<T> all(MongoIterable<T> result) {

@@ -1,4 +1,4 @@
-package org.pgraft.fauxdb.query;
+package org.pgraft.fauxdb.expression;
 
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.exception.MongoServerError;
@@ -17,7 +17,7 @@ public final class Regex {
   private final BsonRegularExpression source;
   private final Pattern pattern;
 
-  Regex(String text, String options) {
+  public Regex(String text, String options) {
     if (text.length() > MAX_LENGTH) {
       throw Code.BadValue.error("regular expression is longer than " + MAX_LENGTH + " characters");
     }
@@ -44,7 +44,8 @@ public final class Regex {
     source = new BsonRegularExpression(text, options);
   }
 
-  boolean accepts(Object value) {
+  /** Whether a string matches, or another value equals this regular expression. */
+  public boolean accepts(Object value) {
     if (Values.rank(value) != Values.Rank.STRING) {
       return Values.equal(value, source);
     }

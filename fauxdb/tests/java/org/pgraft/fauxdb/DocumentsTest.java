@@ -1,0 +1,169 @@
+package org.pgraft.fauxdb;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.MongoBulkWriteException;
+import com.mongodb.MongoException;
+import com.mongodb.client.gridfs.GridFSBucket;
+import com.mongodb.client.gridfs.GridFSBuckets;
+import com.mongodb.client.model.CreateCollectionOptions;
+import com.mongodb.client.model.FindOneAndUpdateOptions;
+import com.mongodb.client.model.InsertManyOptions;
+import com.mongodb.client.model.UpdateOptions;
+import com.mongodb.client.model.ValidationOptions;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.bson.BsonDocument;
+import org.bson.json.JsonMode;
+import org.bson.json.JsonWriterSettings;
+import org.junit.jupiter.api.Test;
+import org.pgraft.fauxdb.harness.Programs;
+import org.pgraft.fauxdb.harness.WithServer;
+
+/** Writing and reading documents, with a driver and with SQL. */
+final class DocumentsTest extends WithServer {
+  private static final String ALL_TYPES = """
+      {_id: 1, z: NumberLong(1), y: 1.0, x: NumberDecimal('1.50'), w: BinData(128, 'AQ=='), v: UUID('00112233-4455-6677-8899-aabbccddeeff'), u: /a/i,
+       t: Timestamp(1, 2), s: ISODate('2024-01-01T00:00:00.001Z'), r: ObjectId('000000000000000000000001'), q: MinKey, p: {$code: 'f', $scope: {a: 1}},
+       o: {$undefined: true}, n: 'a\\u0000b', m: NaN, l: [{b: 1, a: 2}], count: 0}""";
+
+  private static String exactly(BsonDocument document) {
+    return document.toJson(JsonWriterSettings.builder().outputMode(JsonMode.EXTENDED).build());
+  }
+
+  @Test
+  void types_and_the_order_of_fields_survive_inserts_and_updates() {
+    items.insertOne(json(ALL_TYPES));
+    assertEquals(exactly(json(ALL_TYPES)), exactly(items.find().first()));
+    items.updateOne(json("{_id: 1}"), json("{$inc: {count: 1}}"));
+    assertEquals(exactly(json(ALL_TYPES.replace("count: 0", "count: 1"))), exactly(items.find().first()));
+  }
+
+  @Test
+  void sql_reads_joins_and_changes_documents() {
+    items.insertOne(json("{_id: 1, name: 'tea', price: 2.0, at: ISODate('2024-01-01T00:00:00Z'), maker: ObjectId('000000000000000000000001')}"));
+    assertEquals(List.of("tea: hot"), POSTGRES.sql("SELECT name || ': ' || note FROM " + table + " JOIN (VALUES ('tea', 'hot')) n(name, note) ON name = doc->>'name'"));
+
+    POSTGRES.sql("UPDATE " + table + " SET doc = doc || '{\"name\": \"green tea\"}'");
+    assertEquals(json("{_id: 1, name: 'green tea', price: 2.0, at: ISODate('2024-01-01T00:00:00Z'), maker: ObjectId('000000000000000000000001')}"),
+        items.find(json("{name: 'green tea'}")).first());
+
+    POSTGRES.sql("INSERT INTO " + table + " VALUES ('{\"_id\": 2, \"at\": {\"$date\": \"2024-06-01T02:00:00+02:00\"}}')");
+    items.updateOne(json("{at: ISODate('2024-06-01T00:00:00Z')}"), json("{$set: {name: 'coffee'}}"));
+    assertEquals(List.of("coffee"), POSTGRES.sql("SELECT doc->>'name' FROM " + table + " WHERE doc->'_id' = '2'"));
+    assertTrue(assertThrows(IllegalStateException.class, () -> POSTGRES.sql("INSERT INTO " + table + " VALUES ('{}')")).getMessage().contains("no valid _id"));
+  }
+
+  @Test
+  void a_batch_reports_each_duplicate_and_keeps_the_other_documents() {
+    List<BsonDocument> batch = documents("{_id: 1}", "{_id: 1.0}", "{_id: 2}", "{_id: 2}", "{_id: 3}");
+    MongoBulkWriteException ordered = assertThrows(MongoBulkWriteException.class, () -> items.insertMany(batch));
+    assertEquals("E11000 duplicate key error collection: " + table + " index: _id_ dup key: { _id: 1.0 }", ordered.getWriteErrors().get(0).getMessage());
+    assertEquals(documents("{_id: 1}"), all(items.find()));
+
+    MongoBulkWriteException unordered = assertThrows(MongoBulkWriteException.class, () -> items.insertMany(batch, new InsertManyOptions().ordered(false)));
+    assertEquals(List.of(0, 1, 3), unordered.getWriteErrors().stream().map(error -> error.getIndex()).toList());
+    assertEquals(documents("{_id: 1}", "{_id: 2}", "{_id: 3}"), all(items.find()));
+  }
+
+  @Test
+  void concurrent_upserts_create_the_collection_and_lose_no_increment() {
+    Programs.inParallel(8, client -> {
+      for (int i = 0; i < 25; i++) {
+        items.updateOne(json("{_id: 'counter'}"), json("{$inc: {n: 1}}"), new UpdateOptions().upsert(true));
+      }
+    });
+    assertEquals(documents("{_id: 'counter', n: 200}"), all(items.find()));
+  }
+
+  @Test
+  void workers_that_take_jobs_get_each_job_once() {
+    items.insertMany(numbered(60, "state: 'new'"));
+    Set<BsonDocument> taken = ConcurrentHashMap.newKeySet();
+    Programs.inParallel(6, worker -> {
+      for (int i = 0; i < 10; i++) {
+        taken.add(items.findOneAndUpdate(json("{state: 'new'}"), json("{$set: {state: 'taken'}}"), new FindOneAndUpdateOptions().sort(json("{_id: 1}"))));
+      }
+    });
+    assertEquals(Set.copyOf(numbered(60, "state: 'new'")), taken);
+  }
+
+  @Test
+  void positional_operators_and_pipelines_update_the_right_values() {
+    items.insertOne(json("{_id: 1, tags: ['x'], lines: [{sku: 'a', n: 1}, {sku: 'b', n: 5}, {sku: 'c', n: 9}]}"));
+    items.updateOne(json("{tags: 'x', lines: {$elemMatch: {sku: 'b', n: 5}}}"), json("{$inc: {'lines.$.n': 1}}"));
+    items.updateMany(json("{}"), json("{$set: {'lines.$[big].n': 0}}"), new UpdateOptions().arrayFilters(documents("{'big.n': {$gt: 8}}")));
+    items.updateOne(json("{}"), pipeline("{$set: {total: {$sum: '$lines.n'}}}, {$unset: 'tags'}"));
+    assertEquals(json("{_id: 1, lines: [{sku: 'a', n: 1}, {sku: 'b', n: 6}, {sku: 'c', n: 0}], total: 7}"), items.find().first());
+    assertEquals(json("{_id: 1, lines: [{sku: 'c', n: 0}]}"), items.find(json("{'lines.sku': 'c'}")).projection(json("{'lines.$': 1}")).first());
+  }
+
+  @Test
+  void a_pipeline_groups_joins_and_writes_its_result() {
+    items.insertMany(documents("{_id: 1, shop: 'a', price: NumberDecimal('0.10')}", "{_id: 2, shop: 'a', price: NumberDecimal('0.20')}", "{_id: 3, shop: 'b'}"));
+    database.getCollection("shops", BsonDocument.class).insertOne(json("{_id: 'a', since: ISODate('2024-02-29T00:00:00Z'), note: '$5'}"));
+    items.aggregate(pipeline("""
+        {$match: {price: {$gt: 0}}}, {$group: {_id: '$shop', mean: {$avg: '$price'}}}, {$lookup: {from: 'shops', localField: '_id', foreignField: '_id', as: 's'}},
+        {$unwind: '$s'}, {$project: {mean: 1, day: {$dayOfWeek: '$s.since'}, note: {$toString: '$s.note'}}}, {$merge: 'report'}""")).toCollection();
+    assertEquals(documents("{_id: 'a', mean: NumberDecimal('0.15'), day: 5, note: '$5'}"), all(database.getCollection("report", BsonDocument.class).find()));
+    items.aggregate(pipeline("{$match: {shop: 'b'}}, {$out: 'items'}")).toCollection();
+    assertEquals(documents("{_id: 3, shop: 'b'}"), all(items.find()));
+  }
+
+  @Test
+  void a_validator_rejects_documents() {
+    database.createCollection("items", new CreateCollectionOptions().validationOptions(new ValidationOptions().validator(json("{n: {$gt: 0}}"))));
+    items.insertOne(json("{_id: 1, n: 1}"));
+    assertEquals(121, code(() -> items.insertOne(json("{n: 0}"))));
+    assertEquals(121, code(() -> items.updateOne(json("{}"), json("{$inc: {n: -1}}"))));
+  }
+
+  @Test
+  void gridfs_stores_a_file() {
+    byte[] content = new byte[3_000_000];
+    new Random(1).nextBytes(content);
+    GridFSBucket files = GridFSBuckets.create(database);
+    ByteArrayOutputStream read = new ByteArrayOutputStream();
+    files.downloadToStream(files.uploadFromStream("picture", new ByteArrayInputStream(content)), read);
+    assertArrayEquals(content, read.toByteArray());
+  }
+
+  @Test
+  void dropping_a_database_keeps_what_is_not_a_collection() {
+    items.insertOne(json("{_id: 1}"));
+    POSTGRES.sql("CREATE TABLE " + database.getName() + ".accounts AS SELECT 1 AS n; GRANT ALL ON " + database.getName() + ".accounts TO fauxdb");
+    assertEquals(48, code(() -> database.getCollection("accounts", BsonDocument.class).insertOne(json("{}"))));
+    database.drop();
+    assertNull(items.find().first());
+    assertEquals(List.of("1"), POSTGRES.sql("SELECT n FROM " + database.getName() + ".accounts"));
+  }
+
+  @Test
+  void a_collection_that_sql_has_dropped_is_created_again() {
+    items.insertOne(json("{_id: 1}"));
+    items.find().first();
+    POSTGRES.sql("DROP TABLE " + table);
+    items.insertOne(json("{_id: 2}"));
+    assertEquals(documents("{_id: 2}"), all(items.find()));
+  }
+
+  @Test
+  void what_is_not_supported_fails_and_names_the_feature() {
+    items.insertOne(json("{_id: 1}"));
+    for (String[] example : new String[][] {{"find: 'items', filter: {$where: 'true'}", "$where"}, {"find: 'items', filter: {$text: {$search: 'a'}}", "$text"},
+        {"find: 'items', min: {a: 1}", "'min'"}, {"find: 'items', tailable: true", "tailable"}, {"mapReduce: 'items'", "mapReduce"},
+        {"aggregate: 'items', cursor: {}, pipeline: [{$changeStream: {}}]", "change streams"}, {"create: 'log', capped: true", "capped"},
+        {"aggregate: 'items', cursor: {}, pipeline: [{$set: {a: {$function: {}}}}]", "$function"}}) {
+      String message = assertThrows(MongoException.class, () -> database.runCommand(json("{" + example[0] + "}"))).getMessage();
+      assertTrue(message.contains("FauxDB does not support") && message.contains(example[1]), message);
+    }
+  }
+}

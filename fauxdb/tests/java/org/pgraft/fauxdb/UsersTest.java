@@ -1,0 +1,111 @@
+package org.pgraft.fauxdb;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.ConnectionString;
+import com.mongodb.MongoClientSettings;
+import com.mongodb.MongoSecurityException;
+import com.mongodb.MongoTimeoutException;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.CertificateFactory;
+import java.util.List;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.bson.BsonDocument;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.fauxdb.harness.Programs;
+import org.pgraft.fauxdb.harness.TestFauxdb;
+import org.pgraft.fauxdb.harness.WithServer;
+
+/** An instance that listens on all addresses, with TLS: users are roles, and their grants apply. */
+final class UsersTest extends WithServer {
+  private static TestFauxdb server;
+  private static SSLContext tls;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    Programs.run(List.of("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=fauxdb", "-addext", "subjectAltName=IP:127.0.0.1",
+        "-keyout", directory + "/key", "-out", directory + "/certificate"));
+    KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
+    trusted.load(null);
+    try (InputStream file = Files.newInputStream(directory.resolve("certificate"))) {
+      trusted.setCertificateEntry("fauxdb", CertificateFactory.getInstance("X.509").generateCertificate(file));
+    }
+    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(trusted);
+    tls = SSLContext.getInstance("TLS");
+    tls.init(null, trust.getTrustManagers(), null);
+    POSTGRES.sql("""
+        CREATE ROLE alice LOGIN PASSWORD 'secret'; CREATE ROLE bob LOGIN PASSWORD 'secret'; CREATE ROLE not_granted LOGIN PASSWORD 'secret';
+        CREATE ROLE expired LOGIN PASSWORD 'secret' VALID UNTIL '2000-01-01'; CREATE ROLE no_login PASSWORD 'secret';
+        GRANT alice, bob, expired, no_login TO fauxdb; GRANT CREATE ON DATABASE fauxdb TO alice""");
+    server = new TestFauxdb(POSTGRES, "listen_address=*", "max_postgres_connections=2", "tls_certificate_file=" + directory + "/certificate",
+        "tls_key_file=" + directory + "/key");
+  }
+
+  @AfterAll
+  static void stop() {
+    server.close();
+  }
+
+  private static MongoClient connect(String login) {
+    return MongoClients.create(MongoClientSettings.builder().applyConnectionString(new ConnectionString(server.uri().replace("//", "//" + login)))
+        .applyToSslSettings(ssl -> ssl.enabled(true).context(tls)).build());
+  }
+
+  private MongoCollection<BsonDocument> items(MongoClient client) {
+    return client.getDatabase(database.getName()).getCollection("items", BsonDocument.class);
+  }
+
+  @Test
+  void each_user_can_do_what_the_role_may_do() {
+    try (MongoClient alice = connect("alice:secret@"); MongoClient bob = connect("bob:secret@")) {
+      items(alice).insertMany(documents("{_id: 1, shared: true}", "{_id: 2}"));
+      assertEquals(13, code(() -> items(bob).find().first()));
+      assertEquals(List.of(), all(bob.getDatabase(database.getName()).listCollectionNames()));
+
+      POSTGRES.sql("GRANT USAGE ON SCHEMA " + database.getName() + " TO bob; GRANT SELECT ON " + table + " TO bob;"
+          + " ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY; CREATE POLICY shared ON " + table + " USING (doc->'shared' = 'true')");
+      assertEquals(documents("{_id: 1, shared: true}"), all(items(bob).find()));
+      assertEquals(13, code(() -> items(bob).deleteOne(json("{}"))));
+      assertEquals(13, code(() -> items(bob).drop()));
+      assertEquals(13, code(() -> bob.getDatabase("bobs").createCollection("items")));
+      assertEquals(2, items(alice).countDocuments());
+    }
+  }
+
+  @Test
+  void nothing_works_without_a_valid_login_and_tls() {
+    try (MongoClient anonymous = connect("")) {
+      assertEquals(13, code(() -> items(anonymous).find().first()));
+    }
+    for (String login : List.of("alice:wrong@", "unknown:secret@", "not_granted:secret@", "expired:secret@", "no_login:secret@")) {
+      try (MongoClient client = connect(login)) {
+        assertThrows(MongoSecurityException.class, () -> items(client).find().first(), login);
+      }
+    }
+    try (MongoClient plain = MongoClients.create(server.uri() + "?serverSelectionTimeoutMS=500")) {
+      assertThrows(MongoTimeoutException.class, () -> items(plain).find().first());
+    }
+    assertTrue(server.log().contains("authentication failed for user \"alice\""), server.log());
+  }
+
+  @Test
+  void by_default_only_this_machine_can_connect_and_fail_points_are_off() {
+    assertTrue(FAUXDB.log().contains("listening on 127.0.0.1 port"));
+    try (MongoClient alice = connect("alice:secret@")) {
+      assertEquals(59, code(() -> alice.getDatabase("admin").runCommand(json("{configureFailPoint: 'failCommand', mode: 'off'}"))));
+    }
+  }
+}
