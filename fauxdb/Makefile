@@ -9,7 +9,7 @@ JAVA_HOME := $(shell ../scripts/find_java_home)
 export JAVA_HOME PG_CONFIG
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never
 
-.PHONY: all check long clean help
+.PHONY: all check long bench clean help
 
 all: target/fauxdb.jar ## build FauxDB (default)
 
@@ -23,6 +23,9 @@ check: all ## run the tests (TEST=Name)
 
 long: all ## run the long tests
 	@$(MAVEN) test -Dtest.groups=long -Dtest.excludedGroups=
+
+bench: all ## compare the speed with plain SQL; no other load may run
+	@$(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups=
 
 clean: ## delete all build results
 	rm -rf target

@@ -97,8 +97,7 @@ public final class Arithmetic {
 
   static Object subtract(Object a, Object b) {
     if (a instanceof Instant date) {
-      return b instanceof Instant other ? (Object) (date.toEpochMilli() - other.toEpochMilli())
-          : date.minusMillis(millis(b instanceof Double ? round(b, 0, RoundingMode.DOWN) : b));
+      return b instanceof Instant other ? (Object) (date.toEpochMilli() - other.toEpochMilli()) : date.minusMillis(millis(b));
     }
     return compute(a, b, (x, y) -> x - y, BigDecimal::subtract);
   }

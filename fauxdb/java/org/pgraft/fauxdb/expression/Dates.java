@@ -62,10 +62,10 @@ final class Dates {
     }
   }
 
-  static Integer part(String name, Object value) {
+  static Object part(String name, Object value) {
     ZonedDateTime time = local(new Fields(name, value instanceof Document named ? named : new Document("date", Operators.isNull(value) ? null : value))
         .allow(Set.of("date", "timezone")));
-    return time == null ? null : time.get(PARTS.get(name));
+    return time == null ? null : name.equals("$isoWeekYear") ? (Object) time.getLong(PARTS.get(name)) : (Object) time.get(PARTS.get(name));
   }
 
   static Object format(Fields arguments) {

@@ -47,21 +47,21 @@ public final class Operators {
     add("$isNumber", 1, 1, values -> values.get(0) instanceof Number);
     add("$isArray", 1, 1, values -> values.get(0) instanceof List);
 
-    nullable("$add", 0, ANY, Arithmetic::add);
+    numeric("$add", 0, ANY, Arithmetic::add);
     nullable("$subtract", 2, 2, values -> Arithmetic.subtract(values.get(0), values.get(1)));
-    nullable("$multiply", 0, ANY, values -> values.stream().reduce(1, Arithmetic::multiply));
+    numeric("$multiply", 0, ANY, values -> values.stream().reduce(1, Arithmetic::multiply));
     nullable("$divide", 2, 2, values -> Arithmetic.divide(values.get(0), values.get(1)));
     nullable("$mod", 2, 2, values -> Arithmetic.mod(values.get(0), values.get(1)));
     nullable("$pow", 2, 2, values -> Arithmetic.pow(values.get(0), values.get(1)));
     nullable("$abs", 1, 1, values -> Values.compare(values.get(0), 0) < 0 ? Arithmetic.multiply(values.get(0), -1) : Arithmetic.multiply(values.get(0), 1));
-    Arithmetic.ROUNDINGS.forEach((name, mode) -> nullable(name, 1, name.matches("\\$(round|trunc)") ? 2 : 1,
+    Arithmetic.ROUNDINGS.forEach((name, mode) -> numeric(name, 1, name.matches("\\$(round|trunc)") ? 2 : 1,
         values -> Arithmetic.round(values.get(0), values.size() > 1 ? integer(values.get(1)) : 0, mode)));
     add("$sum", 0, ANY, values -> operands(values).filter(Number.class::isInstance).reduce(0, Arithmetic::sum));
     add("$avg", 0, ANY, values -> Arithmetic.average(find("$sum").function.apply(values), operands(values).filter(Number.class::isInstance).count()));
     add("$min", 0, ANY, values -> operands(values).filter(value -> !isNull(value)).min(Values::compare).orElse(null));
     add("$max", 0, ANY, values -> operands(values).filter(value -> !isNull(value)).max(Values::compare).orElse(null));
-    Stream.of("$sqrt", "$exp", "$ln", "$log10").forEach(name -> nullable(name, 1, 1, values -> real(name, values)));
-    nullable("$log", 2, 2, values -> real("$log", values));
+    Stream.of("$sqrt", "$exp", "$ln", "$log10").forEach(name -> nullable(name, 1, 1, values -> real(name, values.get(0))));
+    nullable("$log", 2, 2, values -> Arithmetic.divide(real("$ln", values.get(0)), real("$ln", values.get(1))));
     named("$rand", "", fields -> Math.random());
 
     add("$in", 2, 2, values -> array("$in", values.get(1)).stream().anyMatch(value -> compare(value, values.get(0)) == 0));
@@ -70,7 +70,7 @@ public final class Operators {
     nullable("$arrayElemAt", 2, 2, values -> library("$arrayElemAt", withIntegers(values)));
     nullable("$slice", 2, 3, values -> library("$slice", withIntegers(values)));
     add("$range", 2, 3, values -> {
-      if (Math.abs((long) integer(values.get(1)) - integer(values.get(0))) > 1_000_000L * Math.abs(values.size() > 2 ? integer(values.get(2)) : 1)) {
+      if (((double) integer(values.get(1)) - integer(values.get(0))) / (values.size() > 2 ? integer(values.get(2)) : 1) > 1_000_000) {
         throw Code.ExceededMemoryLimit.error("$range would have more than 1000000 elements");
       }
       return library("$range", values);
@@ -125,6 +125,12 @@ public final class Operators {
     add(name, fewest, most, values -> values.stream().anyMatch(Operators::isNull) ? null : function.apply(values));
   }
 
+  /** Like {@link #nullable}, but a wrong type before the first null is an error. */
+  private static void numeric(String name, int fewest, int most, Function<List<Object>, Object> function) {
+    add(name, fewest, most, values -> values.stream().dropWhile(value -> value instanceof Number || value instanceof java.time.Instant && name.equals("$add"))
+        .limit(1).anyMatch(Operators::isNull) ? null : function.apply(values));
+  }
+
   private static void named(String name, String arguments, Function<Fields, Object> function) {
     ALL.put(name, new Operator(1, 1, Set.of(arguments.split(" ")), values -> function.apply(Fields.of(name, values.get(0)))));
   }
@@ -141,15 +147,13 @@ public final class Operators {
     return result instanceof Collection<?> elements ? new ArrayList<>(elements) : result;
   }
 
-  private static Object real(String name, List<Object> values) {
-    if (values.stream().anyMatch(Decimal128.class::isInstance)) {
+  private static Object real(String name, Object value) {
+    if (value instanceof Decimal128) {
       throw Code.unsupported(name + " for decimals");
     }
-    Object result = library(name, values);
-    boolean outside = name.equals("$sqrt") ? Values.compare(values.get(0), 0) < 0
-        : !name.equals("$exp") && values.stream().anyMatch(value -> Values.compare(value, 0) <= 0) || values.size() > 1 && Values.equal(values.get(1), 1);
-    if (outside && values.stream().noneMatch(Values::isNaN)) {
-      throw Code.BadValue.error(name + " is not defined for " + values);
+    Object result = library(name, List.of(value));
+    if (!name.equals("$exp") && !Values.isNaN(value) && Values.compare(value, 0) < (name.equals("$sqrt") ? 0 : 1)) {
+      throw Code.BadValue.error(name + " is not defined for " + value);
     }
     return result;
   }

@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.expression;
 
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
+import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -33,10 +34,14 @@ final class Strings {
     return new String(text);
   }
 
+  private static Object whole(Object number) {
+    return Arithmetic.round(number, 0, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
+  }
+
   static String substring(boolean codePoints, List<Object> values) {
     String text = lenient(values.get(0));
-    int start = Operators.integer(codePoints ? values.get(1) : Arithmetic.round(values.get(1), 0, java.math.RoundingMode.DOWN));
-    int length = Operators.integer(codePoints ? values.get(2) : Arithmetic.round(values.get(2), 0, java.math.RoundingMode.DOWN));
+    int start = Operators.integer(codePoints ? values.get(1) : whole(values.get(1)));
+    int length = Operators.integer(codePoints ? values.get(2) : whole(values.get(2)));
     if (start < 0 || codePoints && length < 0) {
       throw Code.BadValue.error("the start and the length of a substring must not be negative");
     }

@@ -35,8 +35,13 @@ record FieldSql(Path path) {
   }
 
   /** The arguments for the functions that look into arrays. */
-  String arguments() {
+  private String arguments() {
     return path.steps().stream().map(step -> Sql.literal(Json.name(step))).collect(Collectors.joining(", ", "doc, ARRAY[", "]"));
+  }
+
+  /** The number of values that exist at the path. Valid for the shape ARRAY. */
+  String countInArrays() {
+    return "cardinality(array_remove(fauxdb.resolve(" + arguments() + "), NULL))";
   }
 
   String keys() {

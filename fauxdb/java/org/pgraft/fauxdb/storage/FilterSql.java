@@ -29,6 +29,11 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
       return combine(and.parts(), " AND ");
     } else if (filter instanceof Filter.Or or) {
       return combine(or.parts(), " OR ");
+    } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
+      // An index has missing fields under the key of null.
+      FieldSql field = new FieldSql(exists.path());
+      return new Condition(byShape(field, Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND " + field.value() + " IS NULL)"),
+          Sql.of(field.countInArrays() + " = 0")), true);
     } else if (filter instanceof Filter.Not not) {
       Condition part = translate(not.part());
       return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
@@ -38,8 +43,7 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
       return range(range);
     } else if (filter instanceof Filter.Exists exists) {
       FieldSql field = new FieldSql(exists.path());
-      return new Condition(byShape(field, Sql.of(field.value() + " IS NOT NULL"),
-          Sql.of("cardinality(array_remove(fauxdb.resolve(" + field.arguments() + "), NULL)) > 0")), true);
+      return new Condition(byShape(field, Sql.of(field.value() + " IS NOT NULL"), Sql.of(field.countInArrays() + " > 0")), true);
     } else if (filter instanceof Filter.Matches matches) {
       return prefix(matches);
     } else if (filter instanceof Filter.ElemMatch match) {

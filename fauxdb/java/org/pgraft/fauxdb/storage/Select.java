@@ -41,6 +41,8 @@ final class Select {
       if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
         candidates.add(((Filter.Leaf) part).path());
         byId |= part instanceof Filter.In in && in.path().equals(Path.ID);
+      } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
+        candidates.add(missing.path());
       }
     }
     Index.collectPaths(query.filter(), filtered);

@@ -12,8 +12,6 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -71,10 +69,6 @@ final class HostileInputTest extends WithServer {
       socket.getOutputStream().write(message);
       return reply(socket);
     }
-  }
-
-  private static long residentMegabytes() throws IOException {
-    return Long.parseLong(Files.readString(Path.of("/proc/" + FAUXDB.pid() + "/status")).replaceAll("(?s).*VmRSS:\\s*(\\d+).*", "$1")) / 1024;
   }
 
   @Test
@@ -161,7 +155,7 @@ final class HostileInputTest extends WithServer {
   void thousands_of_slow_clients_use_little_memory_and_delay_no_other() throws IOException {
     items.insertOne(json("{_id: 1}"));
     byte[] find = message(json("{find: 'items'}"));
-    long before = residentMegabytes();
+    long before = FAUXDB.residentMegabytes();
     List<Socket> sockets = new ArrayList<>();
     try {
       for (int i = 0; i < 3000; i++) {
@@ -171,7 +165,7 @@ final class HostileInputTest extends WithServer {
       }
       assertEquals(json("{_id: 1}"), items.find().first());
       items.insertOne(json("{text: '" + "x".repeat(100_000) + "'}"));
-      assertTrue(residentMegabytes() - before < 250, before + " MB became " + residentMegabytes());
+      assertTrue(FAUXDB.residentMegabytes() - before < 250, before + " MB became " + FAUXDB.residentMegabytes());
       sockets.get(1).getOutputStream().write(find, 30, find.length - 30);
       assertTrue(reply(sockets.get(1)).containsKey("cursor"));
     } finally {

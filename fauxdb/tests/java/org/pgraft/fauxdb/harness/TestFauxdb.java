@@ -52,9 +52,17 @@ public final class TestFauxdb implements AutoCloseable {
     return MongoClients.create(uri());
   }
 
+  public long residentMegabytes() {
+    return Long.parseLong(read(Path.of("/proc/" + pid() + "/status")).replaceAll("(?s).*VmRSS:\\s*(\\d+).*", "$1")) / 1024;
+  }
+
   public String log() {
+    return read(log);
+  }
+
+  private static String read(Path file) {
     try {
-      return Files.readString(log);
+      return Files.readString(file);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,0 +1,194 @@
+package org.pgraft.fauxdb;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Filters;
+import com.mongodb.client.model.Indexes;
+import com.mongodb.client.model.Sorts;
+import com.mongodb.client.model.Updates;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.bson.Document;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.pgraft.fauxdb.harness.Programs;
+import org.pgraft.fauxdb.harness.TestFauxdb;
+import org.pgraft.fauxdb.harness.TestPostgres;
+import org.postgresql.PGConnection;
+
+/**
+ * Measures FauxDB and plain SQL on jsonb in turns, on one durable server, and prints the medians. Both tables have a unique index on
+ * _id and an index on the field n. docs/performance.md has the results.
+ */
+@Tag("bench")
+final class BenchmarkTest {
+  private static final int CLIENTS = 16;
+  private static final int SMALL = 10_000;
+  private static final int BULK = 100_000;
+  private static final int LARGE = Integer.getInteger("documents", 1_000_000);
+  private static final int ROUNDS = 3;
+  private static final long ROUND_NANOS = 2_000_000_000L;
+
+  /** Operations per second, and microseconds of CPU time per operation. */
+  private record Result(double rate, double postgres, double fauxdb) {}
+
+  private final TestPostgres postgres = new TestPostgres("-c shared_buffers=2GB -c max_wal_size=8GB");
+  private final TestFauxdb fauxdb = new TestFauxdb(postgres);
+  private final MongoClient client = fauxdb.connect();
+  private final List<Connection> connections = new ArrayList<>();
+  private final AtomicInteger next = new AtomicInteger(SMALL);
+  private ProcessHandle postmaster;
+
+  private static Document document(int id) {
+    return new Document("_id", id).append("n", id).append("name", "customer " + id).append("visits", 0).append("tags", List.of("new", "retail"))
+        .append("address", new Document("street", "Main Street " + id % 500).append("city", "Springfield")).append("note", "x".repeat(150));
+  }
+
+  private static int any(int count) {
+    return ThreadLocalRandom.current().nextInt(count);
+  }
+
+  private MongoCollection<Document> collection(String name) {
+    MongoCollection<Document> collection = client.getDatabase("bench").getCollection(name);
+    collection.createIndex(Indexes.ascending("n"));
+    return collection;
+  }
+
+  private void table(String name) {
+    postgres.sql("CREATE TABLE " + name + " (doc jsonb NOT NULL); CREATE UNIQUE INDEX ON " + name + " ((doc->'_id')); CREATE INDEX ON " + name + " ((doc->'n'))");
+  }
+
+  private void sql(int connection, String sql, Object value) {
+    try (PreparedStatement statement = connections.get(connection).prepareStatement(sql)) {
+      statement.setObject(1, value);
+      if (statement.execute()) {
+        ResultSet rows = statement.getResultSet();
+        rows.next();
+        Document.parse(rows.getString(1));
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private static double micros(Stream<ProcessHandle> processes) {
+    return processes.flatMap(process -> process.info().totalCpuDuration().stream()).mapToLong(time -> time.toNanos() / 1000).sum();
+  }
+
+  private Result run(IntConsumer operation, int clients, long nanos) {
+    List<ProcessHandle> proxy = ProcessHandle.of(fauxdb.pid()).stream().toList();
+    double postgresBefore = micros(postmaster.children());
+    double fauxdbBefore = micros(proxy.stream());
+    LongAdder count = new LongAdder();
+    long start = System.nanoTime();
+    Programs.inParallel(clients, number -> {
+      while (System.nanoTime() - start < nanos) {
+        operation.accept(number);
+        count.increment();
+      }
+    });
+    return new Result(count.sum() * 1e9 / (System.nanoTime() - start), (micros(postmaster.children()) - postgresBefore) / count.sum(),
+        (micros(proxy.stream()) - fauxdbBefore) / count.sum());
+  }
+
+  /** The rounds with the median rate of two operations, after a warm-up. */
+  private List<Result> inTurns(int clients, IntConsumer first, IntConsumer second) {
+    run(first, clients, ROUND_NANOS);
+    run(second, clients, 5 * ROUND_NANOS);
+    List<List<Result>> rounds = Stream.generate(() -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS))).limit(ROUNDS).toList();
+    return IntStream.of(0, 1).mapToObj(side -> rounds.stream().map(round -> round.get(side)).sorted(Comparator.comparingDouble(Result::rate)).toList().get(ROUNDS / 2)).toList();
+  }
+
+  private void compare(String name, IntConsumer plain, IntConsumer driver) {
+    List<Result> results = inTurns(CLIENTS, plain, driver);
+    Result sql = results.get(0);
+    Result faux = results.get(1);
+    System.out.printf("%s: %.0f per second, SQL %.0f (%.2f); CPU %.0f us in PostgreSQL and %.0f us in FauxDB, SQL %.0f us (%.2f)%n", name, faux.rate, sql.rate,
+        faux.rate / sql.rate, faux.postgres, faux.fauxdb, sql.postgres, (faux.postgres + faux.fauxdb) / sql.postgres);
+  }
+
+  private double copy(String table, int count) throws SQLException, IOException {
+    String rows = IntStream.range(0, count).mapToObj(id -> document(id).toJson()).collect(Collectors.joining("\n"));
+    table(table);
+    long start = System.nanoTime();
+    assertEquals(count, connections.get(0).unwrap(PGConnection.class).getCopyAPI().copyIn("COPY " + table + " FROM STDIN", new StringReader(rows)));
+    return (System.nanoTime() - start) / 1e9;
+  }
+
+  private static double insert(MongoCollection<Document> collection, int first, int end) {
+    List<Document> documents = IntStream.range(first, end).mapToObj(BenchmarkTest::document).toList();
+    long start = System.nanoTime();
+    collection.insertMany(documents);
+    return (System.nanoTime() - start) / 1e9;
+  }
+
+  @Test
+  void measure() throws Exception {
+    try (postgres; fauxdb; client) {
+      postmaster = ProcessHandle.of(Long.parseLong(Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid")).get(0))).orElseThrow();
+      for (int i = 0; i < CLIENTS; i++) {
+        connections.add(postgres.connect());
+      }
+      MongoCollection<Document> items = collection("items");
+      copy("items", SMALL);
+      insert(items, 0, SMALL);
+      postgres.sql("VACUUM ANALYZE");
+      compare("find", c -> sql(c, "SELECT doc FROM items WHERE doc->'n' = to_jsonb(?)", any(SMALL)), c -> items.find(Filters.eq("n", any(SMALL))).first());
+      compare("update", c -> sql(c, "UPDATE items SET doc = jsonb_set(doc, '{visits}', to_jsonb((doc->'visits')::int + 1)) WHERE doc->'_id' = to_jsonb(?)", any(SMALL)),
+          c -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
+      compare("insert", c -> sql(c, "INSERT INTO items VALUES (?::jsonb)", document(next.getAndIncrement()).toJson()), c -> items.insertOne(document(next.getAndIncrement())));
+      measureMemory();
+      measureSizes();
+    }
+  }
+
+  private void measureMemory() {
+    try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
+      run(c -> many.getDatabase("bench").getCollection("items").find(Filters.eq("n", any(SMALL))).first(), 100, ROUND_NANOS);
+      System.out.printf("memory with 100 busy connections: %d MB%n", fauxdb.residentMegabytes());
+    }
+  }
+
+  private void measureSizes() throws SQLException, IOException {
+    MongoCollection<Document> small = collection("small");
+    MongoCollection<Document> large = collection("large");
+    insert(small, 0, SMALL);
+    double copy = copy("bulk", BULK);
+    double insert = insert(large, 0, BULK);
+    System.out.printf("bulk insert: %.2f s, COPY %.2f s (%.2f)%n", insert, copy, copy / insert);
+    for (int first = BULK; first < LARGE; first += BULK) {
+      insert(large, first, first + BULK);
+    }
+    postgres.sql("VACUUM ANALYZE");
+    postgres.sql("CHECKPOINT");
+    for (int limit : new int[] {1, 20}) {
+      List<Result> results = inTurns(1, c -> read(small, any(SMALL - limit), limit), c -> read(large, any(LARGE - limit), limit));
+      System.out.printf("%s: %.0f us in %d documents, %.0f us in %d (%.2f)%n", limit == 1 ? "find" : "sorted page", 1e6 / results.get(1).rate, LARGE,
+          1e6 / results.get(0).rate, SMALL, results.get(0).rate / results.get(1).rate);
+    }
+  }
+
+  private static void read(MongoCollection<Document> collection, int n, int limit) {
+    assertEquals(limit, (limit == 1 ? collection.find(Filters.eq("n", n)) : collection.find(Filters.gte("n", n)).sort(Sorts.ascending("n")).limit(limit))
+        .into(new ArrayList<>()).size());
+  }
+}
