@@ -9,7 +9,7 @@ JAVA_HOME := $(shell ../scripts/find_java_home)
 export JAVA_HOME PG_CONFIG
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never
 
-.PHONY: all check long clean help
+.PHONY: all check long suites clean help
 
 all: target/fauxdb.jar ## build FauxDB (default)
 
@@ -23,6 +23,9 @@ check: all ## run the tests (TEST=Name)
 
 long: all ## run the long tests
 	@$(MAVEN) test -Dtest.groups=long -Dtest.excludedGroups=
+
+suites: all ## run a third-party test suite (SUITE=pymongo, mongoose or java)
+	@tests/suites/run $(SUITE)
 
 clean: ## delete all build results
 	rm -rf target

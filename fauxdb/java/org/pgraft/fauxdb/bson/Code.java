@@ -10,9 +10,9 @@ public enum Code {
   NotSingleValueField(54), EmptyFieldName(56), CommandNotFound(59), ImmutableField(66), CannotCreateIndex(67), InvalidOptions(72),
   InvalidNamespace(73), UnknownReplWriteConcern(79), IndexOptionsConflict(85), IndexKeySpecsConflict(86), OperationFailed(96),
   UnsatisfiableWriteConcern(100), WriteConflict(112), CommandNotSupported(115), DocumentValidationFailure(121),
-  ExceededMemoryLimit(146), InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
-  TransactionTooOld(225), ConversionFailure(241),
-  NoSuchTransaction(251), ExceededTimeLimit(262), OperationNotSupportedInTransaction(263),
+  ExceededMemoryLimit(146), ViewDepthLimitExceeded(165), CommandNotSupportedOnView(166),
+  InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
+  TransactionTooOld(225), ConversionFailure(241), NoSuchTransaction(251), ExceededTimeLimit(262), OperationNotSupportedInTransaction(263),
   QueryExceededMemoryLimitNoDiskUseAllowed(292), MechanismUnavailable(334), UnsupportedOpQueryCommand(352), NotWritablePrimary(10107),
   BSONObjectTooLarge(10334), DuplicateKey(11000), InterruptedDueToReplStateChange(11602), NotPrimaryNoSecondaryOk(13435),
   NotPrimaryOrSecondary(13436), OutOfDiskSpace(14031), KeyTooLong(17280);

@@ -7,13 +7,17 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
-import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.pipeline.Context;
+import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.session.Cursors;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Definition;
+import org.pgraft.fauxdb.storage.Index;
+import org.pgraft.fauxdb.storage.Query;
 import org.pgraft.fauxdb.storage.Work;
 
 /**
@@ -29,8 +33,20 @@ record Call(Services services, Client client, Request request, Work work, boolea
     return request.fields();
   }
 
-  Variables variables() {
-    return Variables.at(Instant.now()).let(fields().document("let"), new Document());
+  /** The variables and the collation for the command, or for one of its statements. */
+  Variables variables(Fields statement) {
+    Document collation = statement.document("collation");
+    Definition definition = collation.isEmpty() ? definition() : null;
+    return Variables.at(Instant.now()).with(Collation.parse(definition == null ? collation : definition.collation())).let(fields().document("let"), new Document());
+  }
+
+  /** The collection or view of the command; null if it does not exist, or if the command names none. */
+  Definition definition() {
+    return fields().get(request.name()) instanceof String ? services.catalog().definition(work, request.namespace()) : null;
+  }
+
+  Context context(Variables variables) {
+    return new Context(work, services.catalog(), request.database(), variables, services.settings().stageMemory(), 0);
   }
 
   /** The collection of the command; null if it does not exist. */
@@ -44,20 +60,30 @@ record Call(Services services, Client client, Request request, Work work, boolea
     return collection == null ? null : collection.validating(!fields().flag("bypassDocumentValidation", false));
   }
 
-  /** The filter of a command or a statement. A hint must name an index, but PostgreSQL chooses the plan. */
-  Filter filter(Fields statement, String name) {
-    Definition.checkCollation(statement.get("collation"));
+  /** The query of a command or a statement, without skip and limit. */
+  Query query(Fields statement, String filterName, Variables variables) {
+    Filter filter = FilterParser.parse(statement.document(filterName), variables);
+    Sort sort = Sort.parse(statement.document("sort"), variables.collation());
+    Index hint = hint(statement);
+    if (hint == null) {
+      return new Query(filter, sort, 0, Query.NO_LIMIT);
+    }
+    // PostgreSQL chooses the plan, but the result is that of a scan of the index.
+    return new Query(hint.restrict(filter), sort.keys().isEmpty() ? new Sort(hint.keys(), hint.collation()) : sort, 0, Query.NO_LIMIT);
+  }
+
+  /** The index that the hint names; null without one. */
+  Index hint(Fields statement) {
     Object hint = statement.get("hint");
     if (hint instanceof Document natural && natural.get("$natural") instanceof Number direction && direction.doubleValue() < 0) {
       throw Code.unsupported("reading in reverse natural order; sort by _id");
     }
     boolean named = hint != null && !(hint instanceof Document key && (key.isEmpty() || key.containsKey("$natural")));
     Collection collection = named ? collection() : null;
-    if (collection != null && collection.definition().indexes().stream()
-        .noneMatch(index -> index.name().equals(hint) || Values.equal(index.specification().get("key"), hint))) {
+    if (collection != null && collection.definition().index(hint) == null) {
       throw Code.BadValue.error("hint provided does not correspond to an existing index");
     }
-    return FilterParser.parse(statement.document(name), variables());
+    return collection == null ? null : collection.definition().index(hint);
   }
 
   Cursors.Owner owner() {

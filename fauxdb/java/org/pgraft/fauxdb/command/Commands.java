@@ -46,6 +46,7 @@ final class Commands {
     add("serverStatus", Kind.LOCAL, Information::serverStatus, null);
     add("getParameter", Kind.LOCAL, Information::getParameter, null);
     add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
+    add("listCommands", Kind.LOCAL, Information::listCommands, null);
     add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
     add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
 
@@ -73,11 +74,11 @@ final class Commands {
     add("listDatabases", Kind.READ, Listings::databases, "filter nameOnly authorizedDatabases");
     add("listCollections", Kind.READ, Listings::collections, "filter nameOnly authorizedCollections cursor");
     add("listIndexes", Kind.READ, Listings::indexes, "cursor");
-    add("dbStats dbstats", Kind.READ, Listings::databaseStatistics, "scale");
-    add("collStats collstats", Kind.READ, Listings::collectionStatistics, "scale");
+    add("dbStats dbstats", Kind.READ, Statistics::database, "scale freeStorage");
+    add("collStats collstats", Kind.READ, Statistics::collection, "scale");
 
-    add("create", Kind.SCHEMA, SchemaCommands::create, "validator validationLevel validationAction collation capped");
-    add("collMod", Kind.SCHEMA, SchemaCommands::modify, "validator validationLevel validationAction");
+    add("create", Kind.SCHEMA, SchemaCommands::create, "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries");
+    add("collMod", Kind.SCHEMA, SchemaCommands::modify, "validator validationLevel validationAction viewOn pipeline index");
     add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
     add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
     add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");

@@ -60,13 +60,16 @@ public final class FailPoints {
 
   /** Runs a command, or fails instead. Null closes the connection. */
   Document around(Client client, Request request, Supplier<Document> command) {
+    if (request.body().get("client") instanceof Document driver && driver.get("application") instanceof Document application) {
+      client.application = String.valueOf(application.get("name"));
+    }
     if (points.isEmpty()) {
       return command.get();
     }
     if (fire("maxTimeAlwaysTimeOut", data -> Concerns.maxTime(request) > 0) != null) {
       throw Code.MaxTimeMSExpired.error("operation exceeded time limit");
     }
-    Fields failure = fire("failCommand", data -> data.list("failCommands").contains(request.name())
+    Fields failure = fire("failCommand", data -> data.list("failCommands").stream().anyMatch(name -> request.name().equalsIgnoreCase("" + name))
         && (!data.has("appName") || data.get("appName").equals(client.application)));
     if (failure != null) {
       return failCommand(failure, command);

@@ -16,9 +16,6 @@ final class Information {
 
   static Document hello(Call call) {
     Document request = call.request().body();
-    if (request.get("client") instanceof Document client && client.get("application") instanceof Document application && application.get("name") instanceof String name) {
-      call.client().application = name;
-    }
     Document reply = call.services().hello().describe(!call.request().name().equals("hello"), call.client().localAddress).append("connectionId", (int) call.client().id);
     reply.putIfNotNull("helloOk", request.get("helloOk"));
     reply.putIfNotNull("saslSupportedMechs", request.containsKey("saslSupportedMechs") ? List.of(Login.MECHANISM) : null);
@@ -38,8 +35,9 @@ final class Information {
   static Document serverStatus(Call call) {
     return new Document("host", call.client().localAddress).append("version", VERSION).append("process", "fauxdb").append("pid", ProcessHandle.current().pid())
         .append("uptime", ManagementFactory.getRuntimeMXBean().getUptime() / 1000.0).append("localTime", Instant.now())
-        .append("storageEngine", new Document("name", "postgresql")).append("transactions", new Document("currentOpen", call.services().transactions().count()))
-        .append("metrics", new Document("cursor", new Document("open", new Document("total", call.services().cursors().count()))));
+        .append("uptimeMillis", ManagementFactory.getRuntimeMXBean().getUptime()).append("storageEngine", new Document("name", "postgresql"))
+        .append("transactions", new Document("currentOpen", (long) call.services().transactions().count()))
+        .append("metrics", new Document("cursor", new Document("open", new Document("total", (long) call.services().cursors().count()))));
   }
 
   static Document getParameter(Call call) {
@@ -60,6 +58,12 @@ final class Information {
     parsed.putIfNotNull("security", call.services().settings().authentication() ? new Document("authorization", "enabled") : null);
     parsed.putIfNotNull("setParameter", call.services().settings().testCommands() ? new Document("enableTestCommands", "1") : null);
     return new Document("argv", List.of("fauxdb")).append("parsed", parsed);
+  }
+
+  static Document listCommands(Call call) {
+    Document commands = new Document();
+    Commands.names().stream().sorted().forEach(name -> commands.put(name, new Document()));
+    return new Document("commands", commands);
   }
 
   static Document hostInfo(Call call) {

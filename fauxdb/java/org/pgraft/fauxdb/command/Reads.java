@@ -10,16 +10,18 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
-import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.pipeline.Context;
 import org.pgraft.fauxdb.pipeline.Memory;
 import org.pgraft.fauxdb.pipeline.Output;
 import org.pgraft.fauxdb.pipeline.Pipeline;
+import org.pgraft.fauxdb.query.Expression;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Reshaping;
-import org.pgraft.fauxdb.query.Sort;
+import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Collection;
+import org.pgraft.fauxdb.storage.Definition;
+import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Query;
 import org.pgraft.fauxdb.storage.Row;
 
@@ -27,15 +29,21 @@ import org.pgraft.fauxdb.storage.Row;
 final class Reads {
   private Reads() {}
 
-  private static Query query(Call call, String filter) {
+  private static Query query(Call call, String filter, Variables variables) {
     Fields fields = call.fields();
     long limit = fields.get("limit") instanceof Number number && call.request().name().equals("count") ? Math.abs(number.longValue()) : fields.count("limit", 0);
-    return new Query(call.filter(fields, filter), Sort.parse(fields.document("sort")), fields.count("skip", 0), limit <= 0 ? Query.NO_LIMIT : limit);
+    Query query = call.query(fields, filter, variables);
+    return new Query(query.filter(), query.sort(), fields.count("skip", 0), limit <= 0 ? Query.NO_LIMIT : limit);
   }
 
-  private static Stream<Row> rows(Call call, Query query) {
-    Collection collection = call.collection();
-    return collection == null ? Stream.empty() : collection.find(query);
+  private static Stream<Document> documents(Call call, Query query, Variables variables) {
+    return call.context(variables).find(call.request().namespace().collection(), query);
+  }
+
+  /** The collection if PostgreSQL can return the result of the query as it is; otherwise null. */
+  private static Collection direct(Call call, Query query) {
+    Definition definition = call.definition();
+    return definition == null || definition.isView() || !query.sort().collation().isSimple() ? null : call.collection();
   }
 
   static Document find(Call call) {
@@ -45,26 +53,34 @@ final class Reads {
         throw Code.unsupported("the option '" + option + "' of find");
       }
     }
-    Query query = query(call, "filter");
-    Projection projection = fields.document("projection").isEmpty() ? null : Projection.parse(fields.document("projection"), query.filter(), call.variables());
-    Stream<byte[]> documents = rows(call, query).map(row -> projection == null ? row.bson() : Bson.encode(projection.apply(row.document())));
+    Variables variables = call.variables(fields);
+    Query query = query(call, "filter", variables);
+    Projection projection = fields.document("projection").isEmpty() ? null : Projection.parse(fields.document("projection"), query.filter(), variables);
+    Collection collection = projection == null ? direct(call, query) : null;
+    Stream<byte[]> documents = collection != null ? collection.find(query).map(Row::bson)
+        : documents(call, query, variables).map(document -> Bson.encode(projection == null ? document : projection.apply(document)));
     return call.services().cursors().open(call.owner(), call.request().namespace().toString(), documents, fields.count("batchSize", Call.FIRST_BATCH),
         fields.flag("singleBatch", false));
   }
 
   static Document count(Call call) {
-    Query query = query(call, "query");
-    Collection collection = call.collection();
-    long count = collection == null ? 0 : collection.count(query);
+    Variables variables = call.variables(call.fields());
+    Query query = query(call, "query", variables);
+    Collection collection = direct(call, query);
+    long count;
+    try (Stream<Document> documents = collection == null ? documents(call, query, variables) : Stream.empty()) {
+      count = collection == null ? documents.count() : collection.count(query);
+    }
     return new Document("n", count == (int) count ? (Object) (int) count : (Object) count);
   }
 
   static Document distinct(Call call) {
     Path path = Path.of(call.fields().string("key"));
     Memory memory = new Memory("distinct", call.services().settings().stageMemory());
-    Set<Object> values = new TreeSet<>(Values::compare);
-    try (Stream<Row> rows = rows(call, query(call, "query"))) {
-      rows.forEachOrdered(row -> path.values(row.document()).stream().filter(values::add).forEach(memory::keep));
+    Variables variables = call.variables(call.fields());
+    Set<Object> values = new TreeSet<>(variables.collation());
+    try (Stream<Document> documents = documents(call, query(call, "query", variables), variables)) {
+      documents.forEachOrdered(document -> path.values(document).stream().filter(values::add).forEach(memory::keep));
     }
     byte[] encoded = Bson.encode(new Document("values", values));
     if (encoded.length > Bson.MAX_SIZE) {
@@ -78,16 +94,30 @@ final class Reads {
     return request.body().get("pipeline") instanceof List<?> stages && !stages.isEmpty() && Output.isOutput(stages.get(stages.size() - 1));
   }
 
-  private static Context context(Call call) {
-    return new Context(call.work(), call.services().catalog(), call.request().database(), call.variables(), call.services().settings().stageMemory());
+  /** The stages that read. */
+  private static List<Object> stages(Call call) {
+    List<Object> stages = call.fields().list("pipeline");
+    return stages.subList(0, stages.size() - (hasOutput(call.request()) ? 1 : 0));
   }
 
-  private static Pipeline pipeline(Call call) {
-    List<Object> stages = call.fields().list("pipeline");
-    Pipeline pipeline = new Pipeline(stages.subList(0, stages.size() - (hasOutput(call.request()) ? 1 : 0)), context(call));
-    // This checks the hint and the collation.
-    call.filter(call.fields(), "filter");
-    return pipeline;
+  private static Pipeline pipeline(Call call, Context context) {
+    Pipeline pipeline = new Pipeline(stages(call), context);
+    Index hint = call.hint(call.fields());
+    return hint == null ? pipeline : pipeline.scanning(hint);
+  }
+
+  private static Stream<Document> run(Call call, Context context) {
+    List<Object> stages = stages(call);
+    Map.Entry<String, Object> first = stages.isEmpty() ? Map.entry("", "") : Reshaping.stage(stages.get(0));
+    Stream<Document> source = switch (first.getKey()) {
+      case "$collStats" -> Stream.of(Statistics.stage(call, Fields.of(first.getKey(), first.getValue())));
+      case "$indexStats" -> Statistics.indexes(call);
+      case "$documents" -> new Fields("$documents", new Document("value", Expression.parse(first.getValue(), context.variables()).evaluate(new Document())))
+          .documents("value").stream();
+      default -> null;
+    };
+    return source == null ? pipeline(call, context).run(call.request().namespace().collection())
+        : new Pipeline(stages.subList(1, stages.size()), context).run(source);
   }
 
   static Document aggregate(Call call) {
@@ -95,16 +125,17 @@ final class Reads {
       return plan(call, false);
     }
     call.fields().required("cursor");
-    Pipeline pipeline = pipeline(call);
-    Stream<Document> documents = pipeline.run(call.request().namespace().collection());
+    Context context = call.context(call.variables(call.fields()));
+    Stream<Document> documents = run(call, context);
+    String namespace = call.request().database() + "." + (call.fields().get("aggregate") instanceof String name ? name : "$cmd.aggregate");
     if (!hasOutput(call.request())) {
-      return call.cursor(call.request().namespace().toString(), documents);
+      return call.cursor(namespace, documents);
     }
     try (documents) {
       List<Object> stages = call.fields().list("pipeline");
-      Output.write(Reshaping.stage(stages.get(stages.size() - 1)), documents, !call.fields().flag("bypassDocumentValidation", false), context(call));
+      Output.write(Reshaping.stage(stages.get(stages.size() - 1)), documents, !call.fields().flag("bypassDocumentValidation", false), context);
     }
-    return call.cursor(call.request().namespace().toString(), Stream.empty());
+    return call.cursor(namespace, Stream.empty());
   }
 
   static Document explain(Call call) {
@@ -116,16 +147,20 @@ final class Reads {
   /** For a write, this is the plan that finds its documents. */
   private static Document plan(Call call, boolean analyze) {
     String name = call.request().name();
-    Pipeline pipeline = name.equals("aggregate") ? pipeline(call) : null;
+    Fields statement = name.matches("update|delete") ? new Fields(name, Bson.decode(call.request().batch(name + "s").get(0))) : call.fields();
+    Variables variables = call.variables(statement);
+    Pipeline pipeline = name.equals("aggregate") ? pipeline(call, call.context(variables)) : null;
     Query query = switch (name) {
       case "aggregate" -> pipeline.query();
-      case "find" -> query(call, "filter");
-      case "count", "distinct", "findAndModify" -> query(call, "query");
-      case "update", "delete" -> Query.of(call.filter(new Fields(name, Bson.decode(call.request().batch(name + "s").get(0))), "q"));
+      case "find" -> query(call, "filter", variables);
+      case "count", "distinct", "findAndModify" -> query(call, "query", variables);
+      case "update", "delete" -> call.query(statement, "q", variables);
       default -> throw Code.unsupported("explain for the command '" + name + "'");
     };
     Collection collection = call.collection();
-    Document plan = collection == null ? new Document("stage", "EOF") : collection.explain(query, analyze);
+    boolean collated = !query.sort().collation().isSimple();
+    Document plan = collection == null ? new Document("stage", "EOF") : collection.explain(collated ? Query.of(query.filter()) : query, analyze);
+    plan.putIfNotNull("sortedInMemory", collated ? true : null);
     plan.putIfNotNull("stagesInMemory", pipeline == null ? null : pipeline.stagesInMemory());
     Document reply = new Document("explainVersion", "1").append("queryPlanner", new Document("namespace", call.request().namespace().toString()).append("winningPlan", plan));
     if (analyze) {

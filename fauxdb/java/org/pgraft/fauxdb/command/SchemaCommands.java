@@ -1,11 +1,16 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
-import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.pipeline.Pipeline;
+import org.pgraft.fauxdb.query.Collation;
+import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Definition;
 import org.pgraft.fauxdb.storage.Index;
@@ -24,15 +29,27 @@ final class SchemaCommands {
 
   private static Document options(Call call) {
     Fields fields = call.fields();
-    if (fields.flag("capped", false)) {
-      throw Code.unsupported("capped collections");
+    if (fields.flag("capped", false) || fields.has("timeseries")) {
+      throw Code.unsupported(fields.has("timeseries") ? "time series collections" : "capped collections");
     }
-    call.filter(fields, "validator");
+    Variables variables = Variables.at(Instant.now()).with(Collation.parse(fields.document("collation")));
+    FilterParser.parse(fields.document("validator"), variables);
     if (!fields.string("validationLevel", "off").matches("off|strict|moderate") || !fields.string("validationAction", "warn").matches("error|warn")) {
       throw Code.BadValue.error("validationLevel must be off, strict or moderate, and validationAction must be error or warn");
     }
     Document options = new Document();
     List.of("validator", "validationLevel", "validationAction").forEach(name -> options.putIfNotNull(name, fields.get(name)));
+    options.putIfNotNull("collation", variables.collation().specification());
+    if (fields.has("viewOn") || fields.has("pipeline")) {
+      if (!options.isEmpty()) {
+        throw Code.unsupported("views with a validator or a collation");
+      }
+      Namespace source = new Namespace(call.request().database(), fields.string("viewOn"));
+      List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
+      // This checks the stages.
+      new Pipeline(stages, call.context(variables));
+      options.append("viewOn", source.collection()).append("pipeline", stages);
+    }
     return options;
   }
 
@@ -50,9 +67,35 @@ final class SchemaCommands {
   static Document modify(Call call) {
     Document options = options(call);
     return Schema.change(call.work(), call.request().namespace(), schema -> {
-      schema.setOptions(new Document(schema.require().options()).appendAll(options));
-      return new Document();
+      Definition definition = schema.require();
+      if (!options.isEmpty() && definition.isView() != options.containsKey("viewOn")) {
+        throw Code.InvalidOptions.error("only a view has the options viewOn and pipeline, and it has no others");
+      }
+      schema.setOptions(new Document(definition.options()).appendAll(options));
+      return call.fields().has("index") ? modifyIndex(schema, Fields.of("collMod.index", call.fields().get("index"))) : new Document();
     });
+  }
+
+  private static Document modifyIndex(Schema schema, Fields change) {
+    change.allow(Set.of("name", "keyPattern", "expireAfterSeconds")).required("expireAfterSeconds");
+    Index index = requireIndex(schema.require(), change.has("name") ? change.string("name") : change.required("keyPattern"));
+    if (index == Index.ID) {
+      throw Code.InvalidOptions.error("the index on _id cannot be a TTL index");
+    }
+    long seconds = change.count("expireAfterSeconds", Integer.MAX_VALUE);
+    schema.setExpiry(index, seconds);
+    Document reply = new Document();
+    reply.putIfNotNull("expireAfterSeconds_old", index.specification().get("expireAfterSeconds"));
+    return reply.append("expireAfterSeconds_new", seconds);
+  }
+
+  private static Index requireIndex(Definition definition, Object nameOrKey) {
+    Index index = definition.index(nameOrKey);
+    if (index == null) {
+      throw Code.IndexNotFound.error(nameOrKey instanceof Document key ? "can't find index with key: " + key.toString(true, "{ ", " }")
+          : "index not found with name [" + nameOrKey + "]");
+    }
+    return index;
   }
 
   static Document drop(Call call) {
@@ -94,10 +137,10 @@ final class SchemaCommands {
   }
 
   static Document createIndexes(Call call) {
-    List<Index> indexes = call.fields().documents("indexes").stream().map(Index::parse).toList();
     return Schema.change(call.work(), call.request().namespace(), schema -> {
       Document reply = new Document("createdCollectionAutomatically", schema.find() == null).append("numIndexesBefore", schema.ensure().indexes().size());
-      indexes.forEach(schema::createIndex);
+      Document inherited = new Document("collation", schema.require().collation());
+      call.fields().documents("indexes").forEach(given -> schema.createIndex(Index.parse(new Document(inherited).appendAll(given))));
       return reply.append("numIndexesAfter", schema.require().indexes().size());
     });
   }
@@ -105,10 +148,10 @@ final class SchemaCommands {
   static Document dropIndexes(Call call) {
     Object chosen = call.fields().required("index");
     return exclusively(call, call.request().namespace(), schema -> {
-      List<Index> all = schema.require().indexes();
+      Definition definition = schema.require();
+      List<Index> all = definition.indexes();
       for (Object name : chosen.equals("*") ? all.stream().skip(1).map(Index::name).toList() : chosen instanceof List<?> list ? list : List.of(chosen)) {
-        Index index = all.stream().filter(candidate -> candidate.name().equals(name) || Values.equal(candidate.specification().get("key"), name)).findAny()
-            .orElseThrow(() -> Code.IndexNotFound.error("index not found with name [" + name + "]"));
+        Index index = requireIndex(definition, name);
         if (index == Index.ID) {
           throw Code.InvalidOptions.error("cannot drop _id index");
         }

@@ -13,8 +13,8 @@ import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Projection;
-import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.query.Update;
+import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Collection.Change;
 import org.pgraft.fauxdb.storage.DuplicateKey;
@@ -165,13 +165,15 @@ final class Writes {
     }
   }
 
-  private Update parseUpdate(Fields statement, String name, Filter filter) {
-    return new Update(statement.required(name), filter, statement.has("arrayFilters") ? statement.documents("arrayFilters") : List.of(), call.variables());
+  private static Update parseUpdate(Fields statement, String name, Filter filter, Variables variables) {
+    return new Update(statement.required(name), filter, statement.has("arrayFilters") ? statement.documents("arrayFilters") : List.of(), variables);
   }
 
   private Updated update(Fields statement) {
-    Filter filter = call.filter(statement, "q");
-    Update update = parseUpdate(statement, "u", filter);
+    Variables variables = call.variables(statement);
+    Query query = call.query(statement, "q", variables);
+    Filter filter = query.filter();
+    Update update = parseUpdate(statement, "u", filter, variables);
     boolean multi = statement.flag("multi", false);
     if (multi && update.isReplacement()) {
       throw Code.FailedToParse.error("multi update is not supported for replacement-style update");
@@ -180,7 +182,7 @@ final class Writes {
     int[] counts = {0, 0};
     if (collection != null) {
       try (Stream<Row> rows = multi ? collection.find(Query.of(filter)) : Stream.empty()) {
-        (multi ? rows.map(row -> collection.modify(row, filter, update::apply)) : Stream.of(collection.modifyFirst(Query.of(filter), update::apply)))
+        (multi ? rows.map(row -> collection.modify(row, filter, update::apply)) : Stream.of(collection.modifyFirst(query, update::apply)))
             .forEachOrdered(change -> {
               counts[0] += change == null ? 0 : 1;
               counts[1] += change == null || change.after() == change.before() ? 0 : 1;
@@ -207,10 +209,10 @@ final class Writes {
       }
       try {
         writes.count += writes.guarded(() -> {
-          Filter filter = call.filter(statement, "q");
+          Query query = call.query(statement, "q", call.variables(statement));
           Collection collection = call.collection();
-          return collection == null ? 0 : !Values.isTrue(statement.get("limit")) ? (int) collection.deleteAll(filter)
-              : collection.modifyFirst(Query.of(filter), document -> null) == null ? 0 : 1;
+          return collection == null ? 0 : !Values.isTrue(statement.get("limit")) ? (int) collection.deleteAll(query.filter())
+              : collection.modifyFirst(query, document -> null) == null ? 0 : 1;
         });
       } catch (RuntimeException e) {
         writes.fail(i, e);
@@ -228,9 +230,10 @@ final class Writes {
     if (remove == fields.has("update") || remove && (upsert || returnNew)) {
       throw Code.FailedToParse.error("Either an update or remove=true must be specified, and remove=true excludes upsert=true and new=true");
     }
-    Query query = new Query(call.filter(fields, "query"), Sort.parse(fields.document("sort")), 0, 1);
-    Update update = remove ? null : writes.parseUpdate(fields, "update", query.filter());
-    Projection projection = Projection.parse(fields.document("fields"), query.filter(), call.variables());
+    Variables variables = call.variables(fields);
+    Query query = call.query(fields, "query", variables);
+    Update update = remove ? null : parseUpdate(fields, "update", query.filter(), variables);
+    Projection projection = Projection.parse(fields.document("fields"), query.filter(), variables);
     Change change = writes.upserting(upsert, () -> {
       Collection collection = call.target(upsert);
       Change found = collection == null ? null : collection.modifyFirst(query, document -> remove ? null : update.apply(document));

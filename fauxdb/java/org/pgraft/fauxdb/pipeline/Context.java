@@ -1,10 +1,15 @@
 package org.pgraft.fauxdb.pipeline;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.util.List;
 import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Collection;
+import org.pgraft.fauxdb.storage.Definition;
 import org.pgraft.fauxdb.storage.Namespace;
 import org.pgraft.fauxdb.storage.Query;
 import org.pgraft.fauxdb.storage.Row;
@@ -14,23 +19,56 @@ import org.pgraft.fauxdb.storage.Work;
  * What the stages of a pipeline work with.
  *
  * @param stageMemory limit for each stage, in bytes
+ * @param views the number of views whose definition this pipeline is part of
  */
-public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory) {
+public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory, int views) {
+  private static final int MAX_VIEWS = 20;
+
   Context with(Variables inner) {
-    return new Context(work, catalog, database, inner, stageMemory);
+    return new Context(work, catalog, database, inner, stageMemory, views);
   }
 
   Memory memory(String stage) {
     return new Memory(stage, stageMemory);
   }
 
-  /** A collection of the same database; null if it does not exist. */
+  /** A collection of the same database; null if it does not exist or is a view. */
   Collection collection(String name) {
-    return catalog.find(work, new Namespace(database, name));
+    Definition definition = catalog.definition(work, new Namespace(database, name));
+    return definition == null || definition.isView() ? null : catalog.find(work, definition.namespace());
   }
 
-  Stream<Document> find(String name, Query query) {
-    Collection collection = collection(name);
+  /** Reads a collection or a view. The caller closes the stream. */
+  public Stream<Document> find(String name, Query query) {
+    Definition definition = catalog.definition(work, new Namespace(database, name));
+    if (definition == null) {
+      return Stream.empty();
+    } else if (definition.isView()) {
+      return findInView(new Fields("a view", definition.options()), query);
+    } else if (!query.sort().collation().isSimple()) {
+      return inMemory(find(name, Query.of(query.filter())), query);
+    }
+    Collection collection = catalog.find(work, definition.namespace());
     return collection == null ? Stream.empty() : collection.find(query).map(Row::document);
+  }
+
+  private Stream<Document> findInView(Fields view, Query query) {
+    variables.collation().refuse("reading a view");
+    if (views >= MAX_VIEWS) {
+      throw Code.ViewDepthLimitExceeded.error("views are nested more than " + MAX_VIEWS + " levels deep, or in a cycle");
+    }
+    Context inner = new Context(work, catalog, database, variables, stageMemory, views + 1);
+    Pipeline pipeline = new Pipeline(view.list("pipeline"), inner);
+    if (view.documents("pipeline").stream().allMatch(stage -> stage.containsKey("$match"))) {
+      Filter both = new Filter.And(List.of(pipeline.query().filter(), query.filter()));
+      return inner.find(view.string("viewOn"), new Query(both, query.sort(), query.skip(), query.limit()));
+    }
+    return inMemory(pipeline.run(view.string("viewOn")).filter(query.filter()::matches), query);
+  }
+
+  /** Applies the sort, the skip and the limit of a query. */
+  private Stream<Document> inMemory(Stream<Document> documents, Query query) {
+    long needed = query.skip() + query.limit() < 0 ? Query.NO_LIMIT : query.skip() + query.limit();
+    return (query.sort().keys().isEmpty() ? documents : Stages.sort(query.sort(), needed, this).apply(documents)).skip(query.skip()).limit(query.limit());
   }
 }

@@ -99,7 +99,7 @@ final class Group implements Pipeline.Stage {
   @Override
   public Stream<Document> apply(Stream<Document> documents) {
     Memory memory = context.memory("$group");
-    Map<Object, List<State>> groups = new TreeMap<>(Values::compare);
+    Map<Object, List<State>> groups = new TreeMap<>(context.variables().collation());
     try (documents) {
       documents.forEachOrdered(document -> {
         List<State> states = groups.computeIfAbsent(id.evaluate(document), key -> {
@@ -121,7 +121,7 @@ final class Group implements Pipeline.Stage {
     });
   }
 
-  private static State start(Output output, Memory memory) {
+  private State start(Output output, Memory memory) {
     // An empty document is about as large as a state.
     Document merged = memory.keep(new Document());
     String operator = output.operator;
@@ -137,7 +137,7 @@ final class Group implements Pipeline.Stage {
         }, () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]));
       }
       case "$push", "$addToSet" -> {
-        java.util.Collection<Object> values = operator.equals("$push") ? new ArrayList<>() : new TreeSet<>(Values::compare);
+        java.util.Collection<Object> values = operator.equals("$push") ? new ArrayList<>() : new TreeSet<>(context.variables().collation());
         yield new State(value -> {
           if (value != Values.MISSING && values.add(value)) {
             memory.keep(value);
@@ -154,13 +154,14 @@ final class Group implements Pipeline.Stage {
   }
 
   /** The accumulators that keep one of the values. */
-  private static State single(String operator, Memory memory) {
+  private State single(String operator, Memory memory) {
     List<Object> kept = new ArrayList<>(1);
     return new State(value -> {
       boolean better = switch (operator) {
         case "$first" -> kept.isEmpty();
         case "$last" -> true;
-        default -> Values.rank(value) != Values.Rank.NULL && (kept.isEmpty() || Integer.signum(Values.compare(value, kept.get(0))) == (operator.equals("$min") ? -1 : 1));
+        default -> Values.rank(value) != Values.Rank.NULL && (kept.isEmpty()
+            || Integer.signum(context.variables().collation().compare(value, kept.get(0))) == (operator.equals("$min") ? -1 : 1));
       };
       if (better) {
         kept.forEach(memory::release);

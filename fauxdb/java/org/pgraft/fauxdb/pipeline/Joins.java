@@ -40,7 +40,8 @@ final class Joins {
       Stream<Document> found;
       if (byField) {
         List<Object> values = local.values(document);
-        found = pipeline.apply(context.find(from, Query.of(FilterParser.in(foreign, values.isEmpty() ? Collections.singletonList(null) : values))), 0);
+        Filter same = FilterParser.in(foreign, values.isEmpty() ? Collections.singletonList(null) : values);
+        found = pipeline.apply(context.find(from, Query.of(context.variables().collation().apply(same))), 0);
       } else {
         found = pipeline.run(from);
       }

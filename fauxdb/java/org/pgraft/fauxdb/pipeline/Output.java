@@ -28,6 +28,9 @@ public final class Output {
   /** @param documents a stream whose query has started, so that it does not see these writes */
   public static void write(Map.Entry<String, Object> stage, Stream<Document> documents, boolean validate, Context context) {
     boolean out = stage.getKey().equals("$out");
+    if (!out) {
+      context.variables().collation().refuse("the stage $merge");
+    }
     Fields fields = out || stage.getValue() instanceof String ? new Fields(stage.getKey(), new Document("into", stage.getValue()))
         : Fields.of("$merge", stage.getValue()).allow(Set.of("into", "on", "whenMatched", "whenNotMatched", "let"));
     Fields into = fields.required("into") instanceof String name ? new Fields("into", new Document("coll", name)) : Fields.of("into", fields.get("into"));

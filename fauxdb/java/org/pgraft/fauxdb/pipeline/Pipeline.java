@@ -16,6 +16,7 @@ import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Reshaping;
 import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.storage.Collection;
+import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Query;
 
 /**
@@ -27,8 +28,10 @@ public final class Pipeline {
   interface Stage extends UnaryOperator<Stream<Document>> {}
 
   private static final int MAX_STAGES = 1000;
-  private static final Set<String> MISSING_STAGES = Set.of("$bucketAuto", "$collStats", "$currentOp", "$densify", "$documents", "$fill", "$geoNear",
-      "$indexStats", "$listLocalSessions", "$listSessions", "$planCacheStats", "$search", "$searchMeta", "$setWindowFields", "$vectorSearch");
+  private static final Set<String> MISSING_STAGES = Set.of("$bucketAuto", "$currentOp", "$densify", "$fill", "$geoNear",
+      "$listLocalSessions", "$listSessions", "$planCacheStats", "$search", "$searchMeta", "$setWindowFields", "$vectorSearch");
+  private static final Set<String> COLLATING_STAGES = Set.of("$match", "$sort", "$skip", "$limit", "$group", "$count", "$sortByCount", "$unwind", "$sample",
+      "$facet", "$redact", "$lookup", "$unionWith");
 
   private final Context context;
   private final List<Map.Entry<String, Object>> sources;
@@ -46,6 +49,13 @@ public final class Pipeline {
     for (int i = 0; i < sources.size(); i++) {
       stages.add(stage(i));
     }
+  }
+
+  /** Lets the pipeline read the documents of an index, in its order unless the pipeline starts with a sort. */
+  public Pipeline scanning(Index index) {
+    Sort sort = query.sort().keys().isEmpty() ? new Sort(index.keys(), index.collation()) : query.sort();
+    query = new Query(index.restrict(query.filter()), sort, query.skip(), query.limit());
+    return this;
   }
 
   /** The part that PostgreSQL runs. */
@@ -67,6 +77,11 @@ public final class Pipeline {
     return apply(context.find(name, query), leading);
   }
 
+  /** Runs the pipeline on documents that are not from a collection. */
+  public Stream<Document> run(Stream<Document> input) {
+    return apply(input, 0);
+  }
+
   Stream<Document> apply(Stream<Document> input, int first) {
     Stream<Document> documents = input;
     for (Stage stage : stages.subList(first, stages.size())) {
@@ -82,6 +97,9 @@ public final class Pipeline {
     if (reshaping != null) {
       return documents -> documents.map(reshaping);
     }
+    if (!COLLATING_STAGES.contains(name)) {
+      context.variables().collation().refuse("the stage " + name);
+    }
     boolean whole = query.skip() == 0 && query.limit() == Query.NO_LIMIT;
     return switch (name) {
       case "$match" -> {
@@ -90,7 +108,7 @@ public final class Pipeline {
         yield documents -> documents.filter(filter::matches);
       }
       case "$sort" -> {
-        Sort sort = Sort.parse(Fields.of(name, operand).document());
+        Sort sort = Sort.parse(Fields.of(name, operand).document(), context.variables().collation());
         if (sort.keys().isEmpty()) {
           throw new MongoServerError(15976, "$sort stage must have at least one sort key");
         }
@@ -122,6 +140,7 @@ public final class Pipeline {
       case "$graphLookup" -> Joins.graphLookup(Fields.of(name, operand), context);
       case "$unionWith" -> Joins.union(operand instanceof String ? new Fields(name, new Document("coll", operand)) : Fields.of(name, operand), context);
       case "$out", "$merge" -> throw new MongoServerError(40601, name + " can only be the final stage in the pipeline");
+      case "$collStats", "$indexStats", "$documents" -> throw Code.unsupported(name + " except as the first stage of an aggregate command");
       case "$changeStream" -> throw new MongoServerError(40573, "FauxDB does not support change streams");
       default -> throw MISSING_STAGES.contains(name) ? Code.unsupported("the stage " + name)
           : new MongoServerError(40324, "Unrecognized pipeline stage name: '" + name + "'");

@@ -34,6 +34,7 @@ public final class Expression {
 
   /** Parses an expression. Unknown operators and variables fail here. */
   public static Expression parse(Object source, Variables variables) {
+    variables.collation().checkExpression(source);
     return new Expression(node(source, variables), variables);
   }
 

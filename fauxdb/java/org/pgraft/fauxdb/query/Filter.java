@@ -54,6 +54,14 @@ public sealed interface Filter {
     }
   }
 
+  /** {@code $jsonSchema}. */
+  record Conforms(Predicate<Object> schema) implements Filter {
+    @Override
+    public boolean matches(Object root) {
+      return schema.test(root);
+    }
+  }
+
   /** A condition on one field. */
   sealed interface Leaf extends Filter {
     Path path();
@@ -125,6 +133,19 @@ public sealed interface Filter {
     @Override
     public boolean appliesToElements() {
       return false;
+    }
+  }
+
+  /** A comparison with strings by the rules of a {@link Collation}. */
+  record Collated(Leaf original, Predicate<Object> test) implements Leaf {
+    @Override
+    public Path path() {
+      return original.path();
+    }
+
+    @Override
+    public boolean accepts(Object value) {
+      return test.test(value);
     }
   }
 

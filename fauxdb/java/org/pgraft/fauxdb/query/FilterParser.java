@@ -33,13 +33,14 @@ public final class FilterParser {
   }
 
   public static Filter parse(Document query, Variables variables) {
-    return new FilterParser(variables).document(query);
+    return variables.collation().apply(new FilterParser(variables).document(query));
   }
 
   /** The condition of {@code $pull} or {@code $elemMatch} for the elements of an array. */
   static Filter.ElemMatch elements(Object condition, Variables variables) {
     FilterParser parser = new FilterParser(variables);
-    return condition instanceof Document ? parser.elemMatch(ELEMENT, condition) : new Filter.ElemMatch(ELEMENT, parser.field(ELEMENT, condition), false);
+    return (Filter.ElemMatch) variables.collation().apply(
+        condition instanceof Document ? parser.elemMatch(ELEMENT, condition) : new Filter.ElemMatch(ELEMENT, parser.field(ELEMENT, condition), false));
   }
 
   /** Whether a value in a filter is a list of operators, not a document to compare with. */
@@ -60,7 +61,8 @@ public final class FilterParser {
         case "$expr" -> expr(value);
         case "$comment", "$alwaysTrue" -> Filter.ALL;
         case "$alwaysFalse" -> new Filter.Not(Filter.ALL);
-        case "$where", "$text", "$jsonSchema", "$sampleRate" -> throw Code.unsupported("the query operator " + name);
+        case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
+        case "$where", "$text", "$sampleRate" -> throw Code.unsupported("the query operator " + name);
         default -> throw Code.BadValue.error("unknown top level operator: " + name);
       });
     }
@@ -198,7 +200,7 @@ public final class FilterParser {
     return pattern instanceof String text ? new Filter.Matches(path, new Regex(text, flags)) : fail("$regex has to be a string");
   }
 
-  private static Filter type(Path path, Object operand) {
+  static Filter type(Path path, Object operand) {
     Set<String> names = new HashSet<>();
     for (Object type : operand instanceof List<?> list ? list : Collections.singletonList(operand)) {
       int number = type instanceof Number n ? n.intValue() : 0;

@@ -39,6 +39,9 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
       if (operator.equals("$rename") && !(operand instanceof String)) {
         throw Code.BadValue.error("The 'to' field for $rename must be a string: " + name);
       }
+      if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
+        variables.collation().refuse("$sort in $push");
+      }
       modifiers.add(new Modifier(operator, path(name), operand, variables));
     });
     return modifiers;
@@ -68,14 +71,14 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
     switch (operator) {
       case "$set", "$setOnInsert" -> set(document, target, value);
       case "$min", "$max" -> {
-        if (old == Values.MISSING || Integer.signum(Values.compare(value, old)) == (operator.equals("$min") ? -1 : 1)) {
+        if (old == Values.MISSING || Integer.signum(variables.collation().compare(value, old)) == (operator.equals("$min") ? -1 : 1)) {
           set(document, target, value);
         }
       }
       case "$addToSet" -> set(document, target, addToSet(array(old, target), value));
       case "$pull" -> set(document, target, without(array(old, target), pulled()));
       case "$pullAll" -> set(document, target, without(array(old, target),
-          ((Filter.In) FilterParser.in(target, new Fields(operator, new Document("values", value)).list("values")))::accepts));
+          ((Filter.Leaf) variables.collation().apply(FilterParser.in(target, new Fields(operator, new Document("values", value)).list("values"))))::accepts));
       case "$bit" -> set(document, target, bit(old));
       case "$rename" -> {
         Path destination = path((String) operand);
@@ -144,7 +147,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
   }
 
   private List<Object> addToSet(List<Object> list, Object value) {
-    Set<Object> present = new java.util.TreeSet<>(Values::compare);
+    Set<Object> present = new java.util.TreeSet<>(variables.collation());
     present.addAll(list);
     boolean each = value instanceof Document document && document.containsKey("$each");
     for (Object element : each ? Fields.of(operator, value).allow(Set.of("$each")).list("$each") : Collections.singletonList(value)) {

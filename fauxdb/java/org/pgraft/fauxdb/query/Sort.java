@@ -9,13 +9,17 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 
 /** A sort order. An array sorts by its smallest element, or by its largest if the order is descending. */
-public record Sort(List<Key> keys) implements Comparator<Document> {
-  public static final Sort NONE = new Sort(List.of());
+public record Sort(List<Key> keys, Collation collation) implements Comparator<Document> {
+  public static final Sort NONE = new Sort(List.of(), Collation.SIMPLE);
   private static final int MAX_KEYS = 32;
 
   public record Key(Path path, boolean descending) {}
 
   public static Sort parse(Document specification) {
+    return parse(specification, Collation.SIMPLE);
+  }
+
+  public static Sort parse(Document specification, Collation collation) {
     List<Key> keys = new ArrayList<>();
     specification.forEach((name, direction) -> {
       if (name.equals("$natural") || direction instanceof Document) {
@@ -29,13 +33,13 @@ public record Sort(List<Key> keys) implements Comparator<Document> {
     if (keys.size() > MAX_KEYS) {
       throw Code.BadValue.error("a sort can have at most " + MAX_KEYS + " keys");
     }
-    return new Sort(keys);
+    return keys.isEmpty() ? NONE : new Sort(keys, collation);
   }
 
   @Override
   public int compare(Document a, Document b) {
     for (Key key : keys) {
-      int order = Values.compare(value(key, a), value(key, b));
+      int order = collation.compare(value(key, a), value(key, b));
       if (order != 0) {
         return key.descending ? -order : order;
       }
@@ -43,7 +47,7 @@ public record Sort(List<Key> keys) implements Comparator<Document> {
     return 0;
   }
 
-  private static Object value(Key key, Document document) {
+  private Object value(Key key, Document document) {
     List<Object> values = new ArrayList<>(1);
     key.path.anyValue(document, Path.Yield.SORT_VALUES, value -> {
       if (value instanceof List<?> list) {
@@ -53,7 +57,6 @@ public record Sort(List<Key> keys) implements Comparator<Document> {
       }
       return false;
     });
-    Comparator<Object> order = Values::compare;
-    return values.isEmpty() ? null : java.util.Collections.min(values, key.descending ? order.reversed() : order);
+    return values.isEmpty() ? null : java.util.Collections.min(values, key.descending ? collation.reversed() : collation);
   }
 }

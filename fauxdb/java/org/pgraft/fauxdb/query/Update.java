@@ -82,6 +82,8 @@ public final class Update {
     for (Filter part : filter.conjuncts()) {
       if (part instanceof Filter.In in && in.values().size() == 1) {
         equalities.add(in);
+      } else if (part instanceof Filter.Collated collated) {
+        collectEqualities(collated.original(), equalities);
       } else if (part instanceof Filter.Or or && or.parts().size() == 1) {
         collectEqualities(or.parts().get(0), equalities);
       }
@@ -103,8 +105,9 @@ public final class Update {
     for (Map.Entry<Path, Modifier> change : changes) {
       change.getValue().apply(changed, change.getKey());
     }
+    boolean allowsDollar = !stages.isEmpty() || inserting && replacement == null;
     for (String name : changed.keySet()) {
-      if (name.startsWith("$") && !old.containsKey(name) && !Path.isReferenceField(name) && stages.isEmpty()) {
+      if (name.startsWith("$") && !old.containsKey(name) && !Path.isReferenceField(name) && !allowsDollar) {
         throw Code.DollarPrefixedFieldName.error("The dollar ($) prefixed field '" + name + "' is not allowed in an update");
       }
     }

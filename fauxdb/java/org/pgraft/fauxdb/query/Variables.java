@@ -6,16 +6,20 @@ import java.time.Instant;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Values;
 
-/** The variables that an expression can use, as a list with the innermost first. Immutable. */
-public record Variables(String name, Object value, Variables outer) {
+/** The variables that an expression can use, as a list with the innermost first, and the collation of the command. Immutable. */
+public record Variables(String name, Object value, Variables outer, Collation collation) {
   /** The variables of a command that starts at this time. */
   public static Variables at(Instant now) {
-    Variables variables = new Variables("REMOVE", Values.MISSING, null).with("NOW", Instant.ofEpochMilli(now.toEpochMilli()));
+    Variables variables = new Variables("REMOVE", Values.MISSING, null, Collation.SIMPLE).with("NOW", Instant.ofEpochMilli(now.toEpochMilli()));
     return variables.with("KEEP", "$$KEEP").with("PRUNE", "$$PRUNE").with("DESCEND", "$$DESCEND");
   }
 
   public Variables with(String variable, Object content) {
-    return new Variables(variable, content, this);
+    return new Variables(variable, content, this, collation);
+  }
+
+  public Variables with(Collation rules) {
+    return new Variables(name, value, outer, rules);
   }
 
   /** Adds the variables of a {@code let} option, evaluated for the document. */

@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +36,14 @@ public final class Catalog {
     cache = new ConcurrentHashMap<>();
   }
 
-  /** The collection; null if it does not exist. */
+  /** The collection; null if it does not exist. Fails for a view. */
   public Collection find(Work work, Namespace namespace) {
+    Definition definition = definition(work, namespace);
+    return definition == null ? null : new Collection(work, definition.requireCollection());
+  }
+
+  /** The definition of a collection or a view; null if it does not exist. */
+  public Definition definition(Work work, Namespace namespace) {
     Map<Namespace, Cached> current = cache;
     Cached cached = current.get(namespace);
     if (cached == null || System.nanoTime() - cached.nanos > CACHE_TIME.toNanos()) {
@@ -51,7 +58,7 @@ public final class Catalog {
         current.put(namespace, cached);
       }
     }
-    return new Collection(work, cached.definition);
+    return cached.definition;
   }
 
   /** The collection, which is created if it does not exist. */
@@ -94,6 +101,19 @@ public final class Catalog {
       Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
       return new Table(new Namespace(row.getString(1), comment.string("name", row.getString(2))), comment.document("options"), row.getString(4), row.getLong(5));
     });
+  }
+
+  /** The size of an index and the number of its scans since a time. */
+  public record Usage(Index index, long bytes, long scans, Instant since) {}
+
+  /** The usage of each index of a collection. */
+  public static List<Usage> usage(Work work, Definition definition) {
+    List<Usage> parts = work.query(Sql.of("SELECT indexrelname, pg_relation_size(indexrelid), idx_scan,"
+        + " coalesce(pg_stat_get_db_stat_reset_time(d.oid), pg_postmaster_start_time()) FROM pg_stat_all_indexes, pg_database d"
+        + " WHERE relid = to_regclass(?) AND datname = current_database()", definition.namespace().sql()),
+        row -> new Usage(definition.owner(row.getString(1)), row.getLong(2), row.getLong(3), row.getTimestamp(4).toInstant()));
+    return definition.indexes().stream().flatMap(index -> parts.stream().filter(part -> part.index != null && part.index.name().equals(index.name()))
+        .reduce((a, b) -> new Usage(index, a.bytes + b.bytes, a.scans + b.scans, a.since)).stream()).toList();
   }
 
   /** The bytes of the table, and of its indexes. */

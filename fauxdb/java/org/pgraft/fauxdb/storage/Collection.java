@@ -5,6 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Variables;
@@ -94,6 +96,12 @@ public final class Collection {
     }
   }
 
+  /** The number of documents, and their bytes. A document that SQL has changed counts with the length of its JSON. */
+  public long[] measure() {
+    return work.query(Sql.of("SELECT count(*), sum(coalesce(octet_length(bson), octet_length(doc::text))) FROM " + table),
+        row -> new long[] {row.getLong(1), row.getLong(2)}).get(0);
+  }
+
   /** The SQL of a query, PostgreSQL's plan for it, and whether FauxDB must test the rows again. */
   public Document explain(Query query, boolean analyze) {
     Select select = new Select(definition, query);
@@ -114,7 +122,7 @@ public final class Collection {
   public Collection validating(boolean enabled) {
     Fields options = new Fields("the options of a collection", definition.options());
     if (enabled && options.has("validator") && !"off".equals(options.get("validationLevel")) && !"warn".equals(options.get("validationAction"))) {
-      validator = FilterParser.parse(options.document("validator"), Variables.at(Instant.now()));
+      validator = FilterParser.parse(options.document("validator"), Variables.at(Instant.now()).with(Collation.parse(definition.collation())));
     }
     return this;
   }
@@ -127,6 +135,10 @@ public final class Collection {
     Object id = document.containsKey("_id") ? document.get("_id") : Bson.newId();
     if (List.of("array", "regex", "undefined").contains(Values.type(id))) {
       throw Code.InvalidIdField.error("The '_id' value cannot be of type " + Values.type(id));
+    }
+    if (definition.options().containsKey("collation") && Collation.hasString(id)) {
+      // The primary key would accept two values that the collation considers equal.
+      throw Code.unsupported("strings in the _id of a collection with a collation");
     }
     boolean idFirst = !document.isEmpty() && document.keySet().iterator().next().equals("_id");
     Document ordered = idFirst ? document : new Document("_id", id).appendAll(document);
@@ -162,7 +174,7 @@ public final class Collection {
       return work.write(sql);
     } catch (SqlFailure e) {
       String name = e.violatedIndex();
-      Index index = name == null ? null : name.contains("$_id_$") ? Index.ID : definition.parts().get(name);
+      Index index = name == null ? null : definition.owner(name);
       throw index == null ? e : DuplicateKey.of(definition.namespace(), index, Bson.decode(document.bson));
     }
   }
@@ -204,8 +216,9 @@ public final class Collection {
     Row failed = null;
     while (true) {
       Row row;
-      try (Stream<Row> rows = find(new Query(query.filter(), query.sort(), 0, 1))) {
-        row = rows.findFirst().orElse(null);
+      boolean collated = !query.sort().collation().isSimple();
+      try (Stream<Row> rows = find(collated ? Query.of(query.filter()) : new Query(query.filter(), query.sort(), 0, 1))) {
+        row = (collated ? rows.min(Comparator.comparing(Row::document, query.sort())) : rows.findFirst()).orElse(null);
       }
       if (row != null && failed != null && row.key().equals(failed.key()) && row.version().equals(failed.version())) {
         throw Code.Unauthorized.error("a row security policy has prevented the change of a document");

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Path;
 
 /**
@@ -14,11 +15,32 @@ import org.pgraft.fauxdb.query.Path;
  * @param parts the index of MongoDB to which each index in PostgreSQL belongs, by the name of the latter; without the primary key
  */
 public record Definition(Namespace namespace, Document options, Map<String, Index> parts) {
-  /** Rejects all collations but the default. */
-  public static void checkCollation(Object collation) {
-    if (collation != null && !(collation instanceof Document document && (document.isEmpty() || "simple".equals(document.get("locale"))))) {
-      throw Code.unsupported("collations");
+  /** A view is a table without columns, whose options have its pipeline. */
+  public boolean isView() {
+    return options.containsKey("viewOn");
+  }
+
+  Definition requireCollection() {
+    if (isView()) {
+      throw Code.CommandNotSupportedOnView.error("Namespace " + namespace + " is a view, not a collection");
     }
+    return this;
+  }
+
+  /** The default for commands and new indexes; empty for the simple collation. */
+  public Document collation() {
+    return options.get("collation") instanceof Document collation ? collation : new Document();
+  }
+
+  /** The index with this name or key; null if there is none. */
+  public Index index(Object nameOrKey) {
+    return indexes().stream().filter(index -> index.name().equals(nameOrKey) || Values.equal(index.specification().get("key"), nameOrKey))
+        .findFirst().orElse(null);
+  }
+
+  /** The index to which an index in PostgreSQL belongs; null if it was created with SQL. */
+  Index owner(String part) {
+    return part.contains("$_id_$") ? Index.ID : parts.get(part);
   }
 
   public List<Index> indexes() {

@@ -24,6 +24,12 @@ record FieldSql(Path path) {
     return isId() ? "key" : "fauxdb.key(" + value() + ") COLLATE \"C\"";
   }
 
+  /** Two columns for a unique index: the key of a value that is not a string, and a string with a collation. */
+  String collatedKey(String collation) {
+    String ifString = "(CASE WHEN jsonb_typeof(" + value() + ") = 'string' THEN ";
+    return ifString + "'' ELSE " + key() + " END), " + ifString + value() + " #>> '{}' ELSE '' END) COLLATE " + collation;
+  }
+
   /** True if the path leads through an array or ends at one; otherwise false or null. */
   String isArray() {
     return IntStream.rangeClosed(1, path.steps().size()).mapToObj(length -> "jsonb_typeof(" + new FieldSql(path.prefix(length)).value() + ") = 'array'")

@@ -1,17 +1,20 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.bson.ObjectId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Path;
@@ -26,8 +29,12 @@ import org.pgraft.fauxdb.query.Variables;
  * @param partial the documents in the index
  */
 public record Index(Document specification, List<Sort.Key> keys, Filter partial) {
+  private static final Map<String, Object> SMALLEST = Map.of("string", "", "number", Double.NEGATIVE_INFINITY, "bool", false,
+      "objectId", new ObjectId(new byte[12]), "date", Instant.ofEpochMilli(Long.MIN_VALUE));
+
   public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
+  static final String COLLATION_PREFIX = "fauxdb$";
   private static final int MAX_FIELDS = 32;
 
   /** Checks the specification of a client. */
@@ -50,21 +57,54 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     given.forEach((name, value) -> {
       switch (name) {
         case "key", "name", "v", "ns", "dropDups" -> { }
-        case "unique", "sparse", "background" -> specification.putIfNotNull(name, fields.flag(name, false) ? true : null);
+        case "background" -> specification.put(name, fields.flag(name, false));
+        case "unique", "sparse" -> specification.putIfNotNull(name, fields.flag(name, false) ? true : null);
         case "expireAfterSeconds" -> specification.put(name, (int) Math.min(fields.count(name, 0), Integer.MAX_VALUE));
         case "partialFilterExpression" -> specification.put(name, fields.document(name));
-        case "collation" -> Definition.checkCollation(value);
+        case "collation" -> specification.putIfNotNull(name, Collation.parse(fields.document(name)).specification());
         default -> throw Code.InvalidIndexSpecificationOption.error("FauxDB does not support the index option '" + name + "'");
       }
     });
     if (specification.containsKey("expireAfterSeconds") && keys.size() > 1) {
       throw Code.CannotCreateIndex.error("TTL indexes are single-field indexes, compound indexes do not support TTL");
     }
-    Index index = new Index(specification, keys, FilterParser.parse(fields.document("partialFilterExpression"), Variables.at(Instant.EPOCH)));
+    Variables variables = Variables.at(Instant.EPOCH).with(Collation.parse(fields.document("collation")));
+    Index index = new Index(specification, keys, FilterParser.parse((Document) typesAsRanges(fields.document("partialFilterExpression")), variables));
     if (!index.condition().exact()) {
-      throw Code.CannotCreateIndex.error("FauxDB supports only comparisons with single values and $exists in partialFilterExpression");
+      throw Code.CannotCreateIndex.error("FauxDB supports only $exists, $type with " + String.join(", ", new TreeSet<>(SMALLEST.keySet()))
+          + ", and comparisons with single values that need no collation in partialFilterExpression");
     }
     return index;
+  }
+
+  /** Replaces {@code $type} with a range that has all values of the type, because only ranges have a translation to SQL. */
+  private static Object typesAsRanges(Object filter) {
+    if (filter instanceof Document document) {
+      Document result = new Document();
+      document.forEach((name, value) -> {
+        boolean known = name.equals("$type") && value instanceof String && SMALLEST.containsKey(value) && !document.containsKey("$gte");
+        result.put(known ? "$gte" : name, known ? SMALLEST.get(value) : typesAsRanges(value));
+      });
+      return result;
+    }
+    return filter instanceof List<?> list ? list.stream().map(Index::typesAsRanges).toList() : filter;
+  }
+
+  public Collation collation() {
+    return Collation.parse(new Fields("an index", specification).document("collation"));
+  }
+
+  /** Limits a filter to the documents that have an entry in the index. */
+  public Filter restrict(Filter filter) {
+    List<Filter> parts = new ArrayList<>(List.of(filter));
+    if (specification.containsKey("partialFilterExpression")) {
+      // An upsert takes no values from a disjunction.
+      parts.add(new Filter.Or(List.of(partial, new Filter.Not(Filter.ALL))));
+    }
+    if (specification.containsKey("sparse")) {
+      parts.add(new Filter.Or(keys.stream().<Filter>map(key -> new Filter.Exists(key.path())).toList()));
+    }
+    return new Filter.And(parts);
   }
 
   public String name() {
@@ -73,7 +113,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
 
   /** Whether the other index differs at most in its name. */
   boolean isEquivalent(Index other) {
-    return List.of("key", "unique", "sparse", "expireAfterSeconds", "partialFilterExpression").stream()
+    return List.of("key", "unique", "sparse", "expireAfterSeconds", "partialFilterExpression", "collation").stream()
         .allMatch(option -> Values.equal(specification.get(option), other.specification.get(option)));
   }
 
@@ -116,12 +156,19 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     // Without this condition, the planner could search the whole B-tree for arrays.
     FieldSql first = new FieldSql(keys.get(0).path());
     String plain = first.isId() ? where : first.isPlain() + " AND " + where;
-    definitions.add((unique && !sparse ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + plain).replace("%", "%%"));
-    if (unique && sparse) {
-      String present = keys.stream().map(key -> new FieldSql(key.path()).value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ")"));
-      definitions.add("UNIQUE INDEX %s " + (columns + " WHERE " + present + " AND " + where).replace("%", "%%"));
-    }
+    // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
+    boolean collated = unique && !collation().isSimple();
+    definitions.add((unique && !sparse && !collated ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + plain).replace("%", "%%"));
     List<String> statements = new ArrayList<>();
+    if (collated) {
+      String rules = Sql.identifier(namespace.database()) + "." + Sql.identifier(COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
+      statements.add("CREATE COLLATION IF NOT EXISTS " + rules + " (provider = icu, deterministic = false, locale = " + Sql.literal(collation().languageTag()) + ")");
+      columns = keys.stream().map(key -> new FieldSql(key.path()).collatedKey(rules)).collect(Collectors.joining(", ", "(", ")"));
+    }
+    if (unique && sparse || collated) {
+      String present = keys.stream().map(key -> new FieldSql(key.path()).value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ")"));
+      definitions.add("UNIQUE INDEX %s " + (columns + " WHERE " + (sparse ? present + " AND " : "") + where).replace("%", "%%"));
+    }
     for (int i = 0; i < definitions.size(); i++) {
       // No collection has "$" in its name.
       String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + (i < keys.size() && i + 1 < definitions.size() ? "$array" + i : "$" + i) + "$" + suffix);

@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.storage;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.SQLExceptionOverride;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -63,6 +64,13 @@ public final class Postgres {
       config.setMinimumIdle(1);
       config.setConnectionTimeout(250);
       config.setInitializationFailTimeout(-1);
+      config.setExceptionOverride(new SQLExceptionOverride() {
+        /** The pool would close the connection after "feature not supported", which is the error for an array in a unique index. */
+        @java.lang.Override
+        public Override adjudicate(SQLException error) {
+          return "0A000".equals(error.getSQLState()) ? Override.DO_NOT_EVICT : Override.CONTINUE_EVICT;
+        }
+      });
       pool = new HikariDataSource(config);
     }
   }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.bson.Values;
@@ -47,7 +48,7 @@ public final class Schema {
 
   public Definition ensure() {
     Definition definition = find();
-    return definition != null ? definition : create(new Document());
+    return definition != null ? definition.requireCollection() : create(new Document());
   }
 
   private void run(String statement) {
@@ -75,6 +76,11 @@ public final class Schema {
 
   public Definition create(Document options) {
     prepareName();
+    if (options.containsKey("viewOn")) {
+      run("CREATE TABLE " + namespace.sql() + " ()");
+      setOptions(options);
+      return new Definition(namespace, options, Map.of());
+    }
     // The key is a column, so that an update that changes no indexed field can stay in its page without a new index entry.
     run("CREATE TABLE " + namespace.sql() + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
         + " CONSTRAINT " + Sql.identifier(Namespace.truncate(namespace.table(), 44) + "$_id_$" + suffix()) + " PRIMARY KEY)");
@@ -116,7 +122,7 @@ public final class Schema {
       boolean sameKey = Values.equal(other.specification().get("key"), index.specification().get("key"));
       boolean sameName = other.name().equals(index.name());
       if (sameKey && (other == Index.ID || sameName && other.isEquivalent(index))) {
-        if (other == Index.ID && !other.isEquivalent(index)) {
+        if (other == Index.ID && Stream.of("unique", "sparse", "expireAfterSeconds", "partialFilterExpression").anyMatch(index.specification()::containsKey)) {
           throw Code.InvalidIndexSpecificationOption.error("an index on _id cannot have options");
         }
         return;
@@ -140,6 +146,17 @@ public final class Schema {
     }
   }
 
+  /** Changes the time after which a TTL index lets documents expire. */
+  public void setExpiry(Index index, long seconds) {
+    Index changed = Index.parse(new Document(index.specification()).append("expireAfterSeconds", seconds));
+    require().parts().forEach((name, owner) -> {
+      if (owner.name().equals(index.name())) {
+        run("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name) + " IS "
+            + Sql.literal(Catalog.MARK + Json.write(changed.specification())));
+      }
+    });
+  }
+
   public void dropIndex(Index index) {
     require().parts().forEach((name, owner) -> {
       if (owner.name().equals(index.name())) {
@@ -150,6 +167,10 @@ public final class Schema {
 
   /** Drops the schema of a database if it is empty and belongs to the role. */
   public static void dropIfEmpty(Work work, String database) {
+    work.query(Sql.of("SELECT collname FROM pg_collation c JOIN pg_namespace n ON n.oid = collnamespace WHERE nspname = ?::name AND starts_with(collname, ?)"
+        + " AND pg_has_role(collowner, 'USAGE') AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND refobjid = c.oid)",
+        database, Index.COLLATION_PREFIX), row -> row.getString(1))
+        .forEach(unused -> work.execute(Sql.of("DROP COLLATION " + Sql.identifier(database) + "." + Sql.identifier(unused))));
     if (!database.equals("public") && !work.query(Sql.of("SELECT FROM pg_namespace n WHERE nspname = ?::name AND pg_has_role(nspowner, 'USAGE') AND nspacl IS NULL"
         + " AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid)", database), row -> true).isEmpty()) {
       work.execute(Sql.of("DROP SCHEMA " + Sql.identifier(database)));

@@ -126,7 +126,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     try {
       submit(complete, complete.parse(), complete.id());
     } catch (RuntimeException | OutOfMemoryError e) {
-      byte[] reply = Bson.encode(Replies.failure(e));
+      Document failure = Replies.failure(e);
+      byte[] reply = Bson.encode(complete.isLegacyFind() ? new Document("$err", failure.get("errmsg")).appendAll(failure) : failure);
       context.executor().execute(() -> send(complete, complete.id(), reply, null));
     }
   }

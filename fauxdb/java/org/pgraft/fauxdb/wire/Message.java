@@ -27,6 +27,7 @@ record Message(byte[] bytes) {
   private static final int OP_MSG = 2013;
   private static final int CHECKSUM = 1;
   private static final int MORE_TO_COME = 2;
+  private static final int QUERY_FAILURE = 2;
   private static final int EXHAUST_ALLOWED = 1 << 16;
 
   /** Whether a message may have this length and operation code. */
@@ -44,6 +45,15 @@ record Message(byte[] bytes) {
 
   private boolean isQuery() {
     return buffer().getInt(12) == OP_QUERY;
+  }
+
+  /** Whether this is a query of an old driver. It would take a reply for a document unless the reply has the flag for a failure. */
+  boolean isLegacyFind() {
+    int end = HEADER + 4;
+    while (isQuery() && end < bytes.length && bytes[end] != 0) {
+      end++;
+    }
+    return isQuery() && !new String(bytes, end - 5, 5, StandardCharsets.ISO_8859_1).equals(".$cmd");
   }
 
   private boolean has(int flag) {
@@ -140,7 +150,7 @@ record Message(byte[] bytes) {
     ByteBuffer header = ByteBuffer.allocate(HEADER + (isQuery() ? 20 : 5)).order(ByteOrder.LITTLE_ENDIAN);
     header.putInt(header.capacity() + documentLength).putInt(id).putInt(responseTo);
     if (isQuery()) {
-      return header.putInt(OP_REPLY).putInt(0).putLong(0).putInt(0).putInt(1).array();
+      return header.putInt(OP_REPLY).putInt(isLegacyFind() ? QUERY_FAILURE : 0).putLong(0).putInt(0).putInt(1).array();
     }
     return header.putInt(OP_MSG).putInt(more ? MORE_TO_COME : 0).array();
   }
