@@ -14,7 +14,8 @@ public enum Code {
   InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
   TransactionTooOld(225), ConversionFailure(241), NoSuchTransaction(251), ExceededTimeLimit(262), OperationNotSupportedInTransaction(263),
   QueryExceededMemoryLimitNoDiskUseAllowed(292), MechanismUnavailable(334), UnsupportedOpQueryCommand(352), NotWritablePrimary(10107),
-  BSONObjectTooLarge(10334), DuplicateKey(11000), InterruptedDueToReplStateChange(11602), NotPrimaryNoSecondaryOk(13435),
+  BSONObjectTooLarge(10334), DuplicateKey(11000), Interrupted(11601), InterruptedDueToReplStateChange(11602),
+  NotPrimaryNoSecondaryOk(13435),
   NotPrimaryOrSecondary(13436), OutOfDiskSpace(14031), KeyTooLong(17280);
 
   private final int number;

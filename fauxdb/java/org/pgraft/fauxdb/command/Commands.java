@@ -47,6 +47,7 @@ final class Commands {
     add("getParameter", Kind.LOCAL, Information::getParameter, null);
     add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
     add("listCommands", Kind.LOCAL, Information::listCommands, null);
+    add("replSetGetStatus", Kind.LOCAL, Information::replicaSetStatus, null);
     add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
     add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
 
@@ -113,6 +114,9 @@ final class Commands {
     }
     if (request.inTransaction() && !IN_TRANSACTIONS.contains(name)) {
       throw Code.OperationNotSupportedInTransaction.error("Cannot run '" + name + "' in a multi-document transaction.");
+    }
+    if (request.inTransaction() && Reads.hasOutput(request)) {
+      throw Code.OperationNotSupportedInTransaction.error("$out and $merge cannot be used in a transaction");
     }
     return command;
   }

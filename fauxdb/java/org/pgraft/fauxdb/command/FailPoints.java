@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.session.WriteId;
 
 /** The fail points with which the test suites of drivers inject errors. They need the setting test_commands. Thread-safe. */
 public final class FailPoints {
@@ -22,6 +23,8 @@ public final class FailPoints {
   private record Point(Fields data, long skip, long times, AtomicLong seen) {}
 
   private final Map<String, Point> points = new ConcurrentHashMap<>();
+  /** The last write that has committed but lost its reply. Its retry writes nothing, so it does not fail again. */
+  private volatile WriteId interrupted;
 
   FailPoints() {}
 
@@ -74,11 +77,13 @@ public final class FailPoints {
     if (failure != null) {
       return failCommand(failure, command);
     }
-    Fields write = fire("onPrimaryTransactionalWrite", data -> request.body().containsKey("txnNumber") && !request.inTransaction());
+    WriteId id = request.body().containsKey("txnNumber") && !request.inTransaction() ? SessionCommands.writeId(client, request) : null;
+    Fields write = fire("onPrimaryTransactionalWrite", data -> id != null && !id.equals(interrupted));
     if (write == null) {
       return command.get();
     }
     Document reply = write.has("failBeforeCommitExceptionCode") ? error(write.count("failBeforeCommitExceptionCode", 0)) : command.get();
+    interrupted = write.has("failBeforeCommitExceptionCode") ? null : id;
     return write.flag("closeConnection", true) ? null : reply;
   }
 

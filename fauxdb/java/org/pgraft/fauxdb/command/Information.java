@@ -3,9 +3,12 @@ package org.pgraft.fauxdb.command;
 import de.bwaldvogel.mongo.bson.Document;
 import java.lang.management.ManagementFactory;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.config.Settings;
+import org.pgraft.fauxdb.replica.Status;
 
 /** The commands with which drivers and tools ask about the server. */
 final class Information {
@@ -58,6 +61,22 @@ final class Information {
     parsed.putIfNotNull("security", call.services().settings().authentication() ? new Document("authorization", "enabled") : null);
     parsed.putIfNotNull("setParameter", call.services().settings().testCommands() ? new Document("enableTestCommands", "1") : null);
     return new Document("argv", List.of("fauxdb")).append("parsed", parsed);
+  }
+
+  /** Instances do not talk to each other, so the other members have the state UNKNOWN. */
+  static Document replicaSetStatus(Call call) {
+    Settings settings = call.services().settings();
+    Status status = call.services().monitor().status();
+    int state = status.role() == Status.Role.PRIMARY ? 1 : status.role() == Status.Role.SECONDARY ? 2 : 3;
+    List<Document> members = new ArrayList<>();
+    for (String name : settings.members().isEmpty() ? List.of(call.client().localAddress) : settings.members()) {
+      Document member = new Document("_id", members.size()).append("name", name);
+      members.add(settings.members().isEmpty() || name.equals(settings.member())
+          ? member.append("state", state).append("stateStr", List.of("PRIMARY", "SECONDARY", "RECOVERING").get(state - 1))
+              .append("optimeDate", status.lastWrite()).append("infoMessage", status.problem()).append("self", true)
+          : member.append("state", 6).append("stateStr", "UNKNOWN"));
+    }
+    return new Document("set", settings.replicaSet()).append("date", Instant.now()).append("myState", state).append("members", members);
   }
 
   static Document listCommands(Call call) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
@@ -85,6 +86,25 @@ final class DriverExpectationsTest extends WithServer {
       assertEquals(8, code(() -> selected.getDatabase("admin").runCommand(json("{buildinfo: 1}"))));
     } finally {
       run("{configureFailPoint: 'failCommand', mode: 'off'}");
+    }
+  }
+
+  @Test
+  void theRetryOfACommittedWritePassesTheFailPoint() {
+    run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'alwaysOn'}");
+    try {
+      items.insertOne(json("{_id: 1}"));
+    } finally {
+      run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'off'}");
+    }
+    assertEquals(List.of(1), ids(items.find()));
+  }
+
+  @Test
+  void aPipelineCannotWriteInATransaction() {
+    try (ClientSession session = CLIENT.startSession()) {
+      session.startTransaction();
+      assertEquals(263, code(() -> items.aggregate(session, pipeline("{$out: 'copy'}")).toCollection()));
     }
   }
 
@@ -180,6 +200,7 @@ final class DriverExpectationsTest extends WithServer {
     Programs.await("PostgreSQL counts a scan", () -> items.find(json("{a: 1}")).first() == null
         && items.aggregate(pipeline("{$indexStats: {}}, {$match: {name: 'a', 'accesses.ops': {$gt: 0}}}")).first() != null);
     assertTrue(run("{serverStatus: 1}").getDocument("metrics").getDocument("cursor").getDocument("open").isInt64("total"));
+    assertEquals("PRIMARY", run("{replSetGetStatus: 1}").getArray("members").get(0).asDocument().getString("stateStr").getValue());
     assertEquals(List.of(7), ids(database.aggregate(pipeline("{$documents: [{_id: {$add: [3, 4]}}]}"), BsonDocument.class)));
   }
 }
