@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.bson;
 
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.Arrays;
 
 /** MongoDB's error codes, with the names that replies have in {@code codeName}. */
 public enum Code {
@@ -26,6 +27,11 @@ public enum Code {
 
   public MongoServerError error(String message) {
     return new MongoServerError(number, name(), message);
+  }
+
+  /** The error with this number, and with its name if it has one. */
+  public static MongoServerError error(int number, String message) {
+    return Arrays.stream(values()).filter(code -> code.number == number).findAny().map(code -> code.error(message)).orElse(new MongoServerError(number, message));
   }
 
   /** Whether the error has this code. */

@@ -11,6 +11,7 @@ public final class Client {
   volatile String user;
   volatile String application;
   volatile Login login;
+  volatile LastWrite lastWrite = LastWrite.NONE;
 
   public Client(long id, String localAddress, String remoteAddress) {
     this.id = id;

@@ -48,6 +48,7 @@ final class Commands {
     add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
     add("listCommands", Kind.LOCAL, Information::listCommands, null);
     add("replSetGetStatus", Kind.LOCAL, Information::replicaSetStatus, null);
+    add("getLastError getlasterror", Kind.LOCAL, LastWrite::report, "w wtimeout");
     add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
     add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
 

@@ -5,6 +5,7 @@ import de.bwaldvogel.mongo.exception.MongoServerError;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Histogram;
 import java.util.List;
+import java.util.Set;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
@@ -21,6 +22,7 @@ public final class Dispatcher {
   public enum Lane { IMMEDIATE, NEEDS_CONNECTION, HAS_CONNECTION }
 
   private static final int MAX_ATTEMPTS = 10;
+  private static final Set<String> BATCH_WRITES = Set.of("insert", "update", "delete");
   private static final Histogram DURATION = Histogram.build("fauxdb_command_duration_seconds", "Time to execute a command.")
       .labelNames("command").buckets(0.001, 0.01, 0.1, 1, 10).register();
   private static final Counter ERRORS = Counter.build("fauxdb_command_errors_total", "Commands that failed.").labelNames("command").register();
@@ -55,6 +57,9 @@ public final class Dispatcher {
       reply = Replies.failure(e);
     }
     DURATION.labels(label).observe((System.nanoTime() - start) / 1e9);
+    if (reply != null && BATCH_WRITES.contains(label)) {
+      client.lastWrite = LastWrite.of(label, reply);
+    }
     return reply == null ? null : Replies.complete(request, reply);
   }
 

@@ -1,8 +1,6 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
-import de.bwaldvogel.mongo.exception.MongoServerError;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -102,8 +100,6 @@ public final class FailPoints {
   }
 
   private static Document error(long number) {
-    String message = "Failing command via 'failCommand' failpoint";
-    return Replies.failure(Arrays.stream(Code.values()).filter(code -> code.number() == number).findAny().map(code -> code.error(message))
-        .orElse(new MongoServerError((int) number, message)));
+    return Replies.failure(Code.error((int) number, "Failing command via 'failCommand' failpoint"));
   }
 }

@@ -34,6 +34,7 @@ public final class Output {
     Fields fields = out || stage.getValue() instanceof String ? new Fields(stage.getKey(), new Document("into", stage.getValue()))
         : Fields.of("$merge", stage.getValue()).allow(Set.of("into", "on", "whenMatched", "whenNotMatched", "let"));
     Fields into = fields.required("into") instanceof String name ? new Fields("into", new Document("coll", name)) : Fields.of("into", fields.get("into"));
+    into.allow(Set.of("db", "coll"));
     Collection target = context.catalog().findOrCreate(context.work(), new Namespace(into.string("db", context.database()), into.string("coll"))).validating(validate);
     if (out) {
       target.deleteAll(Filter.ALL);

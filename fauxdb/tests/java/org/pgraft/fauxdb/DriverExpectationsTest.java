@@ -10,6 +10,7 @@ import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.MongoIterable;
 import com.mongodb.client.model.Collation;
 import com.mongodb.client.model.CollationStrength;
@@ -105,6 +106,17 @@ final class DriverExpectationsTest extends WithServer {
     try (ClientSession session = CLIENT.startSession()) {
       session.startTransaction();
       assertEquals(263, code(() -> items.aggregate(session, pipeline("{$out: 'copy'}")).toCollection()));
+    }
+  }
+
+  @Test
+  void getLastErrorReportsAnUnacknowledgedWrite() {
+    try (MongoClient single = MongoClients.create(FAUXDB.uri() + "?maxPoolSize=1&w=0")) {
+      MongoDatabase same = single.getDatabase(database.getName());
+      for (String expected : new String[] {null, "DuplicateKey"}) {
+        same.getCollection("items", BsonDocument.class).insertOne(json("{_id: 1}"));
+        assertEquals(expected, same.runCommand(json("{getLastError: 1}")).getString("codeName"));
+      }
     }
   }
 
