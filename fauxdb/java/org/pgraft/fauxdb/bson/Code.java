@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.bson;
 
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.Arrays;
 
 /** MongoDB's error codes, with the names that replies have in {@code codeName}. */
 public enum Code {
@@ -10,11 +11,12 @@ public enum Code {
   NotSingleValueField(54), EmptyFieldName(56), CommandNotFound(59), ImmutableField(66), CannotCreateIndex(67), InvalidOptions(72),
   InvalidNamespace(73), UnknownReplWriteConcern(79), IndexOptionsConflict(85), IndexKeySpecsConflict(86), OperationFailed(96),
   UnsatisfiableWriteConcern(100), WriteConflict(112), CommandNotSupported(115), DocumentValidationFailure(121),
-  ExceededMemoryLimit(146), InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
-  TransactionTooOld(225), ConversionFailure(241),
-  NoSuchTransaction(251), ExceededTimeLimit(262), OperationNotSupportedInTransaction(263),
+  ExceededMemoryLimit(146), ViewDepthLimitExceeded(165), CommandNotSupportedOnView(166),
+  InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
+  TransactionTooOld(225), ConversionFailure(241), NoSuchTransaction(251), ExceededTimeLimit(262), OperationNotSupportedInTransaction(263),
   QueryExceededMemoryLimitNoDiskUseAllowed(292), MechanismUnavailable(334), UnsupportedOpQueryCommand(352), NotWritablePrimary(10107),
-  BSONObjectTooLarge(10334), DuplicateKey(11000), InterruptedDueToReplStateChange(11602), NotPrimaryNoSecondaryOk(13435),
+  BSONObjectTooLarge(10334), DuplicateKey(11000), Interrupted(11601), InterruptedDueToReplStateChange(11602),
+  NotPrimaryNoSecondaryOk(13435),
   NotPrimaryOrSecondary(13436), OutOfDiskSpace(14031), KeyTooLong(17280);
 
   private final int number;
@@ -25,6 +27,11 @@ public enum Code {
 
   public MongoServerError error(String message) {
     return new MongoServerError(number, name(), message);
+  }
+
+  /** The error with this number, and with its name if it has one. */
+  public static MongoServerError error(int number, String message) {
+    return Arrays.stream(values()).filter(code -> code.number == number).findAny().map(code -> code.error(message)).orElse(new MongoServerError(number, message));
   }
 
   /** Whether the error has this code. */

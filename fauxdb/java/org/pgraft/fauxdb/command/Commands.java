@@ -46,6 +46,9 @@ final class Commands {
     add("serverStatus", Kind.LOCAL, Information::serverStatus, null);
     add("getParameter", Kind.LOCAL, Information::getParameter, null);
     add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
+    add("listCommands", Kind.LOCAL, Information::listCommands, null);
+    add("replSetGetStatus", Kind.LOCAL, Information::replicaSetStatus, null);
+    add("getLastError getlasterror", Kind.LOCAL, LastWrite::report, "w wtimeout");
     add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
     add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
 
@@ -73,11 +76,11 @@ final class Commands {
     add("listDatabases", Kind.READ, Listings::databases, "filter nameOnly authorizedDatabases");
     add("listCollections", Kind.READ, Listings::collections, "filter nameOnly authorizedCollections cursor");
     add("listIndexes", Kind.READ, Listings::indexes, "cursor");
-    add("dbStats dbstats", Kind.READ, Listings::databaseStatistics, "scale");
-    add("collStats collstats", Kind.READ, Listings::collectionStatistics, "scale");
+    add("dbStats dbstats", Kind.READ, Statistics::database, "scale freeStorage");
+    add("collStats collstats", Kind.READ, Statistics::collection, "scale");
 
-    add("create", Kind.SCHEMA, SchemaCommands::create, "validator validationLevel validationAction collation capped");
-    add("collMod", Kind.SCHEMA, SchemaCommands::modify, "validator validationLevel validationAction");
+    add("create", Kind.SCHEMA, SchemaCommands::create, "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries");
+    add("collMod", Kind.SCHEMA, SchemaCommands::modify, "validator validationLevel validationAction viewOn pipeline index");
     add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
     add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
     add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");
@@ -112,6 +115,9 @@ final class Commands {
     }
     if (request.inTransaction() && !IN_TRANSACTIONS.contains(name)) {
       throw Code.OperationNotSupportedInTransaction.error("Cannot run '" + name + "' in a multi-document transaction.");
+    }
+    if (request.inTransaction() && Reads.hasOutput(request)) {
+      throw Code.OperationNotSupportedInTransaction.error("$out and $merge cannot be used in a transaction");
     }
     return command;
   }

@@ -1,8 +1,6 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
-import de.bwaldvogel.mongo.exception.MongoServerError;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,6 +11,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.session.WriteId;
 
 /** The fail points with which the test suites of drivers inject errors. They need the setting test_commands. Thread-safe. */
 public final class FailPoints {
@@ -22,6 +21,8 @@ public final class FailPoints {
   private record Point(Fields data, long skip, long times, AtomicLong seen) {}
 
   private final Map<String, Point> points = new ConcurrentHashMap<>();
+  /** The last write that has committed but lost its reply. Its retry writes nothing, so it does not fail again. */
+  private volatile WriteId interrupted;
 
   FailPoints() {}
 
@@ -60,22 +61,27 @@ public final class FailPoints {
 
   /** Runs a command, or fails instead. Null closes the connection. */
   Document around(Client client, Request request, Supplier<Document> command) {
+    if (request.body().get("client") instanceof Document driver && driver.get("application") instanceof Document application) {
+      client.application = String.valueOf(application.get("name"));
+    }
     if (points.isEmpty()) {
       return command.get();
     }
     if (fire("maxTimeAlwaysTimeOut", data -> Concerns.maxTime(request) > 0) != null) {
       throw Code.MaxTimeMSExpired.error("operation exceeded time limit");
     }
-    Fields failure = fire("failCommand", data -> data.list("failCommands").contains(request.name())
+    Fields failure = fire("failCommand", data -> data.list("failCommands").stream().anyMatch(name -> request.name().equalsIgnoreCase("" + name))
         && (!data.has("appName") || data.get("appName").equals(client.application)));
     if (failure != null) {
       return failCommand(failure, command);
     }
-    Fields write = fire("onPrimaryTransactionalWrite", data -> request.body().containsKey("txnNumber") && !request.inTransaction());
+    WriteId id = request.body().containsKey("txnNumber") && !request.inTransaction() ? SessionCommands.writeId(client, request) : null;
+    Fields write = fire("onPrimaryTransactionalWrite", data -> id != null && !id.equals(interrupted));
     if (write == null) {
       return command.get();
     }
     Document reply = write.has("failBeforeCommitExceptionCode") ? error(write.count("failBeforeCommitExceptionCode", 0)) : command.get();
+    interrupted = write.has("failBeforeCommitExceptionCode") ? null : id;
     return write.flag("closeConnection", true) ? null : reply;
   }
 
@@ -94,8 +100,6 @@ public final class FailPoints {
   }
 
   private static Document error(long number) {
-    String message = "Failing command via 'failCommand' failpoint";
-    return Replies.failure(Arrays.stream(Code.values()).filter(code -> code.number() == number).findAny().map(code -> code.error(message))
-        .orElse(new MongoServerError((int) number, message)));
+    return Replies.failure(Code.error((int) number, "Failing command via 'failCommand' failpoint"));
   }
 }
