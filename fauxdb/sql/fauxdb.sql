@@ -247,7 +247,7 @@ COMMENT ON FUNCTION fauxdb.record_reply(bytea, bigint, bytea) IS
     'record the reply to a write of a session; error FX001 if the session has already used this number';
 
 CREATE OR REPLACE FUNCTION fauxdb.final_reply(bytea, bigint, OUT last_number bigint, OUT last_reply bytea)
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = 0 AS $$
 BEGIN
     -- This waits for a commit in progress. Because it always writes, the caller's commit waits for the synchronous standby.
     INSERT INTO fauxdb.sessions AS s VALUES ($1, $2, NULL, now())

@@ -61,10 +61,16 @@ public record Fields(String context, Document document) {
   /** A number that must not be negative. */
   public long count(String name, long otherwise) {
     long count = has(name) ? typed(name, get(name), Number.class, "long").longValue() : otherwise;
-    if (has(name) && count < 0) {
-      throw Code.BadValue.error("BSON field '" + name + "' value must be >= 0, actual value '" + count + "'");
+    if (has(name) && (count < 0 || Values.isNaN(get(name)))) {
+      throw Code.BadValue.error("BSON field '" + name + "' value must be >= 0, actual value '" + get(name) + "'");
     }
     return count;
+  }
+
+  /** A number for which no default is safe. */
+  public long count(String name) {
+    typed(name, required(name), Number.class, "long");
+    return count(name, 0);
   }
 
   /** An embedded document; empty if it is absent. */

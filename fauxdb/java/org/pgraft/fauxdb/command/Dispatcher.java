@@ -33,11 +33,12 @@ public final class Dispatcher {
     this.services = services;
   }
 
-  public Lane lane(Request request) {
+  public Lane lane(Client client, Request request) {
     if ((request.isHello() || request.name().equals("ping")) && !services.failPoints().isAnyActive()) {
       return Lane.IMMEDIATE;
     }
-    boolean continues = request.inTransaction() ? !request.body().containsKey("startTransaction")
+    boolean continues = request.inTransaction() ? request.body().get("lsid") instanceof Document session && request.body().get("txnNumber") instanceof Long number
+        && services.transactions().isIdle(new WriteId(WriteId.session(client.user, session.get("id")), number))
         : List.of("getMore", "killCursors", "endSessions").contains(request.name());
     return continues ? Lane.HAS_CONNECTION : Lane.NEEDS_CONNECTION;
   }
@@ -96,8 +97,7 @@ public final class Dispatcher {
     if (request.fields().flag("startTransaction", false)) {
       services.transactions().begin(id, client.user);
     }
-    return services.transactions().run(id, work -> {
-      work.limitTime(Concerns.maxTime(request));
+    return services.transactions().run(id, Concerns.maxTime(request), work -> {
       try {
         return command.run().apply(new Call(services, client, request, work, false));
       } catch (SqlFailure e) {

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.command;
 
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.time.Instant;
 import java.util.List;
 import org.pgraft.fauxdb.query.Filter;
@@ -28,14 +29,17 @@ public final class Expiry {
     for (Catalog.Table table : tables) {
       // As the owner, because the triggers of a table must not run with the privileges of FauxDB.
       try (Work work = services.postgres().open(table.owner())) {
+        work.begin();
+        work.execute(Sql.of("SET LOCAL lock_timeout = '5s'"));
         Collection collection = services.catalog().find(work, table.namespace());
         for (Index index : collection == null ? List.<Index>of() : collection.definition().indexes()) {
           if (index.specification().get("expireAfterSeconds") instanceof Integer seconds) {
             collection.deleteAll(new Filter.And(List.of(index.partial(), new Filter.Range(index.keys().get(0).path(), false, false, now.minusSeconds(seconds)))));
           }
         }
-      } catch (SqlFailure e) {
-        LoggerFactory.getLogger(Expiry.class).warn("could not delete expired documents of {}: {}", table.namespace(), e.toError().getMessageWithoutErrorCode());
+        work.commit(null);
+      } catch (SqlFailure | MongoServerError e) {
+        LoggerFactory.getLogger(Expiry.class).warn("could not delete expired documents of {}: {}", table.namespace(), e.getMessage());
       }
     }
   }

@@ -16,15 +16,29 @@ import org.pgraft.fauxdb.storage.Definition;
 import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Namespace;
 import org.pgraft.fauxdb.storage.Schema;
+import org.pgraft.fauxdb.storage.Sql;
+import org.pgraft.fauxdb.storage.SqlFailure;
 
 /** The commands that create, change and drop collections and indexes. */
 final class SchemaCommands {
   private SchemaCommands() {}
 
-  /** Runs a change that needs an exclusive lock on the table. */
+  /**
+   * Runs a change that needs an exclusive lock on the table. It waits in short steps, because all other commands for the table wait
+   * behind it. In between, it frees the locks of cursors.
+   */
   private static <T> T exclusively(Call call, Namespace namespace, Function<Schema, T> change) {
-    call.services().cursors().releaseLocks(namespace.database() + ".");
-    return Schema.change(call.work(), namespace, change);
+    call.work().execute(Sql.of("SET LOCAL lock_timeout = '100ms'"));
+    while (true) {
+      try {
+        return call.work().undoOnError(() -> Schema.change(call.work(), namespace, change));
+      } catch (SqlFailure e) {
+        if (!e.isLockTimeout()) {
+          throw e;
+        }
+        call.services().cursors().releaseLocks(namespace.database() + ".");
+      }
+    }
   }
 
   private static Document options(Call call) {
@@ -77,12 +91,12 @@ final class SchemaCommands {
   }
 
   private static Document modifyIndex(Schema schema, Fields change) {
-    change.allow(Set.of("name", "keyPattern", "expireAfterSeconds")).required("expireAfterSeconds");
+    change.allow(Set.of("name", "keyPattern", "expireAfterSeconds"));
     Index index = requireIndex(schema.require(), change.has("name") ? change.string("name") : change.required("keyPattern"));
     if (index == Index.ID) {
       throw Code.InvalidOptions.error("the index on _id cannot be a TTL index");
     }
-    long seconds = change.count("expireAfterSeconds", Integer.MAX_VALUE);
+    long seconds = change.count("expireAfterSeconds");
     schema.setExpiry(index, seconds);
     Document reply = new Document();
     reply.putIfNotNull("expireAfterSeconds_old", index.specification().get("expireAfterSeconds"));

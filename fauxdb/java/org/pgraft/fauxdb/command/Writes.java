@@ -136,7 +136,7 @@ final class Writes {
     int modified = 0;
     for (int i = 0; i < statements.size() && writes.proceeds(); i++) {
       Fields statement = new Fields("update", Bson.decode(statements.get(i))).allow(UPDATE_FIELDS);
-      statement.required("q");
+      Fields.of("q", statement.required("q"));
       try {
         Updated updated = writes.upserting(statement.flag("upsert", false), () -> writes.update(statement));
         writes.count += updated.inserted == null ? updated.matched : 1;
@@ -203,7 +203,7 @@ final class Writes {
     List<byte[]> statements = call.request().batch("deletes");
     for (int i = 0; i < statements.size() && writes.proceeds(); i++) {
       Fields statement = new Fields("delete", Bson.decode(statements.get(i))).allow(DELETE_FIELDS);
-      statement.required("q");
+      Fields.of("q", statement.required("q"));
       if (statement.count("limit", 2) > 1) {
         throw Code.FailedToParse.error("The limit field in delete objects must be 0 or 1");
       }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
@@ -16,6 +17,8 @@ import org.pgraft.fauxdb.query.Update;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Namespace;
 import org.pgraft.fauxdb.storage.Query;
+import org.pgraft.fauxdb.storage.Schema;
+import org.pgraft.fauxdb.storage.SpillFile;
 
 /** The final stages {@code $out} and {@code $merge}. They write in the transaction of the command, so all of it or nothing. */
 public final class Output {
@@ -25,7 +28,6 @@ public final class Output {
     return stage instanceof Document document && (document.containsKey("$out") || document.containsKey("$merge"));
   }
 
-  /** @param documents a stream whose query has started, so that it does not see these writes */
   public static void write(Map.Entry<String, Object> stage, Stream<Document> documents, boolean validate, Context context) {
     boolean out = stage.getKey().equals("$out");
     if (!out) {
@@ -35,15 +37,23 @@ public final class Output {
         : Fields.of("$merge", stage.getValue()).allow(Set.of("into", "on", "whenMatched", "whenNotMatched", "let"));
     Fields into = fields.required("into") instanceof String name ? new Fields("into", new Document("coll", name)) : Fields.of("into", fields.get("into"));
     into.allow(Set.of("db", "coll"));
-    Collection target = context.catalog().findOrCreate(context.work(), new Namespace(into.string("db", context.database()), into.string("coll"))).validating(validate);
-    if (out) {
-      target.deleteAll(Filter.ALL);
-    }
-    documents.forEachOrdered(document -> {
-      if (out || !merge(fields, document, target, context)) {
-        target.insert(List.of(target.prepare(document, null)));
+    Namespace namespace = new Namespace(into.string("db", context.database()), into.string("coll"));
+    // The pipeline may read the target, so it must have ended before the first write.
+    try (SpillFile result = new SpillFile()) {
+      documents.forEachOrdered(document -> result.add(Bson.encode(document)));
+      // The lock of the collection orders these commands.
+      Schema.change(context.work(), namespace, Schema::ensure);
+      Collection target = context.catalog().findOrCreate(context.work(), namespace).validating(validate);
+      if (out) {
+        target.deleteAll(Filter.ALL);
       }
-    });
+      while (result.nextLength() > 0) {
+        Document document = Bson.decode(result.next());
+        if (out || !merge(fields, document, target, context)) {
+          target.insert(List.of(target.prepare(document, null)));
+        }
+      }
+    }
   }
 
   /** Returns false if the document must be inserted. */

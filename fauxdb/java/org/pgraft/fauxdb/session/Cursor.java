@@ -10,6 +10,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.storage.SpillFile;
 import org.pgraft.fauxdb.storage.SqlFailure;
 import org.pgraft.fauxdb.storage.Work;
 import org.slf4j.LoggerFactory;
@@ -30,7 +31,7 @@ final class Cursor {
   volatile long usedNanos = System.nanoTime();
 
   private final Deque<byte[]> ahead = new ArrayDeque<>();
-  private final Stream<byte[]> stream;
+  private Stream<byte[]> stream;
   private Iterator<byte[]> source;
   private volatile Work work;
   private SpillFile file;
@@ -63,9 +64,9 @@ final class Cursor {
     }
     List<Bson.Raw> batch = new ArrayList<>();
     long bytes = 0;
-    while (batch.size() < count && (!ahead.isEmpty() || read()) && (batch.isEmpty() || bytes + ahead.peek().length <= BATCH_BYTES)) {
-      bytes += ahead.peek().length + 16;
-      batch.add(new Bson.Raw(ahead.poll()));
+    for (int length = nextLength(); batch.size() < count && length > 0 && (batch.isEmpty() || bytes + length <= BATCH_BYTES); length = nextLength()) {
+      bytes += length + 16;
+      batch.add(new Bson.Raw(file != null ? file.next() : ahead.poll()));
     }
     bytes = ahead.stream().mapToLong(document -> document.length).sum();
     while (ahead.size() < AHEAD_DOCUMENTS && bytes < AHEAD_BYTES && read()) {
@@ -73,6 +74,11 @@ final class Cursor {
     }
     usedNanos = System.nanoTime();
     return batch;
+  }
+
+  /** The length of the next document; 0 at the end. */
+  private int nextLength() {
+    return file != null ? file.nextLength() : !ahead.isEmpty() || read() ? ahead.peek().length : 0;
   }
 
   private boolean read() {
@@ -89,7 +95,7 @@ final class Cursor {
   }
 
   boolean isExhausted() {
-    return ahead.isEmpty();
+    return nextLength() == 0;
   }
 
   /** Moves the rest of the result to a file. If that fails, the client gets the error with its next batch. */
@@ -97,13 +103,13 @@ final class Cursor {
     try {
       removeTimeLimit();
       file = new SpillFile();
-      source.forEachRemaining(file::add);
-      source = file.read();
-    } catch (RuntimeException e) {
+      while (!ahead.isEmpty() || read()) {
+        file.add(ahead.poll());
+      }
+    } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
       failure = e instanceof SqlFailure sql ? sql.toError() : e instanceof MongoServerError error ? error : Code.QueryPlanKilled.error("cursor failed: " + e);
       close();
     }
-    releaseConnection();
   }
 
   private void releaseConnection() {
@@ -115,6 +121,7 @@ final class Cursor {
       }
       work.close();
       work = null;
+      stream = null;
     }
   }
 

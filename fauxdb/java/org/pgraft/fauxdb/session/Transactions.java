@@ -76,9 +76,18 @@ public final class Transactions {
     return Code.NoSuchTransaction.error("Transaction with { txnNumber: " + id.number() + " } has been aborted.");
   }
 
-  /** Runs a command. Any error aborts the transaction. */
-  public Document run(WriteId id, Function<Work, Document> command) {
-    Document reply = runIfOpen(id, false, command);
+  /** Whether the transaction has a connection and runs no command. */
+  public boolean isIdle(WriteId id) {
+    Transaction transaction = open.get(id.session());
+    return transaction != null && transaction.id.equals(id) && !transaction.lock.isLocked();
+  }
+
+  /** Runs a command, with a time limit in milliseconds or 0. Any error aborts the transaction. */
+  public Document run(WriteId id, long maxTime, Function<Work, Document> command) {
+    Document reply = runIfOpen(id, false, work -> {
+      work.limitTime(maxTime == 0 ? MAX_AGE.toMillis() : Math.min(maxTime, MAX_AGE.toMillis()));
+      return command.apply(work);
+    });
     if (reply == null) {
       throw missing(id);
     }

@@ -1,14 +1,17 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Json;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds collections in the catalog of PostgreSQL. A table is a collection if its comment starts with {@link #MARK}. FauxDB has no
@@ -22,7 +25,7 @@ public final class Catalog {
   private static final int CACHE_SIZE = 10_000;
   private static final String TABLES = " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
       + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass AND d.objsubid = 0"
-      + " WHERE c.relkind = 'r' AND starts_with(d.description, '" + MARK + "{')";
+      + " WHERE c.relkind = 'r' AND c.relpersistence <> 't' AND starts_with(d.description, '" + MARK + "{')";
 
   /** A collection in a list. */
   public record Table(Namespace namespace, Document options, String owner, long oid) {}
@@ -98,9 +101,14 @@ public final class Catalog {
 
   private static List<Table> tables(Work work, Sql condition) {
     return work.query(Sql.concat("SELECT n.nspname, c.relname, d.description, pg_get_userbyid(c.relowner), c.oid", TABLES, condition), row -> {
-      Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
-      return new Table(new Namespace(row.getString(1), comment.string("name", row.getString(2))), comment.document("options"), row.getString(4), row.getLong(5));
-    });
+      try {
+        Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
+        return new Table(new Namespace(row.getString(1), comment.string("name", row.getString(2))), comment.document("options"), row.getString(4), row.getLong(5));
+      } catch (MongoServerError e) {
+        LoggerFactory.getLogger(Catalog.class).warn("ignoring the table with the OID {}: {}", row.getLong(5), e.getMessageWithoutErrorCode());
+        return null;
+      }
+    }).stream().filter(Objects::nonNull).toList();
   }
 
   /** The size of an index and the number of its scans since a time. */

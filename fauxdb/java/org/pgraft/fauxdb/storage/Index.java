@@ -59,7 +59,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         case "key", "name", "v", "ns", "dropDups" -> { }
         case "background" -> specification.put(name, fields.flag(name, false));
         case "unique", "sparse" -> specification.putIfNotNull(name, fields.flag(name, false) ? true : null);
-        case "expireAfterSeconds" -> specification.put(name, (int) Math.min(fields.count(name, 0), Integer.MAX_VALUE));
+        case "expireAfterSeconds" -> specification.put(name, (int) Math.min(fields.count(name), Integer.MAX_VALUE));
         case "partialFilterExpression" -> specification.put(name, fields.document(name));
         case "collation" -> specification.putIfNotNull(name, Collation.parse(fields.document(name)).specification());
         default -> throw Code.InvalidIndexSpecificationOption.error("FauxDB does not support the index option '" + name + "'");
@@ -153,9 +153,9 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
       }
     }
-    // Without this condition, the planner could search the whole B-tree for arrays.
+    // The planner could search a whole partial B-tree for arrays. Other B-trees must stay complete, or it would not use their statistics.
     FieldSql first = new FieldSql(keys.get(0).path());
-    String plain = first.isId() ? where : first.isPlain() + " AND " + where;
+    String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
     // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
     boolean collated = unique && !collation().isSimple();
     definitions.add((unique && !sparse && !collated ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + plain).replace("%", "%%"));

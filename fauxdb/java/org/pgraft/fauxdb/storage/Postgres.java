@@ -28,8 +28,8 @@ public final class Postgres {
    * Like MongoDB, a query uses an index whenever it has one, with one plan for all values. Otherwise, a plan from the time when the
    * table was small would stay in use until the next ANALYZE.
    */
-  private static final String OPTIONS = "-c plan_cache_mode=force_generic_plan -c enable_seqscan=off -c jit=off -c search_path=pg_catalog,public"
-      + " -c standard_conforming_strings=on -c default_transaction_isolation=read\\ committed";
+  private static final String OPTIONS = "-c plan_cache_mode=force_generic_plan -c enable_seqscan=off -c jit=off -c search_path=pg_catalog,pg_temp"
+      + " -c default_transaction_isolation=read\\ committed";
 
   private final Settings settings;
   private final Map<PGConnection, String> roles = Collections.synchronizedMap(new WeakHashMap<>());

@@ -7,7 +7,7 @@ import org.pgraft.fauxdb.bson.Code;
 
 /**
  * SQL text with the values of its parameters. Text from a client enters SQL only as a parameter, or through {@link #literal} and
- * {@link #identifier}. Connections have {@code standard_conforming_strings} on.
+ * {@link #identifier}.
  */
 public record Sql(String text, List<Object> parameters) {
   static final Sql TRUE = of("true");
@@ -27,8 +27,9 @@ public record Sql(String text, List<Object> parameters) {
     return new Sql(String.join(separator, parts.stream().map(Sql::text).toList()), parameters);
   }
 
+  /** The result does not depend on {@code standard_conforming_strings}. */
   static String literal(String value) {
-    return quote(value, "'");
+    return value.contains("\\") ? " E" + quote(value.replace("\\", "\\\\"), "'") : quote(value, "'");
   }
 
   static String identifier(String name) {

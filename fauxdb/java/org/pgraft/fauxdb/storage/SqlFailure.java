@@ -35,6 +35,10 @@ public final class SqlFailure extends RuntimeException {
     return CONFLICTS.contains(state) || SCHEMA_RACES.contains(state) || state.equals("23505") && "pg_catalog".equals(details.getSchema());
   }
 
+  public boolean isLockTimeout() {
+    return state.equals("55P03");
+  }
+
   /** Whether the document is the cause, so that the other documents of a batch can still be written. */
   public boolean isDocumentError() {
     return !isConflict() && (state.startsWith("23") || state.startsWith("22") || state.startsWith("54") || state.equals("FX002") || state.equals("P0001"));

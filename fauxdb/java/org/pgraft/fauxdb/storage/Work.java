@@ -46,11 +46,19 @@ public final class Work implements AutoCloseable {
     this.connection = connection;
   }
 
-  private static <T> T call(Call<T> call) {
+  private <T> T call(Call<T> call) {
     try {
       return call.call();
     } catch (SQLException e) {
       throw new SqlFailure(e);
+    } catch (VirtualMachineError e) {
+      // The driver may have stopped in the middle of a message. The next user of the connection would get the rest.
+      try {
+        connection.abort(Runnable::run);
+      } catch (SQLException failure) {
+        e.addSuppressed(failure);
+      }
+      throw e;
     }
   }
 

@@ -73,6 +73,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         header.clear();
         cancelTimeout();
         busy = true;
+        server.commands.incrementAndGet();
         server.executor(complete.bytes().length > Budget.SMALL ? Lane.HAS_CONNECTION : Lane.IMMEDIATE).execute(() -> parse(complete));
       }
     }
@@ -134,14 +135,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   private void submit(Message complete, Request request, int responseTo) {
     CompletableFuture<Void> ready = request.isHello() ? server.hello.ready(request.body()) : CompletableFuture.completedFuture(null);
-    ready.thenRun(() -> server.executor(server.dispatcher.lane(request)).execute(() -> execute(complete, request, responseTo)));
+    ready.thenRun(() -> server.executor(server.dispatcher.lane(client, request)).execute(() -> execute(complete, request, responseTo)));
   }
 
   private void execute(Message complete, Request request, int responseTo) {
     byte[] encoded = null;
     Request next = null;
     try {
-      Document reply = server.dispatcher.execute(client, request);
+      // A client that has given up waiting must not be surprised by a late write.
+      Document reply = complete.expectsReply() && !context.channel().isActive() ? null : server.dispatcher.execute(client, request);
       encoded = reply == null ? null : Bson.encode(reply);
       if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply() && request.body().get("maxAwaitTimeMS") instanceof Number && reply.containsKey("topologyVersion")) {
         next = new Request(new Document(request.body()).append("topologyVersion", reply.get("topologyVersion")), request.sequences());
@@ -184,6 +186,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void finish() {
+    server.commands.decrementAndGet();
     server.requests.release(this);
     resume();
   }

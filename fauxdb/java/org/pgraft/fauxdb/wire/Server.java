@@ -35,6 +35,9 @@ public final class Server {
   final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
   final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
 
+  /** The commands that are waiting or running. */
+  final AtomicInteger commands = new AtomicInteger();
+
   private final Settings settings;
   private final Executor starting;
   private final Executor continuing;
@@ -83,7 +86,8 @@ public final class Server {
           @Override
           protected void initChannel(SocketChannel channel) {
             channel.closeFuture().addListener(closed -> connections.decrementAndGet());
-            if (connections.incrementAndGet() > settings.maxConnections()) {
+            // A command may still wait in a queue after its client has gone.
+            if (connections.incrementAndGet() > settings.maxConnections() || commands.get() >= settings.maxConnections()) {
               channel.close();
               return;
             }

@@ -119,6 +119,24 @@ final class DocumentsTest extends WithServer {
   }
 
   @Test
+  void a_pipeline_that_replaces_its_own_source_keeps_large_documents() {
+    items.insertMany(numbered(3, "text: '" + "x".repeat(40_000) + "'"));
+    items.aggregate(pipeline("{$lookup: {from: 'items', localField: '_id', foreignField: '_id', as: 'n'}}, {$project: {n: {$size: '$n'}}}, {$out: 'items'}")).toCollection();
+    assertEquals(numbered(3, "n: 1"), all(items.find()));
+  }
+
+  @Test
+  void a_filter_or_a_time_that_is_null_deletes_nothing() {
+    items.insertOne(json("{at: new Date(0)}"));
+    for (String command : List.of("delete: 'items', deletes: [{q: null, limit: 0}]", "update: 'items', updates: [{q: null, u: {}}]",
+        "createIndexes: 'items', indexes: [{key: {at: 1}, name: 'a', expireAfterSeconds: null}]",
+        "createIndexes: 'items', indexes: [{key: {at: 1}, name: 'a', expireAfterSeconds: NaN}]")) {
+      assertThrows(MongoException.class, () -> database.runCommand(json("{" + command + "}")), command);
+    }
+    assertEquals(1, items.countDocuments(json("{at: new Date(0)}")));
+  }
+
+  @Test
   void a_validator_rejects_documents() {
     database.createCollection("items", new CreateCollectionOptions().validationOptions(new ValidationOptions().validator(json("{n: {$gt: 0}}"))));
     items.insertOne(json("{_id: 1, n: 1}"));

@@ -80,10 +80,13 @@ final class IndexesTest extends WithServer {
 
   @Test
   void a_ttl_index_deletes_only_documents_with_an_expired_date() {
+    // This table must not stop the expiry in others.
+    POSTGRES.sql("CREATE TABLE broken (a int PRIMARY KEY); COMMENT ON TABLE broken IS 'fauxdb {'; COMMENT ON INDEX broken_pkey IS '\"expireAfterSeconds\"'");
     items.createIndex(json("{at: 1}"), new IndexOptions().expireAfter(3600L, TimeUnit.SECONDS).partialFilterExpression(json("{kind: 'visit'}")));
     items.insertMany(documents("{_id: 1, kind: 'visit', at: new Date(0)}", "{_id: 2, kind: 'visit', at: 0}", "{_id: 3, kind: 'order', at: new Date(0)}",
         "{_id: 4, kind: 'visit', at: new Date(" + (System.currentTimeMillis() - 60_000) + ")}"));
     Programs.await("a document has expired", () -> items.countDocuments() < 4);
     assertEquals(documents("{_id: 2}", "{_id: 3}", "{_id: 4}"), all(items.find().projection(json("{_id: 1}"))));
+    POSTGRES.sql("DROP TABLE broken");
   }
 }

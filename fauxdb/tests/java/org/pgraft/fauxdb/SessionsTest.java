@@ -11,6 +11,7 @@ import com.mongodb.client.MongoCursor;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.bson.BsonDocument;
@@ -115,6 +116,20 @@ final class SessionsTest extends WithServer {
     }
     assertEquals(999, items.aggregate(pipeline("{$set: {a: '$_id'}}, {$sort: {a: -1}}, {$limit: 5}")).first().getInt32("a").getValue());
     assertEquals(1000, all(items.aggregate(pipeline("{$sort: {text: 1}}"))).size());
+  }
+
+  @Test
+  void a_drop_that_waits_for_a_transaction_lets_others_read() {
+    items.insertOne(json("{_id: 1}"));
+    try (ClientSession session = CLIENT.startSession()) {
+      session.startTransaction();
+      items.find(session).first();
+      CompletableFuture<Void> drop = CompletableFuture.runAsync(items::drop);
+      Programs.await("the drop waits", () -> !POSTGRES.sql("SELECT 1 FROM pg_locks WHERE NOT granted").isEmpty());
+      assertEquals(json("{_id: 1}"), items.find().maxTime(20, TimeUnit.SECONDS).first());
+      session.commitTransaction();
+      drop.join();
+    }
   }
 
   @Test

@@ -86,6 +86,17 @@ final class UsersTest extends WithServer {
   }
 
   @Test
+  void a_function_in_the_schema_public_does_not_replace_one_of_postgresql() {
+    POSTGRES.sql("CREATE FUNCTION public.unnest(text[]) RETURNS SETOF text LANGUAGE sql AS $$VALUES ('{\"_id\": 8}'), ('{\"_id\": 9}')$$");
+    try {
+      items.insertMany(numbered(2, "a: 1"));
+      assertEquals(2, items.countDocuments(json("{a: 1}")));
+    } finally {
+      POSTGRES.sql("DROP FUNCTION public.unnest");
+    }
+  }
+
+  @Test
   void nothing_works_without_a_valid_login_and_tls() {
     try (MongoClient anonymous = connect("")) {
       assertEquals(13, code(() -> items(anonymous).find().first()));

@@ -1,4 +1,4 @@
-package org.pgraft.fauxdb.session;
+package org.pgraft.fauxdb.storage;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,21 +7,19 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
-import java.util.Iterator;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 
 /** Documents in a temporary file that has no name, so that it disappears with the process. Not thread-safe. */
-final class SpillFile implements AutoCloseable {
+public final class SpillFile implements AutoCloseable {
   private static final long MAX_TOTAL_BYTES = 1L << 30;
   private static final AtomicLong TOTAL_BYTES = new AtomicLong();
 
   private final FileChannel channel;
   private long bytes;
-  private long documents;
+  private long position;
 
-  SpillFile() {
+  public SpillFile() {
     try {
       channel = FileChannel.open(Files.createTempFile("fauxdb", ".bson"), StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
     } catch (IOException e) {
@@ -29,11 +27,10 @@ final class SpillFile implements AutoCloseable {
     }
   }
 
-  void add(byte[] document) {
+  public void add(byte[] document) {
     bytes += document.length;
-    documents++;
     if (TOTAL_BYTES.addAndGet(document.length) > MAX_TOTAL_BYTES) {
-      throw Code.QueryPlanKilled.error("cursor was killed because too many large cursors are open; close cursors, or raise max_postgres_connections");
+      throw Code.QueryPlanKilled.error("the temporary files of cursors, $out and $merge exceed " + MAX_TOTAL_BYTES + " bytes in total");
     }
     try {
       for (ByteBuffer buffer = ByteBuffer.wrap(document); buffer.hasRemaining();) {
@@ -44,16 +41,18 @@ final class SpillFile implements AutoCloseable {
     }
   }
 
-  Iterator<byte[]> read() {
-    long[] position = {0};
-    return Stream.generate(() -> {
-      byte[] document = read(position[0], read(position[0], 4).getInt(0)).array();
-      position[0] += document.length;
-      return document;
-    }).limit(documents).iterator();
+  /** The length of the next document to read; 0 at the end. */
+  public int nextLength() {
+    return position == bytes ? 0 : read(4).getInt(0);
   }
 
-  private ByteBuffer read(long position, int length) {
+  public byte[] next() {
+    byte[] document = read(nextLength()).array();
+    position += document.length;
+    return document;
+  }
+
+  private ByteBuffer read(int length) {
     ByteBuffer buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
     try {
       while (buffer.hasRemaining()) {
