@@ -96,11 +96,12 @@ uninstall-tools: ## undo install-tools
 install-pooler: all ## install pgraft_pooler and its agent (prefix=/usr/local, DESTDIR=DIR)
 	install -D -m 755 -t '$(DESTDIR)$(datadir)/pgraft-pooler' scripts/pgraft_pooler
 	install -m 644 $(TARGET)/pgraft-pooler.jar '$(DESTDIR)$(datadir)/pgraft-pooler/'
+	install -D -m 644 -t '$(DESTDIR)$(mandir)/man1' docs/man/pgraft_pooler.1
 	install -d '$(DESTDIR)$(bindir)'
 	ln -srf '$(DESTDIR)$(datadir)/pgraft-pooler/pgraft_pooler' '$(DESTDIR)$(bindir)/pgraft_pooler'
 
 uninstall-pooler: ## undo install-pooler
-	rm -f '$(DESTDIR)$(bindir)/pgraft_pooler'
+	rm -f '$(DESTDIR)$(bindir)/pgraft_pooler' '$(DESTDIR)$(mandir)/man1/pgraft_pooler.1'
 	rm -rf '$(DESTDIR)$(datadir)/pgraft-pooler'
 
 uninstall: ## undo install

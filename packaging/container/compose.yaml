@@ -2,6 +2,8 @@
 x-member: &member
   image: pgraft
   restart: on-failure
+  # pgraft.role_command does not run if PostgreSQL is process 1
+  init: true
   # time to hand over to another member
   stop_grace_period: 1m
   environment: &environment
