@@ -11,7 +11,7 @@ RUN mkdir -p /etc/postgresql-common \
         postgresql-17 postgresql-server-dev-17 \
         openjdk-21-jdk-headless maven make gcc g++ liblmdb-dev \
         iproute2 iptables procps openssl \
-        pgbouncer libpostgresql-jdbc-java python3-psycopg node-pg nodejs \
+        pgbouncer libpostgresql-jdbc-java python3-psycopg nodejs \
  && rm -rf /var/lib/apt/lists/*
 
 # The tests copy this data directory instead of running initdb for each node. Use the same options as TestNode.

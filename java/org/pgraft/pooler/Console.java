@@ -5,11 +5,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The commands of PgBouncer's administration console. They fail if PgBouncer has restarted since the constructor. Not thread-safe. */
 final class Console implements Closeable {
   private final Path path;
   private final ConsoleSocket socket;
+
+  /** The connection for the next pause, which must not wait for a login after a crash. */
+  private ConsoleSocket spare;
 
   /** The connections of PgBouncer to servers: in a login, in a transaction, and in a transaction on a server of an earlier route. */
   record Servers(long starting, long active, long obsolete) {}
@@ -17,12 +21,35 @@ final class Console implements Closeable {
   Console(Path path) throws IOException {
     this.path = path;
     this.socket = new ConsoleSocket(path);
+    try {
+      this.spare = new ConsoleSocket(path);
+    } catch (IOException e) {
+      socket.close();
+      throw e;
+    }
   }
 
   /** Holds back new transactions. PAUSE would answer only when no transaction is open, so it uses a separate connection. */
   void pause() throws IOException {
+    try (ConsoleSocket used = spare) {
+      used.sendLast("PAUSE");
+    }
+    spare = new ConsoleSocket(path);
+  }
+
+  /**
+   * Until the next {@link #resume}, PgBouncer accepts no client and reads no further request. Unlike in a pause, it logs in to servers
+   * for the clients that wait.
+   *
+   * @param paused whether PgBouncer is known to be paused; it would log a needless RESUME as an error
+   */
+  void suspend(boolean paused) throws IOException {
     try (ConsoleSocket other = new ConsoleSocket(path)) {
-      other.sendLast("PAUSE");
+      if (paused) {
+        other.sendLast("RESUME", "SUSPEND");
+      } else {
+        other.sendLast("SUSPEND", "RESUME", "SUSPEND");
+      }
     }
   }
 
@@ -54,6 +81,29 @@ final class Console implements Closeable {
     return socket.query("SHOW POOLS").stream().mapToInt(pool -> Integer.parseInt(pool.get("cl_waiting"))).sum();
   }
 
+  /** Whether clients wait in a pool that has no connection to a server. */
+  boolean lacksConnections() throws IOException {
+    return socket.query("SHOW POOLS").stream().anyMatch(pool -> !pool.get("cl_waiting").equals("0")
+        && Stream.of("sv_active", "sv_idle", "sv_used", "sv_tested").allMatch(column -> pool.get(column).equals("0")));
+  }
+
+  /** Disconnects the clients that have a transaction on a server of an earlier route. Does nothing before PgBouncer 1.24. */
+  void endObsoleteTransactions() throws IOException {
+    final List<String> clients = socket.query("SHOW SERVERS").stream()
+        .filter(server -> server.get("close_needed").equals("1"))
+        .map(server -> server.get("link"))
+        .toList();
+    for (Map<String, String> client : socket.query("SHOW CLIENTS")) {
+      if (client.containsKey("id") && clients.contains(client.get("ptr"))) {
+        try {
+          socket.query("KILL_CLIENT " + client.get("id"));
+        } catch (ConsoleSocket.Rejected e) {
+          // The client has left meanwhile.
+        }
+      }
+    }
+  }
+
   Servers servers() throws IOException {
     final List<Map<String, String>> all = socket.query("SHOW SERVERS");
     final List<Map<String, String>> active = all.stream().filter(server -> server.get("state").equals("active")).toList();
@@ -65,8 +115,8 @@ final class Console implements Closeable {
 
   @Override
   public void close() {
-    try {
-      socket.close();
+    try (socket) {
+      spare.close();
     } catch (IOException e) {
       // The connection is closed because it has failed, and that error was reported.
     }

@@ -58,14 +58,21 @@ final class ConsoleSocket implements Closeable {
 
   /** Runs a command, and returns its rows, with the values by the names of their columns. Null is an empty text. */
   List<Map<String, String>> query(String command) throws IOException {
-    send('Q', command + "\0");
+    send(message('Q', command + "\0"));
     return receiveRows();
   }
 
-  /** Sends a command, and ends the connection. Returns when PgBouncer has read both, also if the command has not completed. */
-  void sendLast(String command) throws IOException {
-    send('Q', command + "\0");
-    send('X', "");
+  /**
+   * Sends commands, and ends the connection. PgBouncer receives them together, so it serves no client between them. Returns when it has
+   * read all, also if the last one has not completed. Errors of the commands are ignored.
+   */
+  void sendLast(String... commands) throws IOException {
+    final ByteBuffer[] messages = new ByteBuffer[commands.length + 1];
+    for (int i = 0; i < commands.length; i++) {
+      messages[i] = message('Q', commands[i] + "\0");
+    }
+    messages[commands.length] = message('X', "");
+    send(messages);
     try {
       while (true) {
         receive(1);
@@ -76,9 +83,13 @@ final class ConsoleSocket implements Closeable {
   }
 
   /** All messages are so short that the kernel accepts them at once. */
-  private void send(char type, String text) throws IOException {
+  private void send(ByteBuffer... messages) throws IOException {
+    channel.write(messages);
+  }
+
+  private static ByteBuffer message(char type, String text) {
     final byte[] body = text.getBytes(UTF_8);
-    channel.write(ByteBuffer.allocate(HEADER_BYTES + body.length).put((byte) type).putInt(4 + body.length).put(body).flip());
+    return ByteBuffer.allocate(HEADER_BYTES + body.length).put((byte) type).putInt(4 + body.length).put(body).flip();
   }
 
   private List<Map<String, String>> receiveRows() throws IOException {
@@ -98,7 +109,7 @@ final class ConsoleSocket implements Closeable {
       } else if (type == 'D') {
         rows.add(row(body, columns));
       } else if (type == 'E') {
-        error = message(body);
+        error = errorText(body);
       }
     } while (type != 'Z');
     if (error != null) {
@@ -118,7 +129,7 @@ final class ConsoleSocket implements Closeable {
   }
 
   /** Each field of an error begins with a letter. */
-  private static String message(ByteBuffer body) {
+  private static String errorText(ByteBuffer body) {
     while (body.get() != 'M') {
       text(body);
     }

@@ -1,6 +1,7 @@
 package org.pgraft.pooler;
 
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -23,11 +24,18 @@ final class PgBouncer {
   private static final Pattern LINE = Pattern.compile("\\* = host=(\\S+) port=(\\d+)\n");
   private static final long LOGINS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** As {@code server_connect_timeout}. After {@code suspend_timeout}, which is 10 seconds, PgBouncer would disconnect waiting clients. */
+  private static final long FIRST_LOGINS_NANOS = TimeUnit.SECONDS.toNanos(3);
+
   private final Path socket;
   private final Path file;
   private final Log log;
+  private final boolean forWrites;
 
   private List<Address> servers = List.of();
+
+  /** Whether the servers have changed since PgBouncer has last read the file. */
+  private boolean replaced;
 
   /** Null while there is no connection. The following fields belong to the connection. */
   private Console console;
@@ -45,8 +53,17 @@ final class PgBouncer {
    */
   record Status(String version, Boolean paused, int waitingClients, boolean drained) {}
 
-  /** @param directory contains the Unix socket, and the file with the servers */
-  PgBouncer(String name, int port, Path directory) throws IOException {
+  private interface Condition {
+    boolean holds() throws IOException;
+  }
+
+  /**
+   * @param forWrites whether it leads to the primary
+   * @param directory contains the Unix socket, and the file with the servers
+   */
+  PgBouncer(boolean forWrites, int port, Path directory) throws IOException {
+    final String name = forWrites ? "writes" : "reads";
+    this.forWrites = forWrites;
     this.socket = directory.resolve(".s.PGSQL." + port);
     this.file = directory.resolve(name + ".servers");
     this.log = new Log(name);
@@ -87,6 +104,7 @@ final class PgBouncer {
     Files.writeString(next, "* = host=" + hosts + " port=" + route.get(0).port() + "\n");
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
     servers = route;
+    replaced = true;
   }
 
   private void apply(List<Address> route, boolean urgent) throws IOException {
@@ -98,10 +116,14 @@ final class PgBouncer {
       console.pause();
     } else {
       console.reload();
-      // PgBouncer logs a needless RESUME as an error.
-      if (applied == null || applied.isEmpty()) {
-        console.resume();
+      console.suspend(List.of().equals(applied));
+      // They cannot commit any more. On a frozen server, they would keep their places in the pool.
+      if (forWrites && replaced) {
+        console.endObsoleteTransactions();
       }
+      replaced = false;
+      awaitFirstLogins();
+      console.resume();
     }
     applied = route;
     log.change(route.isEmpty() ? "new transactions wait" : "new transactions use " + route);
@@ -109,9 +131,18 @@ final class PgBouncer {
 
   /** PAUSE and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next login succeeds. */
   private void awaitLogins() throws IOException {
-    final long begin = System.nanoTime();
     console.stopGrowth();
-    while (console.servers().starting() > 0 && System.nanoTime() - begin < LOGINS_NANOS) {
+    waitWhile(() -> console.servers().starting() > 0, LOGINS_NANOS);
+  }
+
+  /** The last login of a pool can have failed with the old server. Only a successful one makes PgBouncer stop refusing its clients. */
+  private void awaitFirstLogins() throws IOException {
+    waitWhile(console::lacksConnections, FIRST_LOGINS_NANOS);
+  }
+
+  private static void waitWhile(Condition condition, long limitNanos) throws IOException {
+    final long begin = System.nanoTime();
+    while (condition.holds() && System.nanoTime() - begin < limitNanos) {
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
     }
   }
@@ -149,7 +180,8 @@ final class PgBouncer {
 
   /** A PgBouncer that has restarted is not paused any more. */
   private void failed(IOException error) {
-    log.change("could not control PgBouncer: " + error.getMessage());
+    final boolean starting = version == null && error instanceof SocketException;
+    log.change(starting ? "waiting for PgBouncer to start" : "could not control PgBouncer: " + error.getMessage());
     if (console != null) {
       console.close();
     }

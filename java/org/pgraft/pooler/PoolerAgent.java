@@ -15,8 +15,8 @@ public final class PoolerAgent {
     final int standbysMax = settings.serverCa().isEmpty() ? settings.servers().size() : 1;
     final Router router = new Router(
         new Routes(settings.servers(), settings.maxLag().toNanos(), standbysMax),
-        new PgBouncer("writes", settings.writePort(), directory.resolve("state")),
-        new PgBouncer("reads", settings.readPort(), directory.resolve("state")));
+        new PgBouncer(true, settings.writePort(), directory.resolve("state")),
+        new PgBouncer(false, settings.readPort(), directory.resolve("state")));
     for (Address server : settings.servers()) {
       new Thread(() -> run(new ServerSession(server, settings, router)), server.toString()).start();
     }

@@ -21,10 +21,12 @@ public final class TestPooler implements AutoCloseable {
   private final TestNode machine;
   private final NodeHost host;
   private final String directory;
+  private final String name;
   private boolean preparesStatements;
 
-  private TestPooler(FailoverCluster cluster) {
+  private TestPooler(FailoverCluster cluster, String name) {
     this.cluster = cluster;
+    this.name = name;
     this.machine = cluster.cluster().addMachine("app" + MACHINES.incrementAndGet());
     this.host = machine.host();
     this.directory = host.directory() + "/pooler";
@@ -32,7 +34,7 @@ public final class TestPooler implements AutoCloseable {
 
   /** Creates the machine and the role of the application. */
   public static TestPooler prepared(FailoverCluster cluster) throws Exception {
-    String line = "host all app," + ROLE + " all scram-sha-256";
+    String line = "host all app," + ROLE + ",pgraft_pooler_second all scram-sha-256";
     for (TestNode node : cluster.nodes()) {
       node.host().run("sh", "-c", "grep -qx \"$1\" \"$2\" || sed -i \"1i $1\" \"$2\"", "sh", line, node.data() + "/pg_hba.conf").orFail("sed");
       node.reload();
@@ -45,7 +47,7 @@ public final class TestPooler implements AutoCloseable {
     }
     cluster.awaitReplay();
     Await.until("earlier poolers have left", () -> cluster.primary().number("SELECT count(*) FROM pgraft.poolers") == 0);
-    return new TestPooler(cluster);
+    return new TestPooler(cluster, "test");
   }
 
   /** As above, and starts the pooler. */
@@ -55,9 +57,16 @@ public final class TestPooler implements AutoCloseable {
     return pooler;
   }
 
+  /** Starts a pooler on another machine, for the same application. */
+  public TestPooler startSecond() throws Exception {
+    TestPooler second = new TestPooler(cluster, "second");
+    second.start();
+    return second;
+  }
+
   /** Runs {@code pgraft_pooler setup} with the addresses of all servers. */
   public Output setUp(String... options) {
-    List<String> command = new ArrayList<>(List.of(host.binaries() + "/pgraft_pooler", "--dir", directory, "setup", "--name", "test",
+    List<String> command = new ArrayList<>(List.of(host.binaries() + "/pgraft_pooler", "--dir", directory, "setup", "--name", name,
         "--listen", host.address(), "--port", Integer.toString(host.serverPort()), "--read-port", Integer.toString(host.raftPort())));
     command.addAll(List.of(options));
     cluster.nodes().forEach(node -> command.add(node.host().clientAddress()));
@@ -74,7 +83,7 @@ public final class TestPooler implements AutoCloseable {
   /** Waits until all servers know this pooler, and reads use standbys. */
   public void awaitConnected() throws InterruptedException {
     for (TestNode node : cluster.nodes()) {
-      await("the agent reports to " + node, () -> node.truth("SELECT count(version) = 1 FROM pgraft.poolers WHERE name = 'test'"));
+      await("the agent reports to " + node, () -> node.truth("SELECT count(version) = 1 FROM pgraft.poolers WHERE name = '" + name + "'"));
     }
     await("reads use standbys", this::readsFromStandby);
   }
@@ -95,6 +104,11 @@ public final class TestPooler implements AutoCloseable {
   /** False with PgBouncer before 1.21. */
   public boolean preparesStatements() {
     return preparesStatements;
+  }
+
+  /** False with PgBouncer before 1.24. */
+  public boolean canEndClients() {
+    return host.run("sh", "-c", "{ echo PgBouncer 1.24; PATH=$PATH:/usr/sbin pgbouncer --version | head -n 1; } | sort -CV").status() == 0;
   }
 
   /** Connects as the application to the port for the primary. */
@@ -137,14 +151,30 @@ public final class TestPooler implements AutoCloseable {
     host.run("bash", "-c", "kill -$1 $(cat \"$2\")", "bash", signal, directory + "/state/" + program + ".pid").orFail("kill");
   }
 
+  /** Changes a setting of PgBouncer as an operator does. The agent restarts. */
+  public void configure(String line) throws InterruptedException {
+    String routed = "writes: new transactions use";
+    int before = logged(routed);
+    machine.write(directory + "/local.ini", line + "\n");
+    host.run(host.binaries() + "/pgraft_pooler", "--dir", directory, "reload").orFail("reload");
+    await("the agent has restarted", () -> logged(routed) > before);
+    awaitConnected();
+  }
+
   /** The last lines that the agent and PgBouncer have written. */
   public String log() {
     return host.run("tail", "-n", "80", directory + ".log").text();
   }
 
-  /** Stops the pooler, if it runs. */
+  /** The number of lines with this text that the agent and PgBouncer have written. */
+  public int logged(String text) {
+    return Integer.parseInt(host.run("grep", "-cF", text, directory + ".log").text().strip());
+  }
+
+  /** Stops the pooler, if it runs, and the drivers that a failed test has left. */
   @Override
   public void close() {
+    DriverLoad.stop(host);
     host.run("bash", "-c", "[ ! -e \"$1/run.pid\" ] || { kill $(cat \"$1/run.pid\") && flock \"$1/lock\" true; }", "bash", directory + "/state")
         .orFail("stopping the pooler");
   }

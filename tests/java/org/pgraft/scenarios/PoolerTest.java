@@ -11,6 +11,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -33,6 +34,8 @@ import org.pgraft.harness.TestPooler;
 /** Applications use PgBouncer and its agent, while the primary changes. */
 final class PoolerTest extends ClusterTest {
   private static final String NOT_READY = "closing although the pooler";
+  private static final String REFUSED = "server login has been failing";
+  private static final String PAUSED = "writes: new transactions wait";
   private static final int CLIENTS = 4;
 
   /** An open transaction keeps the pooler paused for as long as a test needs, and a busy machine causes no failover. */
@@ -62,6 +65,7 @@ final class PoolerTest extends ClusterTest {
 
   @Test
   void when_the_primary_changes_twice_and_all_servers_restart_then_no_driver_sees_an_error() throws Exception {
+    assertEquals(0, pooler.logged("could not") + pooler.logged("ERROR"), pooler::log);
     assertNoErrors(2);
   }
 
@@ -87,7 +91,8 @@ final class PoolerTest extends ClusterTest {
         reads.cancel(true);
       }
     });
-    drivers.stopAndAssertNoErrors();
+    drivers.stopAndAssertKept();
+    assertEquals(Map.of(), drivers.errors(), pooler::log);
     assertEquals(List.of(), load.errors(), pooler::log);
     load.assertKept();
   }
@@ -110,27 +115,113 @@ final class PoolerTest extends ClusterTest {
     }
   }
 
-  /** A client that is refused connects again, and would be refused several times in one outage. */
+  @Test
+  @Tag("long")
+  void when_two_poolers_run_then_a_switchover_waits_for_both_and_no_client_sees_an_error() throws Exception {
+    try (TestPooler second = pooler.startSecond(); Session idle = second.connect()) {
+      try (Session open = begin()) {
+        old.rows("SELECT pgraft_switchover()");
+        second.await("both are paused", () -> old.number("SELECT count(*) FROM pgraft.poolers WHERE paused") == 2);
+        Future<Void> waiting = insert(idle, "waited");
+        awaitReport(old, "waiting_clients = 1");
+        open.connection().commit();
+        waiting.get();
+      }
+      DriverLoad drivers = DriverLoad.started(second);
+      TableLoad load = TableLoad.through(pooler, CLIENTS, 10, running -> {
+        for (int i = 0; i < 3; i++) {
+          cluster.awaitRecordedQuorum();
+          cluster.switchOver(cluster.primary());
+          drivers.awaitCommits();
+          running.awaitMore(20);
+        }
+      });
+      drivers.stopAndAssertKept();
+      assertEquals(Map.of(), drivers.errors(), second::log);
+      assertEquals(List.of(), load.errors(), pooler::log);
+      load.assertKept();
+    }
+  }
+
   @Test
   @Tag("long")
   @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void when_the_primary_crashes_ten_times_then_each_client_sees_at_most_one_error_per_crash() throws Exception {
+  void when_the_primary_crashes_ten_times_then_only_transactions_in_flight_fail() throws Exception {
+    DriverLoad drivers = DriverLoad.started(pooler);
     TableLoad load = TableLoad.through(pooler, CLIENTS, 0, running -> {
       for (int i = 0; i < 10; i++) {
         running.awaitMore(100);
-        int before = running.errors().size();
         TestNode primary = cluster.primary();
+        int pauses = pooler.logged(PAUSED);
         cluster.kill(primary);
+        // Until the agent knows of the crash, new transactions can fail, too. On a busy machine, the processes take long to end.
+        pooler.await("the agent pauses", () -> pooler.logged(PAUSED) > pauses);
+        int refused = pooler.logged(REFUSED);
+        int before = running.errors().size();
+        Map<String, List<String>> earlier = drivers.errors();
         cluster.primary();
         running.awaitMore(100);
+        drivers.awaitCommits();
+        assertEquals(refused, pooler.logged(REFUSED), pooler::log);
+        // Each client had at most one transaction in flight at the pause.
         assertTrue(running.errors().size() - before <= CLIENTS, () -> running.errors() + "\n" + pooler.log());
+        drivers.errors().forEach((driver, errors) ->
+            assertTrue(errors.size() <= earlier.getOrDefault(driver, List.of()).size() + 1, () -> errors + "\n" + pooler.log()));
         cluster.start(primary);
         cluster.awaitRecordedQuorum();
         pooler.awaitConnected();
       }
     });
-    System.out.println("errors in 10 crashes: " + load.errors());
+    System.out.println("JDBC: " + load.count() + " commits, " + load.errors().size() + " errors");
+    System.out.println("refused before a pause: " + pooler.logged(REFUSED));
+    drivers.stopAndAssertKept();
     load.assertKept();
+    assertTrue(load.errors().stream().noneMatch(error -> error.startsWith("23505")), "a row was inserted twice");
+  }
+
+  /** After a failed login, PgBouncer refuses the clients of a pool until a login succeeds. Here that takes a second. */
+  @Test
+  void when_a_login_to_the_crashed_primary_has_failed_then_no_client_is_refused_after_the_failover() throws Exception {
+    pooler.configure("log_disconnections = 1");
+    try (Session early = pooler.connect(); Session late = pooler.connect()) {
+      delayLogins("1");
+      pooler.signal("agent", "STOP");
+      cluster.kill(old);
+      Future<Void> waiting = insert(early, "early");
+      pooler.await("PgBouncer tries to log in", () -> pooler.logged("connect failed") > 0);
+      int resumed = pooler.logged("RESUME command");
+      pooler.signal("agent", "CONT");
+      pooler.await("the pause ends", () -> pooler.logged("RESUME command") > resumed);
+      late.run("INSERT INTO item VALUES ('late')");
+      waiting.get();
+    } finally {
+      delayLogins("0");
+    }
+  }
+
+  private void delayLogins(String seconds) {
+    for (TestNode node : cluster.nodes()) {
+      if (node != old) {
+        node.set("pre_auth_delay", seconds);
+        node.reload();
+      }
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void when_a_frozen_primary_holds_all_connections_then_only_their_transactions_fail() throws Exception {
+    assumeTrue(pooler.canEndClients(), "PgBouncer is too old");
+    pooler.configure("default_pool_size = 2");
+    try (Session idle = pooler.connect(); Session first = begin(); Session second = begin()) {
+      cluster.pause(old);
+      Future<Void> hanging = insert(first, "hangs");
+      assertNotEquals(old.name(), idle.text("SHOW cluster_name"));
+      assertThrows(ExecutionException.class, hanging::get);
+      assertThrows(SQLException.class, second.connection()::commit);
+    } finally {
+      cluster.resume(old);
+    }
   }
 
   @Test
