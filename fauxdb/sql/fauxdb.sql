@@ -156,7 +156,7 @@ COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[], boolean) IS 'values at a path 
 CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], sorting boolean DEFAULT false) RETURNS text[]
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
-    result text[] := '{}';
+    result text[] := CASE WHEN sorting THEN '{}'::text[] ELSE '{""}' END;
     value jsonb;
 BEGIN
     FOREACH value IN ARRAY fauxdb.resolve(doc, path, sorting) LOOP
@@ -174,7 +174,7 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], boolean) IS
-    'keys of the values at a path; an array counts with its elements, and for sorting, an empty array has a key below null';
+    'keys of the values at a path; an array counts with its elements, and the first key is empty. For sorting, that key is left out, and an empty array has a key below null';
 
 CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$

@@ -57,11 +57,7 @@ public record Definition(Namespace namespace, Document options, Map<String, Inde
     return !path.equals(Path.ID) && parts.values().stream().anyMatch(index -> index.keys().get(0).path().startsWith(path));
   }
 
-  boolean hasPartialIndex() {
-    return parts.values().stream().anyMatch(index -> index.specification().containsKey("partialFilterExpression"));
-  }
-
   boolean isInPartialFilter(Path path) {
-    return hasPartialIndex() && parts.values().stream().anyMatch(index -> index.partialPaths().contains(path));
+    return parts.values().stream().anyMatch(index -> index.partialPaths().contains(path));
   }
 }

@@ -153,7 +153,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
       }
     }
-    // The planner could search a whole partial B-tree for arrays. Other B-trees must stay complete, or it would not use their statistics.
+    // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete, because only then it uses their statistics.
     FieldSql first = new FieldSql(keys.get(0).path());
     String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
     // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.

@@ -27,7 +27,7 @@ final class Select {
 
   private final Definition collection;
   private final Query query;
-  private final Set<Path> filtered = new HashSet<>();
+  private final Set<Path> equal = new HashSet<>();
   private final List<Path> splits;
   private final boolean indexed;
   private final List<FilterSql.Condition> conditions = new ArrayList<>();
@@ -36,15 +36,18 @@ final class Select {
     this.collection = collection;
     this.query = query;
     Set<Path> candidates = new LinkedHashSet<>();
-    boolean byId = false;
     for (Filter part : query.filter().conjuncts()) {
       if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
         candidates.add(((Filter.Leaf) part).path());
-        byId |= part instanceof Filter.In in && in.path().equals(Path.ID);
+        if (part instanceof Filter.In in) {
+          equal.add(in.path());
+        }
       } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
         candidates.add(missing.path());
       }
     }
+    boolean byId = equal.contains(Path.ID);
+    Set<Path> filtered = new HashSet<>();
     Index.collectPaths(query.filter(), filtered);
     query.sort().keys().forEach(key -> candidates.add(key.path()));
     splits = byId ? List.of() : candidates.stream().filter(collection::isIndexed).limit(MAX_SPLITS).toList();
@@ -70,9 +73,11 @@ final class Select {
 
   private FilterSql.Condition condition(int branch) {
     FilterSql.Condition filter = new FilterSql(shapes(branch), collection::isInPartialFilter).translate(query.filter());
-    // Arrays in a field that is only sorted are rare. IS TRUE keeps the planner from searching them with another index.
-    boolean rare = branch < splits.size() && !filtered.contains(splits.get(branch)) && !collection.hasPartialIndex();
-    List<Sql> parts = new ArrayList<>(List.of(rare ? Sql.concat("(", filter.sql(), ") IS TRUE") : filter.sql()));
+    List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
+    if (branch < splits.size() && !equal.contains(splits.get(branch))) {
+      // This is always true. Without a condition, the planner considers even an empty GIN index too expensive.
+      parts.add(Sql.of(new FieldSql(splits.get(branch)).keys() + " && ARRAY['']"));
+    }
     for (int i = 0; i <= branch && i < splits.size(); i++) {
       parts.add(Sql.of(i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
     }

@@ -40,6 +40,7 @@ final class IndexesTest extends WithServer {
     }
     assertEquals(20, rowsRead("{}", "{n: -1}", 20));
     assertEquals(20, rowsRead("{shop: 1}", "{at: -1}", 20));
+    assertEquals(20, rowsRead("{shop: 1, at: {$lt: new Date(2000)}}", "{at: -1}", 20));
   }
 
   @Test
