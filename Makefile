@@ -161,12 +161,13 @@ panels: all ## create the dashboard pictures for docs/reference/metrics.md
 	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} scripts/cluster_tests $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
 
-check: ## run unit, regress, it and guard
+check: ## run unit, regress, it, guard and the tests of FauxDB
 	@$(MAKE) --no-print-directory all
 	@$(MAKE) --no-print-directory unit FORKS=$(or $(FORKS),2)
 	@$(MAKE) --no-print-directory regress
 	@$(MAKE) --no-print-directory it FORKS=$(or $(FORKS),2)
 	@$(MAKE) --no-print-directory guard
+	@$(MAKE) --no-print-directory -C fauxdb check
 
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" scripts/matrix

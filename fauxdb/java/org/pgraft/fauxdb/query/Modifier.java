@@ -36,8 +36,8 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
       if ((operator.equals("$inc") || operator.equals("$mul")) && !(operand instanceof Number)) {
         throw Code.TypeMismatch.error("Cannot " + (operator.equals("$inc") ? "increment" : "multiply") + " with non-numeric argument: " + new Document(name, operand).toString(true));
       }
-      if (operator.equals("$rename") && !(operand instanceof String)) {
-        throw Code.BadValue.error("The 'to' field for $rename must be a string: " + name);
+      if (operator.equals("$rename") && (!(operand instanceof String to) || (name + "." + to).matches("(?s).*\\.\\$(\\[.*|\\..*)?"))) {
+        throw Code.BadValue.error("$rename needs two field names without positional operators: " + name);
       }
       if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
         variables.collation().refuse("$sort in $push");

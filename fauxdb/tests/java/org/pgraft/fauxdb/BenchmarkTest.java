@@ -113,7 +113,7 @@ final class BenchmarkTest {
   /** The rounds with the median rate of two operations, after a warm-up. */
   private List<Result> inTurns(int clients, IntConsumer first, IntConsumer second) {
     run(first, clients, ROUND_NANOS);
-    run(second, clients, 5 * ROUND_NANOS);
+    run(second, clients, (clients == 1 ? 1 : 12) * ROUND_NANOS);
     List<List<Result>> rounds = Stream.generate(() -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS))).limit(ROUNDS).toList();
     return IntStream.of(0, 1).mapToObj(side -> rounds.stream().map(round -> round.get(side)).sorted(Comparator.comparingDouble(Result::rate)).toList().get(ROUNDS / 2)).toList();
   }
