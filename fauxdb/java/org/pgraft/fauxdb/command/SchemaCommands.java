@@ -43,8 +43,8 @@ final class SchemaCommands {
 
   private static Document options(Call call) {
     Fields fields = call.fields();
-    if (fields.flag("capped", false) || fields.has("timeseries")) {
-      throw Code.unsupported(fields.has("timeseries") ? "time series collections" : "capped collections");
+    if (fields.flag("capped", false) || fields.has("timeseries") || fields.has("expireAfterSeconds")) {
+      throw Code.unsupported(fields.flag("capped", false) ? "capped collections" : "time series collections");
     }
     Variables variables = Variables.at(Instant.now()).with(Collation.parse(fields.document("collation")));
     FilterParser.parse(fields.document("validator"), variables);
