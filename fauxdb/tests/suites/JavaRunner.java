@@ -79,7 +79,8 @@ public final class JavaRunner implements TestExecutionListener {
     if (test.getSource().orElse(null) instanceof MethodSource method) {
       // A test with parameters has the number of its invocation at the end of its ID.
       String invocation = test.getUniqueId().replaceAll(".*?(#\\d+)?]$", "$1");
-      results.println(result + "\t" + method.getJavaClass().getSimpleName() + "." + method.getMethodName() + invocation + "\t" + message.replaceAll("\\s+", " "));
+      results.println(result + "\t" + method.getJavaClass().getSimpleName() + "." + method.getMethodName() + invocation + "\t"
+          + message.replaceAll("\\s+", " "));
       results.flush();
     }
   }

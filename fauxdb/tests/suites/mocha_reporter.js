@@ -8,17 +8,17 @@ function write(...fields) {
 }
 
 module.exports = function Reporter(runner) {
-  const reported = new Set();
-  const report = (result, test, message = '') => {
-    reported.add(test);
-    write(result, test.fullTitle(), message);
-  };
-  runner.on('pass', test => report('passed', test));
-  runner.on('pending', test => report('skipped', test));
-  runner.on('fail', (test, error) => report('failed', test, String(error.stack)));
+  // A test can fail several times, also after it has passed. It counts once, as failed.
+  const errors = new Map();
+  runner.on('fail', (test, error) => errors.has(test) || errors.set(test, String(error.stack)));
   runner.on('end', () => {
-    // Mocha says nothing about the tests after a hook that failed.
-    runner.suite.eachTest(test => reported.has(test) || report(test.isPending() ? 'skipped' : 'failed', test, 'did not run'));
+    errors.forEach((message, test) => write('failed', test.fullTitle(), message));
+    runner.suite.eachTest(test => {
+      if (!errors.has(test)) {
+        // The tests after a hook that failed have no state.
+        write(...test.isPassed() ? ['passed', test.fullTitle()] : [test.isPending() ? 'skipped' : 'failed', test.fullTitle(), 'did not run']);
+      }
+    });
     write('finished');
   });
 };

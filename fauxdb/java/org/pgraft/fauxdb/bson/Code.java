@@ -31,7 +31,8 @@ public enum Code {
 
   /** The error with this number, and with its name if it has one. */
   public static MongoServerError error(int number, String message) {
-    return Arrays.stream(values()).filter(code -> code.number == number).findAny().map(code -> code.error(message)).orElse(new MongoServerError(number, message));
+    return Arrays.stream(values()).filter(code -> code.number == number).findAny().map(code -> code.error(message))
+        .orElse(new MongoServerError(number, message));
   }
 
   /** Whether the error has this code. */

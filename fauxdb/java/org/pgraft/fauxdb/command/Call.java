@@ -37,7 +37,8 @@ record Call(Services services, Client client, Request request, Work work, boolea
   Variables variables(Fields statement) {
     Document collation = statement.document("collation");
     Definition definition = collation.isEmpty() ? definition() : null;
-    return Variables.at(Instant.now()).with(Collation.parse(definition == null ? collation : definition.collation())).let(fields().document("let"), new Document());
+    return Variables.at(Instant.now()).with(Collation.parse(definition == null ? collation : definition.collation()))
+        .let(fields().document("let"), new Document());
   }
 
   /** The collection or view of the command; null if it does not exist, or if the command names none. */

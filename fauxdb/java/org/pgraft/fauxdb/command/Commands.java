@@ -79,7 +79,8 @@ final class Commands {
     add("dbStats dbstats", Kind.READ, Statistics::database, "scale freeStorage");
     add("collStats collstats", Kind.READ, Statistics::collection, "scale");
 
-    add("create", Kind.SCHEMA, SchemaCommands::create, "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries expireAfterSeconds");
+    add("create", Kind.SCHEMA, SchemaCommands::create,
+        "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries expireAfterSeconds");
     add("collMod", Kind.SCHEMA, SchemaCommands::modify, "validator validationLevel validationAction viewOn pipeline index");
     add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
     add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");

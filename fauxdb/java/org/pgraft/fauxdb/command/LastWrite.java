@@ -15,7 +15,8 @@ record LastWrite(String command, Object count, Document upserted, Document error
   static final LastWrite NONE = new LastWrite("", 0, null, null);
 
   static LastWrite of(String command, Document reply) {
-    return new LastWrite(command, reply.getOrDefault("n", 0), last(reply.get("upserted")), reply.containsKey("code") ? reply : last(reply.get("writeErrors")));
+    return new LastWrite(command, reply.getOrDefault("n", 0), last(reply.get("upserted")), reply.containsKey("code") ? reply
+        : last(reply.get("writeErrors")));
   }
 
   private static Document last(Object entries) {

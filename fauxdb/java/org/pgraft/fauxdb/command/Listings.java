@@ -48,7 +48,8 @@ final class Listings {
 
   private static Document describe(Catalog.Table table) {
     boolean view = table.options().containsKey("viewOn");
-    Document entry = new Document("name", table.namespace().collection()).append("type", view ? "view" : "collection").append("options", table.options());
+    Document entry = new Document("name", table.namespace().collection()).append("type", view ? "view" : "collection")
+        .append("options", table.options());
     return view ? entry.append("info", new Document("readOnly", true))
         : entry.append("info", new Document("readOnly", false).append("uuid", new UUID(0, table.oid()))).append("idIndex", Index.ID.specification());
   }

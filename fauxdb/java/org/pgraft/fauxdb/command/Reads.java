@@ -55,7 +55,8 @@ final class Reads {
     }
     Variables variables = call.variables(fields);
     Query query = query(call, "filter", variables);
-    Projection projection = fields.document("projection").isEmpty() ? null : Projection.parse(fields.document("projection"), query.filter(), variables);
+    Projection projection = fields.document("projection").isEmpty() ? null
+        : Projection.parse(fields.document("projection"), query.filter(), variables);
     Collection collection = projection == null ? direct(call, query) : null;
     Stream<byte[]> documents = collection != null ? collection.find(query).map(Row::bson)
         : documents(call, query, variables).map(document -> Bson.encode(projection == null ? document : projection.apply(document)));
@@ -112,7 +113,8 @@ final class Reads {
     Stream<Document> source = switch (first.getKey()) {
       case "$collStats" -> Stream.of(Statistics.stage(call, Fields.of(first.getKey(), first.getValue())));
       case "$indexStats" -> Statistics.indexes(call);
-      case "$documents" -> new Fields("$documents", new Document("value", Expression.parse(first.getValue(), context.variables()).evaluate(new Document())))
+      case "$documents" -> new Fields("$documents",
+          new Document("value", Expression.parse(first.getValue(), context.variables()).evaluate(new Document())))
           .documents("value").stream();
       default -> null;
     };

@@ -25,7 +25,8 @@ final class Statistics {
         if (collection != null) {
           long[] content = collection.measure();
           long[] sizes = Catalog.sizes(call.work(), table);
-          sum = new Totals(sum.documents + content[0], sum.data + content[1], sum.storage + sizes[0], sum.indexes + collection.definition().indexes().size(),
+          sum = new Totals(sum.documents + content[0], sum.data + content[1], sum.storage + sizes[0], sum.indexes + collection.definition().indexes()
+              .size(),
               sum.indexStorage + sizes[1]);
         }
       }
@@ -46,7 +47,8 @@ final class Statistics {
     return new Document("db", call.request().database()).append("collections", collections.size()).append("views", all.size() - collections.size())
         .append("objects", number(totals.documents)).append("avgObjSize", (double) totals.data / Math.max(1, totals.documents))
         .append("dataSize", totals.data / scale).append("storageSize", totals.storage / scale).append("indexes", totals.indexes)
-        .append("indexSize", totals.indexStorage / scale).append("totalSize", (totals.storage + totals.indexStorage) / scale).append("scaleFactor", scale);
+        .append("indexSize", totals.indexStorage / scale).append("totalSize", (totals.storage + totals.indexStorage) / scale)
+        .append("scaleFactor", scale);
   }
 
   static Document collection(Call call) {
@@ -77,7 +79,8 @@ final class Statistics {
     if (collection == null) {
       throw Code.NamespaceNotFound.error("Collection [" + call.request().namespace() + "] not found.");
     }
-    Document result = new Document("ns", call.request().namespace().toString()).append("host", call.client().localAddress).append("localTime", Instant.now());
+    Document result = new Document("ns", call.request().namespace().toString()).append("host", call.client().localAddress)
+        .append("localTime", Instant.now());
     result.putIfNotNull("storageStats", options.has("storageStats") ? storage(call, Fields.of("storageStats", options.get("storageStats"))) : null);
     result.putIfNotNull("count", options.has("count") ? number(collection.count(Query.of(Filter.ALL))) : null);
     return result;

@@ -69,6 +69,7 @@ public record Context(Work work, Catalog catalog, String database, Variables var
   /** Applies the sort, the skip and the limit of a query. */
   private Stream<Document> inMemory(Stream<Document> documents, Query query) {
     long needed = query.skip() + query.limit() < 0 ? Query.NO_LIMIT : query.skip() + query.limit();
-    return (query.sort().keys().isEmpty() ? documents : Stages.sort(query.sort(), needed, this).apply(documents)).skip(query.skip()).limit(query.limit());
+    return (query.sort().keys().isEmpty() ? documents : Stages.sort(query.sort(), needed, this).apply(documents)).skip(query.skip())
+        .limit(query.limit());
   }
 }

@@ -30,7 +30,8 @@ public final class Pipeline {
   private static final int MAX_STAGES = 1000;
   private static final Set<String> MISSING_STAGES = Set.of("$bucketAuto", "$currentOp", "$densify", "$fill", "$geoNear",
       "$listLocalSessions", "$listSessions", "$planCacheStats", "$search", "$searchMeta", "$setWindowFields", "$vectorSearch");
-  private static final Set<String> COLLATING_STAGES = Set.of("$match", "$sort", "$skip", "$limit", "$group", "$count", "$sortByCount", "$unwind", "$sample",
+  private static final Set<String> COLLATING_STAGES = Set.of("$match", "$sort", "$skip", "$limit", "$group", "$count", "$sortByCount", "$unwind",
+      "$sample",
       "$facet", "$redact", "$lookup", "$unionWith");
 
   private final Context context;

@@ -25,7 +25,8 @@ public final class Collation implements Comparator<Object> {
   private static final Set<String> OPTIONS = Set.of("locale", "strength", "caseLevel", "caseFirst", "numericOrdering", "alternate", "maxVariable",
       "normalization", "backwards", "version");
   /** The operators of expressions that compare values. */
-  private static final Set<String> COMPARING = Set.of("$eq", "$ne", "$gt", "$gte", "$lt", "$lte", "$cmp", "$in", "$indexOfArray", "$min", "$max", "$minN",
+  private static final Set<String> COMPARING = Set.of("$eq", "$ne", "$gt", "$gte", "$lt", "$lte", "$cmp", "$in", "$indexOfArray", "$min", "$max",
+      "$minN",
       "$maxN", "$setUnion", "$setIntersection", "$setDifference", "$setEquals", "$setIsSubset", "$sortArray");
 
   private final String locale;
@@ -66,7 +67,8 @@ public final class Collation implements Comparator<Object> {
       collator.setAlternateHandlingShifted(choice(fields, "alternate", "shifted|non-ignorable").equals("shifted"));
     }
     if (fields.has("maxVariable")) {
-      collator.setMaxVariable(choice(fields, "maxVariable", "punct|space").equals("space") ? Collator.ReorderCodes.SPACE : Collator.ReorderCodes.PUNCTUATION);
+      collator.setMaxVariable(choice(fields, "maxVariable", "punct|space").equals("space") ? Collator.ReorderCodes.SPACE
+          : Collator.ReorderCodes.PUNCTUATION);
     }
     collator.freeze();
     return new Collation(fields.string("locale"), collator);

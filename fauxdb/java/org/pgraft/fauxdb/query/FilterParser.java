@@ -40,7 +40,8 @@ public final class FilterParser {
   static Filter.ElemMatch elements(Object condition, Variables variables) {
     FilterParser parser = new FilterParser(variables);
     return (Filter.ElemMatch) variables.collation().apply(
-        condition instanceof Document ? parser.elemMatch(ELEMENT, condition) : new Filter.ElemMatch(ELEMENT, parser.field(ELEMENT, condition), false));
+        condition instanceof Document ? parser.elemMatch(ELEMENT, condition)
+            : new Filter.ElemMatch(ELEMENT, parser.field(ELEMENT, condition), false));
   }
 
   /** Whether a value in a filter is a list of operators, not a document to compare with. */

@@ -74,12 +74,14 @@ final class JsonSchema {
 
       case "minItems", "maxItems" -> size(name, List.class, list -> list.size());
       case "uniqueItems" -> schema.flag(name, false) ? value -> !(value instanceof List<?> list) || distinct(list).size() == list.size() : ANY;
-      case "items" -> schema.get(name) instanceof List<?> list ? tuple(list.stream().map(JsonSchema::parse).toList()) : items(0, parse(schema.get(name)));
+      case "items" -> schema.get(name) instanceof List<?> list ? tuple(list.stream().map(JsonSchema::parse).toList())
+          : items(0, parse(schema.get(name)));
       case "additionalItems" -> items(schema.get("items") instanceof List<?> list ? list.size() : Integer.MAX_VALUE, schemaOrFlag(name));
 
       case "minProperties", "maxProperties" -> size(name, Document.class, Document::size);
       case "required" -> required(nonEmpty(name));
-      case "properties", "patternProperties", "dependencies" -> all(schema.document(name).entrySet().stream().map(entry -> member(name, entry)).toList());
+      case "properties", "patternProperties", "dependencies" ->
+          all(schema.document(name).entrySet().stream().map(entry -> member(name, entry)).toList());
       case "additionalProperties" -> {
         Set<String> named = schema.document("properties").keySet();
         List<Regex> patterns = schema.document("patternProperties").keySet().stream().map(pattern -> new Regex(pattern, "")).toList();
@@ -144,7 +146,8 @@ final class JsonSchema {
   }
 
   private static Predicate<Object> tuple(List<Predicate<Object>> tests) {
-    return value -> !(value instanceof List<?> list) || IntStream.range(0, Math.min(list.size(), tests.size())).allMatch(i -> tests.get(i).test(list.get(i)));
+    return value -> !(value instanceof List<?> list) || IntStream.range(0, Math.min(list.size(), tests.size()))
+        .allMatch(i -> tests.get(i).test(list.get(i)));
   }
 
   private static Predicate<Object> required(List<?> names) {

@@ -78,7 +78,8 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
       case "$addToSet" -> set(document, target, addToSet(array(old, target), value));
       case "$pull" -> set(document, target, without(array(old, target), pulled()));
       case "$pullAll" -> set(document, target, without(array(old, target),
-          ((Filter.Leaf) variables.collation().apply(FilterParser.in(target, new Fields(operator, new Document("values", value)).list("values"))))::accepts));
+          ((Filter.Leaf) variables.collation()
+              .apply(FilterParser.in(target, new Fields(operator, new Document("values", value)).list("values"))))::accepts));
       case "$bit" -> set(document, target, bit(old));
       case "$rename" -> {
         Path destination = path((String) operand);

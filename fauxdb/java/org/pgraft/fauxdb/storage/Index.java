@@ -161,8 +161,10 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     definitions.add((unique && !sparse && !collated ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + plain).replace("%", "%%"));
     List<String> statements = new ArrayList<>();
     if (collated) {
-      String rules = Sql.identifier(namespace.database()) + "." + Sql.identifier(COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
-      statements.add("CREATE COLLATION IF NOT EXISTS " + rules + " (provider = icu, deterministic = false, locale = " + Sql.literal(collation().languageTag()) + ")");
+      String rules = Sql.identifier(namespace.database()) + "."
+          + Sql.identifier(COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
+      statements.add("CREATE COLLATION IF NOT EXISTS " + rules + " (provider = icu, deterministic = false, locale = "
+          + Sql.literal(collation().languageTag()) + ")");
       columns = keys.stream().map(key -> new FieldSql(key.path()).collatedKey(rules)).collect(Collectors.joining(", ", "(", ")"));
     }
     if (unique && sparse || collated) {

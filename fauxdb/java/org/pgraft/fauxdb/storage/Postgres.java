@@ -65,7 +65,7 @@ public final class Postgres {
       config.setConnectionTimeout(250);
       config.setInitializationFailTimeout(-1);
       config.setExceptionOverride(new SQLExceptionOverride() {
-        /** The pool would close the connection after "feature not supported", which is the error for an array in a unique index. */
+        /** The pool would close the connection after the error "feature not supported", and the client would see a failover. */
         @java.lang.Override
         public Override adjudicate(SQLException error) {
           return "0A000".equals(error.getSQLState()) ? Override.DO_NOT_EVICT : Override.CONTINUE_EVICT;

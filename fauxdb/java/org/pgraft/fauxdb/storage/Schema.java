@@ -122,7 +122,8 @@ public final class Schema {
       boolean sameKey = Values.equal(other.specification().get("key"), index.specification().get("key"));
       boolean sameName = other.name().equals(index.name());
       if (sameKey && (other == Index.ID || sameName && other.isEquivalent(index))) {
-        if (other == Index.ID && Stream.of("unique", "sparse", "expireAfterSeconds", "partialFilterExpression").anyMatch(index.specification()::containsKey)) {
+        if (other == Index.ID && Stream.of("unique", "sparse", "expireAfterSeconds", "partialFilterExpression")
+            .anyMatch(index.specification()::containsKey)) {
           throw Code.InvalidIndexSpecificationOption.error("an index on _id cannot have options");
         }
         return;
@@ -167,8 +168,10 @@ public final class Schema {
 
   /** Drops the schema of a database if it is empty and belongs to the role. */
   public static void dropIfEmpty(Work work, String database) {
-    work.query(Sql.of("SELECT collname FROM pg_collation c JOIN pg_namespace n ON n.oid = collnamespace WHERE nspname = ?::name AND starts_with(collname, ?)"
-        + " AND pg_has_role(collowner, 'USAGE') AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND refobjid = c.oid)",
+    work.query(Sql.of("SELECT collname FROM pg_collation c JOIN pg_namespace n ON n.oid = collnamespace"
+        + " WHERE nspname = ?::name AND starts_with(collname, ?)"
+        + " AND pg_has_role(collowner, 'USAGE')"
+        + " AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND refobjid = c.oid)",
         database, Index.COLLATION_PREFIX), row -> row.getString(1))
         .forEach(unused -> work.execute(Sql.of("DROP COLLATION " + Sql.identifier(database) + "." + Sql.identifier(unused))));
     if (!database.equals("public") && !work.query(Sql.of("SELECT FROM pg_namespace n WHERE nspname = ?::name AND pg_has_role(nspowner, 'USAGE') AND nspacl IS NULL"

@@ -118,7 +118,8 @@ final class DriverExpectationsTest extends WithServer {
   @Test
   void aJsonSchemaValidatesWritesAndFindsDocuments() {
     String schema = """
-        {$jsonSchema: {required: ['name'], additionalProperties: false, properties: {_id: {}, name: {bsonType: 'string', minLength: 2, pattern: '^[a-z]'},
+        {$jsonSchema: {required: ['name'], additionalProperties: false, properties: {_id: {},
+          name: {bsonType: 'string', minLength: 2, pattern: '^[a-z]'},
           age: {type: 'number', minimum: 0, exclusiveMinimum: true, multipleOf: 0.5}, tags: {uniqueItems: true, items: {enum: ['a', {x: 1, y: 2}]}},
           code: {oneOf: [{bsonType: 'int'}, {type: 'number'}]}}, dependencies: {code: ['age']}}}""";
     run("{create: 'items', validator: " + schema + "}");
@@ -146,7 +147,8 @@ final class DriverExpectationsTest extends WithServer {
     assertEquals(0, items.updateOne(json("{list: 'X'}"), json("{$addToSet: {list: 'X'}}"), upsert).getModifiedCount());
     items.updateOne(json("{a: 'New'}"), json("{$set: {_id: 5}}"), upsert);
     assertEquals(json("{_id: 5, a: 'New'}"), items.find(json("{_id: 5}")).first());
-    assertEquals(json("{_id: 4, a: 'a'}"), items.findOneAndDelete(json("{}"), new FindOneAndDeleteOptions().sort(json("{a: 1}")).collation(IGNORE_CASE)));
+    assertEquals(json("{_id: 4, a: 'a'}"),
+        items.findOneAndDelete(json("{}"), new FindOneAndDeleteOptions().sort(json("{a: 1}")).collation(IGNORE_CASE)));
   }
 
   @Test
