@@ -181,7 +181,8 @@ final class DriverExpectationsTest extends WithServer {
     assertEquals(documents("{_id: 2, a: 2}"), all(view.find().sort(json("{a: -1}")).skip(1)));
     assertEquals(0, view.countDocuments(json("{secret: 2}")));
     assertEquals(2, view.estimatedDocumentCount());
-    assertEquals(List.of(1), ids(items.aggregate(pipeline("{$lookup: {from: 'shown', localField: 'a', foreignField: 'a', as: 'b'}}, {$match: {b: []}}"))));
+    assertEquals(List.of(1),
+        ids(items.aggregate(pipeline("{$lookup: {from: 'shown', localField: 'a', foreignField: 'a', as: 'b'}}, {$match: {b: []}}"))));
     assertEquals(166, code(() -> view.insertOne(json("{}"))));
     assertEquals(166, code(() -> view.createIndex(json("{a: 1}"))));
     run("{collMod: 'large', viewOn: 'shown', pipeline: []}");
