@@ -51,11 +51,14 @@ public final class Dispatcher {
     try {
       reply = services.failPoints().around(client, request, () -> run(client, request).append("ok", 1.0));
     } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
-      if (e instanceof SqlFailure failure && failure.lostConnection()) {
-        services.monitor().verify();
-      }
       ERRORS.labels(label).inc();
       reply = Replies.failure(e);
+      if (e instanceof SqlFailure failure && failure.lostConnection()) {
+        // A driver retries once: here and at once if the version is unchanged, and otherwise on the next primary.
+        services.postgres().renew();
+        services.monitor().verify();
+        reply.put("topologyVersion", services.hello().topologyVersion(services.monitor().status()));
+      }
     }
     DURATION.labels(label).observe((System.nanoTime() - start) / 1e9);
     if (reply != null && BATCH_WRITES.contains(label)) {

@@ -36,11 +36,16 @@ public final class Hello {
     return CompletableFuture.completedFuture(null);
   }
 
+  /** By this, a driver knows whether an error is newer than the last description that it has received. */
+  public Document topologyVersion(Status status) {
+    return new Document("processId", process).append("counter", status.version());
+  }
+
   /** @param address the address at which the client has reached this instance; it is the name of a single instance */
   public Document describe(boolean legacy, String address) {
     Status status = monitor.status();
     String me = settings.members().isEmpty() ? address : settings.member();
-    Document reply = new Document("topologyVersion", new Document("processId", process).append("counter", status.version()))
+    Document reply = new Document("topologyVersion", topologyVersion(status))
         .append("hosts", settings.members().isEmpty() ? List.of(me) : settings.members()).append("setName", settings.replicaSet()).append("setVersion", 1)
         .append(legacy ? "ismaster" : "isWritablePrimary", status.role() == Role.PRIMARY).append("secondary", status.role() == Role.SECONDARY).append("me", me);
     if (status.role() == Role.PRIMARY) {

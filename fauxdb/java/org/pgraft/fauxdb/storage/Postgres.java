@@ -83,6 +83,14 @@ public final class Postgres {
     }
   }
 
+  /** Replaces all connections as soon as they are free. After one was lost, the others may be broken, too. */
+  public void renew() {
+    HikariDataSource current = pool;
+    if (current != null) {
+      current.getHikariPoolMXBean().softEvictConnections();
+    }
+  }
+
   public int connectionsInUse() {
     HikariDataSource current = pool;
     return current == null ? 0 : current.getHikariPoolMXBean().getActiveConnections();

@@ -24,15 +24,21 @@ public final class SqlFailure extends RuntimeException {
     details = error instanceof PSQLException server ? server.getServerErrorMessage() : null;
   }
 
-  /** Whether the connection is gone. The outcome of a commit is then unknown. */
+  /** Whether the connection is gone, or its server is handing over. The outcome of a commit is then unknown. */
   public boolean lostConnection() {
-    return state.startsWith("08") && !state.equals("08P01") || state.startsWith("57P")
+    return state.startsWith("08") && !state.equals("08P01") || state.startsWith("57P") || isFenced()
         || details != null && "FATAL".equals(details.getSeverity()) && !state.startsWith("28");
+  }
+
+  /** In a switchover, pgraft refuses statements with the SQLSTATE of a conflict. Only the next primary can execute them. */
+  private boolean isFenced() {
+    return details != null && state.equals("40001") && "pgraft_fence_pass".equals(details.getRoutine());
   }
 
   /** Whether another session was in the way, so that a new attempt can succeed. */
   public boolean isConflict() {
-    return CONFLICTS.contains(state) || SCHEMA_RACES.contains(state) || state.equals("23505") && "pg_catalog".equals(details.getSchema());
+    return CONFLICTS.contains(state) && !isFenced() || SCHEMA_RACES.contains(state)
+        || state.equals("23505") && "pg_catalog".equals(details.getSchema());
   }
 
   public boolean isLockTimeout() {
