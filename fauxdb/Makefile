@@ -9,7 +9,10 @@ JAVA_HOME := $(shell ../scripts/find_java_home)
 export JAVA_HOME PG_CONFIG
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never
 
-.PHONY: all check long suites bench clean help
+prefix ?= /usr/local
+sharedir := $(DESTDIR)$(prefix)/share/fauxdb
+
+.PHONY: all check long suites bench install uninstall deb demo clean help
 
 all: target/fauxdb.jar ## build FauxDB (default)
 
@@ -29,6 +32,25 @@ suites: all ## run a third-party test suite (SUITE=pymongo, mongoose or java)
 
 bench: all ## compare the speed with plain SQL; no other load may run
 	@$(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups=
+
+install: all ## install the command fauxdb (prefix=/usr/local, DESTDIR=DIR)
+	rm -rf '$(sharedir)/lib'
+	install -D -m 755 -t '$(sharedir)/bin' bin/fauxdb
+	install -D -m 644 -t '$(sharedir)/sql' sql/fauxdb.sql
+	install -D -m 644 -t '$(sharedir)/lib' target/lib/*.jar
+	install -m 644 target/fauxdb.jar '$(sharedir)/'
+	install -D -m 644 -t '$(DESTDIR)$(prefix)/share/man/man1' docs/fauxdb.1
+	install -d '$(DESTDIR)$(prefix)/bin'
+	ln -srf '$(sharedir)/bin/fauxdb' '$(DESTDIR)$(prefix)/bin/fauxdb'
+
+uninstall: ## undo install
+	rm -rf '$(sharedir)' '$(DESTDIR)$(prefix)/bin/fauxdb' '$(DESTDIR)$(prefix)/share/man/man1/fauxdb.1'
+
+deb: ## build the Debian package in target/deb
+	@scripts/build_deb
+
+demo: ## install what is missing, and show a document in a driver and in SQL
+	@scripts/demo
 
 clean: ## delete all build results
 	rm -rf target

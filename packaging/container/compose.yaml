@@ -9,6 +9,16 @@ x-member: &member
   environment: &environment
     POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-secret}
 
+# FauxDB, for MongoDB clients. It starts only with "--profile fauxdb". See fauxdb/docs/install.md.
+x-fauxdb: &fauxdb
+  image: fauxdb
+  profiles: [fauxdb]
+  restart: on-failure
+  init: true
+  environment:
+    <<: *environment
+    FAUXDB_PASSWORD: ${FAUXDB_PASSWORD:-secret}
+
 services:
   n1:
     <<: *member
@@ -37,6 +47,16 @@ services:
     restart: on-failure
     environment: *environment
     command: pooler --name pooler n1 n2 n3
+  # MongoDB clients connect to mongodb://f1,f2,f3/?replicaSet=pgraft.
+  f1:
+    <<: *fauxdb
+    command: n1 member=f1:27017 members=f1:27017,f2:27017,f3:27017
+  f2:
+    <<: *fauxdb
+    command: n2 member=f2:27017 members=f1:27017,f2:27017,f3:27017
+  f3:
+    <<: *fauxdb
+    command: n3 member=f3:27017 members=f1:27017,f2:27017,f3:27017
 
 volumes:
   n1:
