@@ -179,7 +179,9 @@ lint: ## check the scripts and the man pages
 		.ci/run tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh tests/pooler/pgbench packaging/container/entrypoint \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
 	shellcheck -x -a -P scripts scripts/pgraft_cluster
-	@for page in docs/man/*.1; do \
+	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
+		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*
+	@for page in docs/man/*.1 fauxdb/docs/*.1; do \
 		if command -v mandoc >/dev/null; then mandoc -Tlint -W warning $$page || exit 1; fi; \
 		if ! command -v man >/dev/null; then echo "$$page: not checked, because man is not installed"; continue; fi; \
 		echo "man --warnings $$page"; \

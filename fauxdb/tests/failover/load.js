@@ -1,0 +1,55 @@
+// The load of FailoverTest with mongoose; see Load.java. Arguments: URI, names of workers.
+const assert = require('node:assert');
+const mongoose = require('mongoose');
+
+const Order = mongoose.model('Order', new mongoose.Schema({ _id: String, worker: String }));
+const Payment = mongoose.model('Payment', new mongoose.Schema({ _id: String, worker: String }));
+const Counter = mongoose.model('Counter', new mongoose.Schema({ _id: String, orders: Number, tickets: Number, paid: Number }));
+
+let stopping = false;
+process.stdin.on('end', () => { stopping = true; }).resume();
+
+async function play(worker, number) {
+  const order = { _id: `${worker}-${number}`, worker };
+  let longest = 0;
+  for (const operation of [
+    () => Order.create(order),
+    () => Counter.updateOne({ _id: 'all' }, { $inc: { orders: 1 } }),
+    async () => assert.equal((await Counter.findOneAndUpdate({ _id: worker }, { $inc: { tickets: 1 } })).tickets, number - 1),
+    async () => assert.equal((await Order.findById(order._id)).worker, worker),
+    () => mongoose.connection.transaction(async session => {
+      await Payment.create([order], { session });
+      await Counter.updateOne({ _id: worker }, { $inc: { paid: 1 } }, { session });
+    }),
+  ]) {
+    const start = performance.now();
+    await operation();
+    longest = Math.max(longest, performance.now() - start);
+  }
+  console.log(`round ${worker} ${number} ${Math.round(longest)}`);
+}
+
+async function work(worker) {
+  try {
+    for (let number = 1; !stopping; number++) {
+      await play(worker, number);
+    }
+  } catch (error) {
+    console.log(`error ${worker} ${error}`);
+  }
+}
+
+async function main(uri, ...workers) {
+  await mongoose.connect(uri, { monitorCommands: true });
+  // The workaround in docs/failover.md. It matters only if the process of FauxDB fails: the driver retries just the first broken connection.
+  mongoose.connection.getClient().on('commandFailed', ({ commandName, failure }) => {
+    if (failure instanceof mongoose.mongo.MongoNetworkError) {
+      failure.addErrorLabel('RetryableWriteError');
+      if (commandName !== 'commitTransaction') failure.addErrorLabel('TransientTransactionError');
+    }
+  });
+  await Promise.all(workers.map(work));
+  await mongoose.disconnect();
+}
+
+main(...process.argv.slice(2));

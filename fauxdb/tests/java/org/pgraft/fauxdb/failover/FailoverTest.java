@@ -1,0 +1,147 @@
+package org.pgraft.fauxdb.failover;
+
+import static com.mongodb.client.model.Filters.eq;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.MongoNotPrimaryException;
+import com.mongodb.ReadPreference;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoCursor;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.bson.Document;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.pgraft.fauxdb.harness.Programs;
+
+/** What applications see when the primary of a pgraft cluster changes. */
+final class FailoverTest {
+  private enum Fault { KILL_POSTGRES, KILL_BOTH, SWITCHOVER, FREEZE_POSTGRES, FREEZE_BOTH }
+
+  private static Cluster cluster;
+
+  @BeforeAll
+  static void startCluster() throws IOException {
+    cluster = new Cluster();
+    cluster.start();
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    cluster.close();
+  }
+
+  @Test
+  void when_the_primary_is_killed_or_switched_then_applications_see_no_error_and_each_write_happens_once() throws IOException {
+    survive(List.of(Fault.KILL_POSTGRES, Fault.KILL_BOTH, Fault.SWITCHOVER));
+  }
+
+  @Test
+  @Tag("long")
+  void when_the_primary_changes_20_times_then_applications_see_no_error_and_each_write_happens_once() throws IOException {
+    survive(IntStream.range(0, 20).mapToObj(i -> Fault.values()[i % 3]).toList());
+  }
+
+  @Test
+  @Tag("long")
+  void when_the_primary_freezes_then_applications_continue_on_the_new_one() throws IOException {
+    survive(List.of(Fault.FREEZE_POSTGRES, Fault.FREEZE_BOTH));
+  }
+
+  @Test
+  void when_a_client_prefers_secondaries_then_a_standby_serves_its_reads_and_refuses_writes() {
+    try (MongoClient client = MongoClients.create(cluster.uri())) {
+      MongoCollection<Document> items = client.getDatabase("catalog").getCollection("items");
+      items.insertOne(new Document("_id", 1));
+      String primary = cluster.primary();
+      Programs.await("a secondary has the document", () -> {
+        try (MongoCursor<Document> cursor = items.withReadPreference(ReadPreference.secondary()).find(eq(1)).cursor()) {
+          assertNotEquals(cluster.address(primary), cursor.getServerAddress().toString());
+          return cursor.hasNext();
+        }
+      });
+
+      String standby = Cluster.NODES.stream().filter(node -> !node.equals(primary)).findFirst().orElseThrow();
+      try (MongoClient direct = MongoClients.create(cluster.directUri(standby))) {
+        assertEquals("NotWritablePrimary", assertThrows(MongoNotPrimaryException.class,
+            () -> direct.getDatabase("catalog").getCollection("items").insertOne(new Document("_id", 2))).getErrorCodeName());
+      }
+      assertEquals(1, items.countDocuments());
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void when_only_the_sessions_are_terminated_then_the_retry_succeeds_on_the_same_primary() throws IOException {
+    try (Load load = new Load(cluster.uri())) {
+      load.awaitProgress();
+      assertNotEquals("0", cluster.sql("primary", "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'fauxdb'"));
+      System.out.printf("sessions terminated, longest operation %d ms%n", load.awaitProgress());
+      load.verify();
+    }
+  }
+
+  private static void survive(List<Fault> faults) throws IOException {
+    try (Load load = new Load(cluster.uri()); MongoClient observer = MongoClients.create(cluster.uri())) {
+      cluster.awaitStandbys();
+      load.awaitProgress();
+      for (Fault fault : faults) {
+        long epoch = electionId(observer);
+        load.awaitProgress();
+        long longest = inject(fault, cluster.primary(), load);
+        cluster.awaitStandbys();
+        longest = Math.max(longest, load.awaitProgress());
+        assertTrue(electionId(observer) > epoch, "the election ID has increased");
+        assertEquals(cluster.epoch(), electionId(observer));
+        System.out.printf("%-15s epoch %d to %d, longest operation %d ms%n", fault, epoch, cluster.epoch(), longest);
+      }
+      System.out.printf("%d faults, %d operations, no errors%n", faults.size(), load.verify() * Load.OPERATIONS_PER_ROUND);
+    }
+  }
+
+  /** Causes the fault, waits until the applications continue, and repairs the node. Returns the longest time of an operation. */
+  private static long inject(Fault fault, String node, Load load) {
+    List<Long> processes = cluster.serverProcesses(node);
+    if (fault == Fault.KILL_BOTH || fault == Fault.FREEZE_BOTH) {
+      processes.add(cluster.instanceProcess(node));
+    }
+    switch (fault) {
+      case SWITCHOVER -> {
+        cluster.control("switchover");
+        return load.awaitProgress();
+      }
+      case KILL_POSTGRES, KILL_BOTH -> {
+        Cluster.signal("KILL", processes);
+        try {
+          return load.awaitProgress();
+        } finally {
+          cluster.control("start", node);
+          if (fault == Fault.KILL_BOTH) {
+            cluster.startInstance(node);
+          }
+        }
+      }
+      default -> {
+        Cluster.signal("STOP", processes);
+        try {
+          return load.awaitProgress();
+        } finally {
+          Cluster.signal("CONT", processes);
+        }
+      }
+    }
+  }
+
+  private static long electionId(MongoClient client) {
+    return ByteBuffer.wrap(client.getDatabase("admin").runCommand(new Document("hello", 1)).getObjectId("electionId").toByteArray()).getLong(4);
+  }
+}
