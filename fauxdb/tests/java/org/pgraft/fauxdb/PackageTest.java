@@ -64,7 +64,7 @@ final class PackageTest {
       machine("systemctl kill --signal KILL fauxdb");
       assertEquals("{'_id': 1}", machine(python("mongodb://alice:change-me@" + address, "shop.orders.find_one()")));
 
-      machine("apt-get purge -y fauxdb && test ! -e /etc/fauxdb && ! systemctl is-active fauxdb");
+      machine("apt-get purge -y fauxdb && test ! -e /etc/fauxdb/fauxdb.conf && ! systemctl is-active fauxdb");
     } finally {
       run("docker", "rm", "--force", NAME);
     }

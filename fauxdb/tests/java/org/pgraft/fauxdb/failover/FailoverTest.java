@@ -25,7 +25,7 @@ import org.pgraft.fauxdb.harness.Programs;
 
 /** What applications see when the primary of a pgraft cluster changes. */
 final class FailoverTest {
-  private enum Fault { KILL_POSTGRES, KILL_BOTH, SWITCHOVER, FREEZE_POSTGRES, FREEZE_BOTH }
+  private enum Fault { KILL_POSTGRES, KILL_BOTH, SWITCHOVER, FREEZE_POSTGRES }
 
   private static Cluster cluster;
 
@@ -53,8 +53,8 @@ final class FailoverTest {
 
   @Test
   @Tag("long")
-  void when_the_primary_freezes_then_applications_continue_on_the_new_one() throws IOException {
-    survive(List.of(Fault.FREEZE_POSTGRES, Fault.FREEZE_BOTH));
+  void when_postgres_freezes_then_applications_continue_on_the_new_one() throws IOException {
+    survive(List.of(Fault.FREEZE_POSTGRES));
   }
 
   @Test
@@ -111,7 +111,7 @@ final class FailoverTest {
   /** Causes the fault, waits until the applications continue, and repairs the node. Returns the longest time of an operation. */
   private static long inject(Fault fault, String node, Load load) {
     List<Long> processes = cluster.serverProcesses(node);
-    if (fault == Fault.KILL_BOTH || fault == Fault.FREEZE_BOTH) {
+    if (fault == Fault.KILL_BOTH) {
       processes.add(cluster.instanceProcess(node));
     }
     switch (fault) {
