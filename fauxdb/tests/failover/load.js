@@ -39,15 +39,19 @@ async function work(worker) {
   }
 }
 
-async function main(uri, ...workers) {
+// As in docs/failover.md: if the process of FauxDB fails, the driver retries just the first broken connection.
+async function connectWithWorkaround(uri) {
   await mongoose.connect(uri, { monitorCommands: true });
-  // The workaround in docs/failover.md. It matters only if the process of FauxDB fails: the driver retries just the first broken connection.
   mongoose.connection.getClient().on('commandFailed', ({ commandName, failure }) => {
     if (failure instanceof mongoose.mongo.MongoNetworkError) {
       failure.addErrorLabel('RetryableWriteError');
       if (commandName !== 'commitTransaction') failure.addErrorLabel('TransientTransactionError');
     }
   });
+}
+
+async function main(uri, ...workers) {
+  await (process.env.WORKAROUND === 'true' ? connectWithWorkaround(uri) : mongoose.connect(uri));
   await Promise.all(workers.map(work));
   await mongoose.disconnect();
 }

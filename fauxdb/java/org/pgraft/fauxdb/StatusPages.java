@@ -41,7 +41,8 @@ final class StatusPages {
     });
     http.createContext("/health", exchange -> {
       Status status = services.monitor().status();
-      reply(exchange, status.role() == Role.UNAVAILABLE ? 503 : 200, status.role().name().toLowerCase(Locale.ROOT) + (status.problem().isEmpty() ? "" : ": " + status.problem()) + "\n");
+      String reason = status.problem().isEmpty() ? "" : ": " + status.problem();
+      reply(exchange, status.role() == Role.UNAVAILABLE ? 503 : 200, status.role().name().toLowerCase(Locale.ROOT) + reason + "\n");
     });
     http.start();
   }

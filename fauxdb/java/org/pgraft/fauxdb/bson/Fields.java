@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.bson;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -40,7 +41,7 @@ public record Fields(String context, Document document) {
 
   public Object required(String name) {
     if (!document.containsKey(name)) {
-      throw new de.bwaldvogel.mongo.exception.MongoServerError(40414, "BSON field '" + context + "." + name + "' is missing but a required field");
+      throw new MongoServerError(40414, "BSON field '" + context + "." + name + "' is missing but a required field");
     }
     return document.get(name);
   }

@@ -13,11 +13,13 @@ import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.bson.MaxKey;
 import de.bwaldvogel.mongo.bson.MinKey;
 import de.bwaldvogel.mongo.bson.ObjectId;
+import de.bwaldvogel.mongo.exception.MongoServerException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -235,7 +237,7 @@ public final class Json {
         }
         default -> object;
       };
-    } catch (IllegalArgumentException | java.time.DateTimeException | de.bwaldvogel.mongo.exception.MongoServerException e) {
+    } catch (IllegalArgumentException | DateTimeException | MongoServerException e) {
       return object;
     }
   }

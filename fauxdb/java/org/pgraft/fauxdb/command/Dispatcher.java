@@ -37,10 +37,14 @@ public final class Dispatcher {
     if ((request.isHello() || request.name().equals("ping")) && !services.failPoints().isAnyActive()) {
       return Lane.IMMEDIATE;
     }
-    boolean continues = request.inTransaction() ? request.body().get("lsid") instanceof Document session && request.body().get("txnNumber") instanceof Long number
-        && services.transactions().isIdle(new WriteId(WriteId.session(client.user, session.get("id")), number))
+    boolean continues = request.inTransaction() ? hasIdleTransaction(client, request.body())
         : List.of("getMore", "killCursors", "endSessions").contains(request.name());
     return continues ? Lane.HAS_CONNECTION : Lane.NEEDS_CONNECTION;
+  }
+
+  private boolean hasIdleTransaction(Client client, Document body) {
+    return body.get("lsid") instanceof Document session && body.get("txnNumber") instanceof Long number
+        && services.transactions().isIdle(new WriteId(WriteId.session(client.user, session.get("id")), number));
   }
 
   /** Returns the reply, also for an error; null if a fail point closes the connection. */

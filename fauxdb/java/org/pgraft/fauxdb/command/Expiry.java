@@ -34,7 +34,8 @@ public final class Expiry {
         Collection collection = services.catalog().find(work, table.namespace());
         for (Index index : collection == null ? List.<Index>of() : collection.definition().indexes()) {
           if (index.specification().get("expireAfterSeconds") instanceof Integer seconds) {
-            collection.deleteAll(new Filter.And(List.of(index.partial(), new Filter.Range(index.keys().get(0).path(), false, false, now.minusSeconds(seconds)))));
+            collection.deleteAll(new Filter.And(List.of(index.partial(), new Filter.Range(index.keys().get(0).path(), false, false,
+                now.minusSeconds(seconds)))));
           }
         }
         work.commit(null);

@@ -40,7 +40,8 @@ public final class FailPoints {
     if (mode.equals("off")) {
       points.remove(name);
     } else {
-      points.put(name, new Point(new Fields("data", call.fields().document("data")), counts.count("skip", 0), counts.count("times", Long.MAX_VALUE), new AtomicLong()));
+      points.put(name, new Point(new Fields("data", call.fields().document("data")), counts.count("skip", 0), counts.count("times", Long.MAX_VALUE),
+          new AtomicLong()));
     }
     return new Document();
   }

@@ -19,7 +19,8 @@ final class Information {
 
   static Document hello(Call call) {
     Document request = call.request().body();
-    Document reply = call.services().hello().describe(!call.request().name().equals("hello"), call.client().localAddress).append("connectionId", (int) call.client().id);
+    Document reply = call.services().hello().describe(!call.request().name().equals("hello"), call.client().localAddress).append("connectionId",
+        (int) call.client().id);
     reply.putIfNotNull("helloOk", request.get("helloOk"));
     reply.putIfNotNull("saslSupportedMechs", request.containsKey("saslSupportedMechs") ? List.of(Login.MECHANISM) : null);
     return reply;
@@ -44,7 +45,8 @@ final class Information {
   }
 
   static Document getParameter(Call call) {
-    Document parameters = new Document("featureCompatibilityVersion", new Document("version", "5.0")).append("enableTestCommands", call.services().settings().testCommands())
+    Document parameters = new Document("featureCompatibilityVersion", new Document("version", "5.0")).append("enableTestCommands",
+        call.services().settings().testCommands())
         .append("authenticationMechanisms", List.of(Login.MECHANISM));
     if (!"*".equals(call.fields().get("getParameter"))) {
       parameters.keySet().retainAll(call.request().body().keySet());

@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,7 +28,7 @@ final class Listings {
     boolean nameOnly = call.fields().flag("nameOnly", false);
     Map<String, Long> sizes = new TreeMap<>();
     for (Catalog.Table table : Catalog.list(call.work(), null)) {
-      sizes.merge(table.namespace().database(), nameOnly ? 0 : java.util.Arrays.stream(Catalog.sizes(call.work(), table)).sum(), Long::sum);
+      sizes.merge(table.namespace().database(), nameOnly ? 0 : Arrays.stream(Catalog.sizes(call.work(), table)).sum(), Long::sum);
     }
     List<Document> databases = sizes.entrySet().stream().map(size -> nameOnly ? new Document("name", size.getKey())
         : new Document("name", size.getKey()).append("sizeOnDisk", size.getValue()).append("empty", false)).filter(filter(call)::matches).toList();

@@ -9,6 +9,7 @@ import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Mac;
@@ -82,7 +83,8 @@ record Login(String user, String nonce, String transcript, byte[] storedKey, byt
     // SCRAM-SHA-256$iterations:salt$stored key:server key
     String[] parts = secret != null ? secret.split("[$:]")
         : new String[] {"", "4096", base64(Arrays.copyOf(hmac(SALT_KEY, user), 16)), base64(random()), base64(random())};
-    String nonce = first.group(3) + base64(random());
+    // Node.js drivers up to 6.3 cut the nonce at a "=".
+    String nonce = first.group(3) + HexFormat.of().formatHex(random());
     String answer = "r=" + nonce + ",s=" + parts[2] + ",i=" + parts[1];
     call.client().login = new Login(user, nonce, first.group(1) + "," + answer, Base64.getDecoder().decode(parts[3]), Base64.getDecoder().decode(parts[4]),
         Boolean.TRUE.equals(call.fields().document("options").get("skipEmptyExchange")));

@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,8 @@ final class Reads {
 
   private static Query query(Call call, String filter, Variables variables) {
     Fields fields = call.fields();
-    long limit = fields.get("limit") instanceof Number number && call.request().name().equals("count") ? Math.abs(number.longValue()) : fields.count("limit", 0);
+    long limit = fields.get("limit") instanceof Number number && call.request().name().equals("count") ? Math.abs(number.longValue())
+        : fields.count("limit", 0);
     Query query = call.query(fields, filter, variables);
     return new Query(query.filter(), query.sort(), fields.count("skip", 0), limit <= 0 ? Query.NO_LIMIT : limit);
   }
@@ -85,7 +87,7 @@ final class Reads {
     }
     byte[] encoded = Bson.encode(new Document("values", values));
     if (encoded.length > Bson.MAX_SIZE) {
-      throw new de.bwaldvogel.mongo.exception.MongoServerError(17217, "distinct too big, 16mb cap");
+      throw new MongoServerError(17217, "distinct too big, 16mb cap");
     }
     return new Document("values", new ArrayList<>(values));
   }
@@ -164,11 +166,13 @@ final class Reads {
     Document plan = collection == null ? new Document("stage", "EOF") : collection.explain(collated ? Query.of(query.filter()) : query, analyze);
     plan.putIfNotNull("sortedInMemory", collated ? true : null);
     plan.putIfNotNull("stagesInMemory", pipeline == null ? null : pipeline.stagesInMemory());
-    Document reply = new Document("explainVersion", "1").append("queryPlanner", new Document("namespace", call.request().namespace().toString()).append("winningPlan", plan));
+    Document reply = new Document("explainVersion", "1").append("queryPlanner", new Document("namespace", call.request().namespace().toString())
+        .append("winningPlan", plan));
     if (analyze) {
       long start = System.nanoTime();
       long count = collection == null ? 0 : collection.count(query);
-      reply.put("executionStats", new Document("executionSuccess", true).append("nReturned", count).append("executionTimeMillis", (System.nanoTime() - start) / 1_000_000));
+      reply.put("executionStats", new Document("executionSuccess", true).append("nReturned", count).append("executionTimeMillis",
+          (System.nanoTime() - start) / 1_000_000));
     }
     return reply;
   }

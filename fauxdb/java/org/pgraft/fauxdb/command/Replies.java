@@ -65,7 +65,8 @@ public final class Replies {
     }
     // With this time, drivers mark the reads that must see their own writes. A secondary refuses those.
     BsonTimestamp time = new BsonTimestamp(Instant.now(), 1);
-    return reply.append("$clusterTime", new Document("clusterTime", time).append("signature", new Document("hash", new BinData(new byte[20])).append("keyId", 0L)))
+    return reply.append("$clusterTime", new Document("clusterTime", time).append("signature", new Document("hash", new BinData(new byte[20]))
+        .append("keyId", 0L)))
         .append("operationTime", time);
   }
 }

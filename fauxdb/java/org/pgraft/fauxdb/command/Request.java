@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.List;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Bson;
@@ -47,7 +48,7 @@ public record Request(Document body, Map<String, List<byte[]>> sequences) {
   List<byte[]> batch(String field) {
     List<byte[]> batch = sequences.containsKey(field) ? sequences.get(field) : fields().documents(field).stream().map(Bson::encode).toList();
     if (batch.isEmpty() || batch.size() > Hello.MAX_BATCH_SIZE) {
-      throw new de.bwaldvogel.mongo.exception.MongoServerError(16, "InvalidLength", "Write batch sizes must be between 1 and " + Hello.MAX_BATCH_SIZE);
+      throw new MongoServerError(16, "InvalidLength", "Write batch sizes must be between 1 and " + Hello.MAX_BATCH_SIZE);
     }
     return batch;
   }

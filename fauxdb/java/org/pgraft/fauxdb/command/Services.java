@@ -15,6 +15,7 @@ public record Services(Settings settings, Postgres postgres, Monitor monitor, He
     Postgres postgres = new Postgres(settings);
     Monitor monitor = new Monitor(postgres);
     Cursors cursors = new Cursors(settings.maxPostgresConnections());
-    return new Services(settings, postgres, monitor, new Hello(settings, monitor), new Catalog(), cursors, new Transactions(postgres, cursors), new FailPoints());
+    return new Services(settings, postgres, monitor, new Hello(settings, monitor), new Catalog(), cursors, new Transactions(postgres, cursors),
+        new FailPoints());
   }
 }

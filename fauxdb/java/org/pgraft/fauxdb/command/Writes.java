@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import de.bwaldvogel.mongo.exception.MongoServerException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,7 +80,7 @@ final class Writes {
 
   private static boolean isStatementError(RuntimeException e) {
     return e instanceof SqlFailure failure ? failure.isDocumentError()
-        : e instanceof MongoServerException && !(e instanceof de.bwaldvogel.mongo.exception.MongoServerError error && Code.MaxTimeMSExpired.is(error));
+        : e instanceof MongoServerException && !(e instanceof MongoServerError error && Code.MaxTimeMSExpired.is(error));
   }
 
   private Document reply() {

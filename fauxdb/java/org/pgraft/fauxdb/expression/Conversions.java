@@ -59,7 +59,8 @@ final class Conversions {
   }
 
   private static BigDecimal number(Object value) {
-    BigDecimal number = value instanceof String text && text.length() < 7000 ? new BigDecimal(text) : value instanceof Boolean flag ? BigDecimal.valueOf(flag ? 1 : 0)
+    BigDecimal number = value instanceof String text && text.length() < 7000 ? new BigDecimal(text) : value instanceof Boolean flag
+        ? BigDecimal.valueOf(flag ? 1 : 0)
         : Values.decimal(value instanceof Instant time ? (Number) time.toEpochMilli() : (Number) value);
     return number == null || Math.abs(number.scale()) > 7000 ? fail() : number;
   }

@@ -36,7 +36,8 @@ final class Dates {
   /** For each letter of a format, the number of digits and the part. */
   private static final Map<String, String> FORMATS = Map.ofEntries(Map.entry("Y", "4$year"), Map.entry("m", "2$month"), Map.entry("d", "2$dayOfMonth"),
       Map.entry("j", "3$dayOfYear"), Map.entry("w", "1$dayOfWeek"), Map.entry("U", "2$week"), Map.entry("H", "2$hour"), Map.entry("M", "2$minute"),
-      Map.entry("S", "2$second"), Map.entry("L", "3$millisecond"), Map.entry("u", "1$isoDayOfWeek"), Map.entry("V", "2$isoWeek"), Map.entry("G", "4$isoWeekYear"));
+      Map.entry("S", "2$second"), Map.entry("L", "3$millisecond"), Map.entry("u", "1$isoDayOfWeek"), Map.entry("V", "2$isoWeek"),
+          Map.entry("G", "4$isoWeekYear"));
   private static final Pattern SPECIFIER = Pattern.compile("%(.?)");
 
   private Dates() {}

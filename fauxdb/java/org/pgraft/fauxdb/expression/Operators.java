@@ -4,6 +4,7 @@ import de.bwaldvogel.mongo.backend.aggregation.ExpressionOperators;
 import de.bwaldvogel.mongo.bson.Decimal128;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -76,7 +77,8 @@ public final class Operators {
       return library("$range", values);
     });
     Stream.of("$arrayToObject", "$objectToArray", "$reverseArray").forEach(name -> nullable(name, 1, 1, values -> library(name, values)));
-    Stream.of("$size", "$anyElementTrue", "$allElementsTrue", "$concatArrays", "$indexOfArray", "$setEquals", "$setIsSubset", "$concat", "$strLenBytes", "$strLenCP",
+    Stream.of("$size", "$anyElementTrue", "$allElementsTrue", "$concatArrays", "$indexOfArray", "$setEquals", "$setIsSubset", "$concat",
+        "$strLenBytes", "$strLenCP",
         "$indexOfBytes", "$indexOfCP").forEach(name -> add(name, 0, ANY, values -> library(name, values)));
     Stream.of("$setUnion", "$setIntersection").forEach(name -> add(name, 0, ANY, values -> set(name, values)));
     nullable("$setDifference", 2, 2, values -> {
@@ -127,7 +129,7 @@ public final class Operators {
 
   /** Like {@link #nullable}, but a wrong type before the first null is an error. */
   private static void numeric(String name, int fewest, int most, Function<List<Object>, Object> function) {
-    add(name, fewest, most, values -> values.stream().dropWhile(value -> value instanceof Number || value instanceof java.time.Instant && name.equals("$add"))
+    add(name, fewest, most, values -> values.stream().dropWhile(value -> value instanceof Number || value instanceof Instant && name.equals("$add"))
         .limit(1).anyMatch(Operators::isNull) ? null : function.apply(values));
   }
 

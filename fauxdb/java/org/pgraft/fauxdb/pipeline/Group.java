@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.pipeline;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -137,7 +138,7 @@ final class Group implements Pipeline.Stage {
         }, () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]));
       }
       case "$push", "$addToSet" -> {
-        java.util.Collection<Object> values = operator.equals("$push") ? new ArrayList<>() : new TreeSet<>(context.variables().collation());
+        Collection<Object> values = operator.equals("$push") ? new ArrayList<>() : new TreeSet<>(context.variables().collation());
         yield new State(value -> {
           if (value != Values.MISSING && values.add(value)) {
             memory.keep(value);

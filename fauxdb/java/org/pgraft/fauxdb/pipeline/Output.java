@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.pipeline;
 
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,7 +68,7 @@ public final class Output {
       if (!path.equals(Path.ID) && List.of(Values.Rank.NULL, Values.Rank.ARRAY).contains(Values.rank(path.get(document)))) {
         throw new MongoServerError(51132, "$merge write error: 'on' field cannot be missing, null, undefined or an array");
       }
-      return FilterParser.in(path, path.get(document) == Values.MISSING ? List.of() : java.util.Collections.singletonList(path.get(document)));
+      return FilterParser.in(path, path.get(document) == Values.MISSING ? List.of() : Collections.singletonList(path.get(document)));
     }).toList());
     Object action = fields.has("whenMatched") ? fields.get("whenMatched") : "merge";
     Object change = action instanceof List ? action : switch (String.valueOf(action)) {

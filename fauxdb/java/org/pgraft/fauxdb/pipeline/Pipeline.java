@@ -127,7 +127,8 @@ public final class Pipeline {
         yield documents -> documents.limit(count);
       }
       case "$group" -> new Group(Fields.of(name, operand).document(), true, context);
-      case "$count" -> new Group(new Document("_id", null).append(new Fields(name, new Document(name, operand)).string(name), new Document("$sum", 1)), false, context);
+      case "$count" -> new Group(new Document("_id", null).append(new Fields(name, new Document(name, operand)).string(name),
+          new Document("$sum", 1)), false, context);
       case "$sortByCount" -> {
         Stage group = new Group(new Document("_id", operand).append("count", new Document("$sum", 1)), true, context);
         yield documents -> group.apply(documents).sorted(Sort.parse(new Document("count", -1)));

@@ -2,12 +2,14 @@ package org.pgraft.fauxdb.query;
 
 import de.bwaldvogel.mongo.backend.UpdateOperators;
 import de.bwaldvogel.mongo.backend.Utils;
+import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
@@ -34,7 +36,8 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
     List<Modifier> modifiers = new ArrayList<>();
     document.forEach((name, operand) -> {
       if ((operator.equals("$inc") || operator.equals("$mul")) && !(operand instanceof Number)) {
-        throw Code.TypeMismatch.error("Cannot " + (operator.equals("$inc") ? "increment" : "multiply") + " with non-numeric argument: " + new Document(name, operand).toString(true));
+        throw Code.TypeMismatch.error("Cannot " + (operator.equals("$inc") ? "increment" : "multiply") + " with non-numeric argument: "
+            + new Document(name, operand).toString(true));
       }
       if (operator.equals("$rename") && (!(operand instanceof String to) || (name + "." + to).matches("(?s).*\\.\\$(\\[.*|\\..*)?"))) {
         throw Code.BadValue.error("$rename needs two field names without positional operators: " + name);
@@ -108,7 +111,8 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
 
   private Object calculate(Object old, Path target) {
     if (!(old instanceof Number)) {
-      throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '" + target + "' has the type " + Values.type(old));
+      throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '" + target + "' has the type "
+          + Values.type(old));
     }
     Object result = operator.equals("$inc") ? Arithmetic.sum(old, operand) : Arithmetic.multiply(old, operand);
     if (isInteger(old) && isInteger(operand) && !isInteger(result)) {
@@ -148,7 +152,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
   }
 
   private List<Object> addToSet(List<Object> list, Object value) {
-    Set<Object> present = new java.util.TreeSet<>(variables.collation());
+    Set<Object> present = new TreeSet<>(variables.collation());
     present.addAll(list);
     boolean each = value instanceof Document document && document.containsKey("$each");
     for (Object element : each ? Fields.of(operator, value).allow(Set.of("$each")).list("$each") : Collections.singletonList(value)) {
@@ -161,7 +165,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
 
   private Predicate<Object> pulled() {
     Filter.ElemMatch match = FilterParser.elements(operand, variables);
-    if (match.onlyDocuments() || !(operand instanceof Document || operand instanceof de.bwaldvogel.mongo.bson.BsonRegularExpression)) {
+    if (match.onlyDocuments() || !(operand instanceof Document || operand instanceof BsonRegularExpression)) {
       return element -> !(match.onlyDocuments() && element instanceof List) && match.acceptsElement(element);
     }
     // Unlike in $elemMatch, operators look into an element that is an array.

@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.query;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,10 +27,10 @@ public record Path(List<String> steps) {
     Path path = of(dotted);
     for (String step : path.steps) {
       if (step.isEmpty()) {
-        throw new de.bwaldvogel.mongo.exception.MongoServerError(15998, "FieldPath field names may not be empty strings.");
+        throw new MongoServerError(15998, "FieldPath field names may not be empty strings.");
       }
       if (step.startsWith("$") && !isReferenceField(step)) {
-        throw new de.bwaldvogel.mongo.exception.MongoServerError(16410, "FieldPath field names may not start with '$', given '" + dotted + "'");
+        throw new MongoServerError(16410, "FieldPath field names may not start with '$', given '" + dotted + "'");
       }
     }
     return path;

@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.query;
 
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -82,7 +83,7 @@ final class Positions {
     for (int length = 1; length <= steps.size(); length++) {
       if (leaf.path().prefix(length).get(document) instanceof List<?> list && (length == steps.size() || Path.position(steps.get(length)) < 0)) {
         for (int i = 0; i < list.size(); i++) {
-          Object alone = java.util.Collections.singletonList(list.get(i));
+          Object alone = Collections.singletonList(list.get(i));
           for (int step = length - 1; step >= 0; step--) {
             alone = new Document(steps.get(step), alone);
           }

@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.query;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.pgraft.fauxdb.bson.Code;
@@ -57,6 +58,6 @@ public record Sort(List<Key> keys, Collation collation) implements Comparator<Do
       }
       return false;
     });
-    return values.isEmpty() ? null : java.util.Collections.min(values, key.descending ? collation.reversed() : collation);
+    return values.isEmpty() ? null : Collections.min(values, key.descending ? collation.reversed() : collation);
   }
 }

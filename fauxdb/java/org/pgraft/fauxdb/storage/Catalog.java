@@ -103,7 +103,8 @@ public final class Catalog {
     return work.query(Sql.concat("SELECT n.nspname, c.relname, d.description, pg_get_userbyid(c.relowner), c.oid", TABLES, condition), row -> {
       try {
         Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
-        return new Table(new Namespace(row.getString(1), comment.string("name", row.getString(2))), comment.document("options"), row.getString(4), row.getLong(5));
+        return new Table(new Namespace(row.getString(1), comment.string("name", row.getString(2))), comment.document("options"), row.getString(4),
+            row.getLong(5));
       } catch (MongoServerError e) {
         LoggerFactory.getLogger(Catalog.class).warn("ignoring the table with the OID {}: {}", row.getLong(5), e.getMessageWithoutErrorCode());
         return null;

@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.storage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.pgraft.fauxdb.bson.Values;
@@ -81,7 +82,7 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     return literals.test(field.path()) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
   }
 
-  private Condition in(FieldSql field, java.util.Set<Object> values) {
+  private Condition in(FieldSql field, Set<Object> values) {
     List<String> keys = values.stream().map(Keys::of).toList();
     Sql list = literals.test(field.path()) ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
         : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
@@ -117,7 +118,7 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     }
     FieldSql field = new FieldSql(matches.path());
     String end = start.substring(0, start.length() - 1) + (char) (start.charAt(start.length() - 1) + 1);
-    return new Condition(Sql.concat("(", between(field, start, end), " OR ", in(field, java.util.Set.of(matches.regex().source())).sql, ")"), false);
+    return new Condition(Sql.concat("(", between(field, start, end), " OR ", in(field, Set.of(matches.regex().source())).sql, ")"), false);
   }
 
   /** Each condition on an element is also true for some element of the array. */

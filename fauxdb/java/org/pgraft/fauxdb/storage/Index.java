@@ -148,7 +148,8 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     for (Sort.Key key : keys) {
       FieldSql field = new FieldSql(key.path());
       // PostgreSQL cannot keep the elements of arrays unique, so a unique index refuses arrays.
-      String method = unique ? "(fauxdb.reject_array(doc, " + Sql.literal(key.path().toString()) + "))" : "USING gin ((" + field.keys() + ")) WITH (fastupdate = off)";
+      String method = unique ? "(fauxdb.reject_array(doc, " + Sql.literal(key.path().toString()) + "))" : "USING gin ((" + field.keys()
+          + ")) WITH (fastupdate = off)";
       if (!field.isId()) {
         definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
       }
@@ -173,7 +174,8 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     }
     for (int i = 0; i < definitions.size(); i++) {
       // No collection has "$" in its name.
-      String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + (i < keys.size() && i + 1 < definitions.size() ? "$array" + i : "$" + i) + "$" + suffix);
+      String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + (i < keys.size() && i + 1 < definitions.size()
+          ? "$array" + i : "$" + i) + "$" + suffix);
       statements.add("CREATE " + definitions.get(i).formatted(name + " ON " + namespace.sql()));
       statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS " + Sql.literal(Catalog.MARK + Json.write(specification)));
     }

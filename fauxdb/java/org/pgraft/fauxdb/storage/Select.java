@@ -104,7 +104,8 @@ final class Select {
       StringBuilder keys = new StringBuilder();
       for (int i = 0; i < order.size(); i++) {
         Sort.Key key = order.get(i);
-        keys.append(", ").append(new FieldSql(key.path()).sortKey(shapes(branch).getOrDefault(key.path(), Shape.ANY), key.descending())).append(" AS s").append(i);
+        keys.append(", ").append(new FieldSql(key.path()).sortKey(shapes(branch).getOrDefault(key.path(), Shape.ANY), key.descending()))
+            .append(" AS s").append(i);
       }
       branches.add(Sql.concat("(SELECT key, xmin AS version, doc, bson", keys, " FROM ", collection.namespace().sql(), " WHERE ",
           conditions.get(branch).sql(), splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)), ")"));

@@ -21,7 +21,8 @@ public final class SpillFile implements AutoCloseable {
 
   public SpillFile() {
     try {
-      channel = FileChannel.open(Files.createTempFile("fauxdb", ".bson"), StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE);
+      channel = FileChannel.open(Files.createTempFile("fauxdb", ".bson"), StandardOpenOption.READ, StandardOpenOption.WRITE,
+          StandardOpenOption.DELETE_ON_CLOSE);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -145,7 +146,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
       // A client that has given up waiting must not be surprised by a late write.
       Document reply = complete.expectsReply() && !context.channel().isActive() ? null : server.dispatcher.execute(client, request);
       encoded = reply == null ? null : Bson.encode(reply);
-      if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply() && request.body().get("maxAwaitTimeMS") instanceof Number && reply.containsKey("topologyVersion")) {
+      if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply()
+          && request.body().get("maxAwaitTimeMS") instanceof Number && reply.containsKey("topologyVersion")) {
         next = new Request(new Document(request.body()).append("topologyVersion", reply.get("topologyVersion")), request.sequences());
       }
     } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
@@ -164,8 +166,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void send(Message complete, int responseTo, byte[] reply, Request next) {
     if (reply != null && !complete.expectsReply()) {
       finish();
-    } else if (reply == null || !server.replies.reserve(this, reply.length)) {
-      close(reply == null ? "the command has no reply" : "too many large replies are waiting for their clients");
+    } else if (reply == null) {
+      context.close();
+      finish();
+    } else if (!server.replies.reserve(this, reply.length)) {
+      close("too many large replies are waiting for their clients");
       finish();
     } else {
       int id = ++lastId;
@@ -217,7 +222,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
-    if (cause instanceof java.io.IOException) {
+    if (cause instanceof IOException) {
       context.close();
     } else {
       close(cause.toString());

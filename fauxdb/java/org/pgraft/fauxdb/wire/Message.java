@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.wire;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -16,7 +17,7 @@ import org.pgraft.fauxdb.command.Request;
 import org.pgraft.fauxdb.replica.Hello;
 
 /**
- * A message of a client, as in "MongoDB Wire Protocol": OP_MSG, or the OP_QUERY with which drivers say hello. The header is valid;
+ * A message of a client, as in "MongoDB Wire Protocol": OP_MSG, or the OP_QUERY with which drivers say hello and log in. The header is valid;
  * the rest is not checked until {@link #parse}.
  */
 record Message(byte[] bytes) {
@@ -73,7 +74,7 @@ record Message(byte[] bytes) {
     ByteBuffer buffer = buffer().position(HEADER + 4);
     try {
       return isQuery() ? parseQuery(buffer) : parseSections(buffer);
-    } catch (java.nio.BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
+    } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
       throw Code.InvalidBSON.error("message is truncated or has a wrong length");
     }
   }
@@ -82,8 +83,8 @@ record Message(byte[] bytes) {
     String namespace = name(buffer);
     Document body = Bson.decode(document(buffer.position(buffer.position() + 8)));
     Request request = new Request(body.get("$query") instanceof Document wrapped ? wrapped : body, Map.of());
-    if (!namespace.endsWith(".$cmd") || !request.isHello()) {
-      throw Code.UnsupportedOpQueryCommand.error("FauxDB supports OP_QUERY only for hello; the driver may need an upgrade");
+    if (!namespace.endsWith(".$cmd") || !request.isHello() && !request.name().startsWith("sasl")) {
+      throw Code.UnsupportedOpQueryCommand.error("FauxDB supports OP_QUERY only for hello and the login; the driver may need an upgrade");
     }
     return request;
   }

@@ -12,7 +12,6 @@ import com.mongodb.client.model.Updates;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -74,7 +73,8 @@ final class BenchmarkTest {
   }
 
   private void table(String name) {
-    postgres.sql("CREATE TABLE " + name + " (doc jsonb NOT NULL); CREATE UNIQUE INDEX ON " + name + " ((doc->'_id')); CREATE INDEX ON " + name + " ((doc->'n'))");
+    postgres.sql("CREATE TABLE " + name + " (doc jsonb NOT NULL); CREATE UNIQUE INDEX ON " + name + " ((doc->'_id')); CREATE INDEX ON " + name
+        + " ((doc->'n'))");
   }
 
   private void sql(int connection, String sql, Object value) {
@@ -115,7 +115,8 @@ final class BenchmarkTest {
     run(first, clients, ROUND_NANOS);
     run(second, clients, (clients == 1 ? 1 : 12) * ROUND_NANOS);
     List<List<Result>> rounds = Stream.generate(() -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS))).limit(ROUNDS).toList();
-    return IntStream.of(0, 1).mapToObj(side -> rounds.stream().map(round -> round.get(side)).sorted(Comparator.comparingDouble(Result::rate)).toList().get(ROUNDS / 2)).toList();
+    return IntStream.of(0, 1).mapToObj(side -> rounds.stream().map(round -> round.get(side)).sorted(Comparator.comparingDouble(Result::rate))
+        .toList().get(ROUNDS / 2)).toList();
   }
 
   private void compare(String name, IntConsumer plain, IntConsumer driver) {
@@ -155,7 +156,8 @@ final class BenchmarkTest {
       compare("find", c -> sql(c, "SELECT doc FROM items WHERE doc->'n' = to_jsonb(?)", any(SMALL)), c -> items.find(Filters.eq("n", any(SMALL))).first());
       compare("update", c -> sql(c, "UPDATE items SET doc = jsonb_set(doc, '{visits}', to_jsonb((doc->'visits')::int + 1)) WHERE doc->'_id' = to_jsonb(?)", any(SMALL)),
           c -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
-      compare("insert", c -> sql(c, "INSERT INTO items VALUES (?::jsonb)", document(next.getAndIncrement()).toJson()), c -> items.insertOne(document(next.getAndIncrement())));
+      compare("insert", c -> sql(c, "INSERT INTO items VALUES (?::jsonb)", document(next.getAndIncrement()).toJson()), c ->
+          items.insertOne(document(next.getAndIncrement())));
       measureMemory();
       measureSizes();
     }

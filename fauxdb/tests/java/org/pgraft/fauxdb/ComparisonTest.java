@@ -40,7 +40,8 @@ final class ComparisonTest extends WithServer {
   private final long seed = Long.getLong("seed", 1);
   private final Examples examples = new Examples(seed);
   private final MongoClient mongodb = MongoClients.create(System.getenv("MONGODB_URI"));
-  private final MongoCollection<BsonDocument> original = mongodb.getDatabase("fauxdb_comparison").getCollection("items" + System.nanoTime(), BsonDocument.class);
+  private final MongoCollection<BsonDocument> original = mongodb.getDatabase("fauxdb_comparison").getCollection("items" + System.nanoTime(),
+      BsonDocument.class);
   private final List<String> differences = new ArrayList<>();
   private int compared;
 
@@ -88,7 +89,8 @@ final class ComparisonTest extends WithServer {
       BsonDocument filter = examples.filter();
       String expected = compare(filter.toJson(SHELL), collection -> ids(collection, filter, json("{_id: 1}")));
       try {
-        libraryDiffers += expected.equals(stored.stream().filter(document -> new DefaultQueryMatcher().matches(Examples.convert(document), Examples.convert(filter)))
+        libraryDiffers += expected.equals(stored.stream().filter(document -> new DefaultQueryMatcher().matches(Examples.convert(document),
+            Examples.convert(filter)))
             .map(document -> document.getInt32("_id").getValue()).toList().toString()) ? 0 : 1;
       } catch (RuntimeException e) {
         libraryDiffers += expected.equals("error") ? 0 : 1;

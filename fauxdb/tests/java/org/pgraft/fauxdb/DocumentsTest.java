@@ -50,7 +50,8 @@ final class DocumentsTest extends WithServer {
   @Test
   void sql_reads_joins_and_changes_documents() {
     items.insertOne(json("{_id: 1, name: 'tea', price: 2.0, at: ISODate('2024-01-01T00:00:00Z'), maker: ObjectId('000000000000000000000001')}"));
-    assertEquals(List.of("tea: hot"), POSTGRES.sql("SELECT name || ': ' || note FROM " + table + " JOIN (VALUES ('tea', 'hot')) n(name, note) ON name = doc->>'name'"));
+    assertEquals(List.of("tea: hot"), POSTGRES.sql("SELECT name || ': ' || note FROM " + table
+        + " JOIN (VALUES ('tea', 'hot')) n(name, note) ON name = doc->>'name'"));
 
     POSTGRES.sql("UPDATE " + table + " SET doc = doc || '{\"name\": \"green tea\"}'");
     assertEquals(json("{_id: 1, name: 'green tea', price: 2.0, at: ISODate('2024-01-01T00:00:00Z'), maker: ObjectId('000000000000000000000001')}"),
@@ -108,7 +109,8 @@ final class DocumentsTest extends WithServer {
 
   @Test
   void a_pipeline_groups_joins_and_writes_its_result() {
-    items.insertMany(documents("{_id: 1, shop: 'a', price: NumberDecimal('0.10')}", "{_id: 2, shop: 'a', price: NumberDecimal('0.20')}", "{_id: 3, shop: 'b'}"));
+    items.insertMany(documents("{_id: 1, shop: 'a', price: NumberDecimal('0.10')}", "{_id: 2, shop: 'a', price: NumberDecimal('0.20')}",
+        "{_id: 3, shop: 'b'}"));
     database.getCollection("shops", BsonDocument.class).insertOne(json("{_id: 'a', since: ISODate('2024-02-29T00:00:00Z'), note: '$5'}"));
     items.aggregate(pipeline("""
         {$match: {price: {$gt: 0}}}, {$group: {_id: '$shop', mean: {$avg: '$price'}}}, {$lookup: {from: 'shops', localField: '_id', foreignField: '_id', as: 's'}},

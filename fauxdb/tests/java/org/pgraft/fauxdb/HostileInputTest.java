@@ -90,7 +90,8 @@ final class HostileInputTest extends WithServer {
       Random random = new Random(1);
       for (int i = 0; i < 3000; i++) {
         byte[] corrupted = valid.clone();
-        random.ints(1 + i % 3, 20, valid.length).forEach(at -> corrupted[at] = (byte) (random.nextBoolean() ? random.nextInt() : 127 + random.nextInt(2) * 128));
+        random.ints(1 + i % 3, 20, valid.length).forEach(at -> corrupted[at] = (byte) (random.nextBoolean() ? random.nextInt() : 127
+            + random.nextInt(2) * 128));
         socket.getOutputStream().write(corrupted);
         assertTrue(reply(socket).containsKey("ok"));
       }

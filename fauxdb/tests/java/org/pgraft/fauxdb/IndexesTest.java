@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.mongodb.ExplainVerbosity;
 import com.mongodb.client.model.IndexOptions;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -34,7 +35,8 @@ final class IndexesTest extends WithServer {
     items.createIndex(json("{code: 1}"), new IndexOptions().partialFilterExpression(json("{open: true}")));
 
     for (String filter : List.of("{_id: 7}", "{_id: {$gt: 2990}}", "{n: 7}", "{n: {$in: [1, 2]}}", "{n: {$gte: 10, $lt: 20}}", "{'owner.name': 'u7'}",
-        "{'owner.name': /^u299/}", "{tags: 't7'}", "{'lines.sku': 7}", "{lines: {$elemMatch: {sku: 7}}}", "{$or: [{n: 7}, {tags: 't8'}]}", "{code: 7, open: true}",
+        "{'owner.name': /^u299/}", "{tags: 't7'}", "{'lines.sku': 7}", "{lines: {$elemMatch: {sku: 7}}}", "{$or: [{n: 7}, {tags: 't8'}]}",
+            "{code: 7, open: true}",
         "{n: {$exists: false}}")) {
       assertTrue(rowsRead(filter, "{}", 0) <= 20, filter + " " + items.find(json(filter)).explain().toJson());
     }
@@ -73,7 +75,7 @@ final class IndexesTest extends WithServer {
   @Test
   void a_string_that_is_too_long_for_a_btree_is_still_unique_and_found() {
     items.createIndex(json("{text: 1}"), new IndexOptions().unique(true));
-    String start = new java.util.Random(1).ints(20_000, 'a', 'z').collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append).toString();
+    String start = new Random(1).ints(20_000, 'a', 'z').collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append).toString();
     items.insertMany(documents("{_id: 1, text: '" + start + "1'}", "{_id: 2, text: '" + start + "2'}"));
     assertEquals(11000, code(() -> items.insertOne(json("{text: '" + start + "2'}"))));
     assertEquals(documents("{_id: 2}"), all(items.find(json("{text: {$gt: '" + start + "1'}}")).projection(json("{_id: 1}"))));

@@ -11,9 +11,11 @@ import com.mongodb.client.MongoCursor;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.Test;
 import org.pgraft.fauxdb.harness.Programs;
@@ -51,7 +53,8 @@ final class SessionsTest extends WithServer {
       items.find(session).first();
       items.updateOne(json("{}"), json("{$set: {n: 1}}"));
       assertEquals(json("{_id: 1, n: 0}"), items.find(session).first());
-      assertTrue(assertThrows(MongoException.class, () -> items.updateOne(session, json("{}"), json("{$set: {n: 2}}"))).hasErrorLabel("TransientTransactionError"));
+      assertTrue(assertThrows(MongoException.class, () -> items.updateOne(session, json("{}"), json("{$set: {n: 2}}")))
+          .hasErrorLabel("TransientTransactionError"));
       assertEquals(251, code(session::commitTransaction));
     }
   }
@@ -93,7 +96,7 @@ final class SessionsTest extends WithServer {
     items.deleteMany(json("{_id: {$gt: 300}}"));
     items.drop();
     for (MongoCursor<BsonDocument> cursor : cursors) {
-      assertEquals(stored, java.util.stream.Stream.generate(cursor::tryNext).takeWhile(java.util.Objects::nonNull).toList());
+      assertEquals(stored, Stream.generate(cursor::tryNext).takeWhile(Objects::nonNull).toList());
     }
   }
 

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +20,7 @@ import java.security.cert.CertificateFactory;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.bson.BsonBinary;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -110,6 +112,13 @@ final class UsersTest extends WithServer {
       assertThrows(MongoTimeoutException.class, () -> items(plain).find().first());
     }
     assertTrue(server.log().contains("authentication failed for user \"alice\""), server.log());
+  }
+
+  @Test
+  void the_nonce_of_the_server_has_no_equals_sign_at_which_older_node_drivers_cut_it() {
+    BsonDocument start = json("{saslStart: 1, mechanism: 'SCRAM-SHA-256'}").append("payload", new BsonBinary("n,,n=alice,r=abc".getBytes(US_ASCII)));
+    String answer = new String(database.runCommand(start, BsonDocument.class).getBinary("payload").getData(), US_ASCII);
+    assertTrue(answer.matches("r=abc[^=,]+,s=.*"), answer);
   }
 
   @Test

@@ -14,6 +14,7 @@ import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.bson.Document;
@@ -48,7 +49,13 @@ final class FailoverTest {
   @Test
   @Tag("long")
   void when_the_primary_changes_20_times_then_applications_see_no_error_and_each_write_happens_once() throws IOException {
-    survive(IntStream.range(0, 20).mapToObj(i -> Fault.values()[i % 3]).toList());
+    survive(IntStream.range(0, 20).mapToObj(i -> i % 4 == 3 ? Fault.SWITCHOVER : Fault.KILL_POSTGRES).toList());
+  }
+
+  @Test
+  @Tag("long")
+  void when_fauxdb_fails_together_with_the_primary_then_each_write_happens_once() throws IOException {
+    survive(Collections.nCopies(7, Fault.KILL_BOTH));
   }
 
   @Test
@@ -82,7 +89,7 @@ final class FailoverTest {
   @Test
   @Tag("long")
   void when_only_the_sessions_are_terminated_then_the_retry_succeeds_on_the_same_primary() throws IOException {
-    try (Load load = new Load(cluster.uri())) {
+    try (Load load = new Load(cluster.uri(), false)) {
       load.awaitProgress();
       assertNotEquals("0", cluster.sql("primary", "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'fauxdb'"));
       System.out.printf("sessions terminated, longest operation %d ms%n", load.awaitProgress());
@@ -91,7 +98,7 @@ final class FailoverTest {
   }
 
   private static void survive(List<Fault> faults) throws IOException {
-    try (Load load = new Load(cluster.uri()); MongoClient observer = MongoClients.create(cluster.uri())) {
+    try (Load load = new Load(cluster.uri(), faults.contains(Fault.KILL_BOTH)); MongoClient observer = MongoClients.create(cluster.uri())) {
       cluster.awaitStandbys();
       load.awaitProgress();
       for (Fault fault : faults) {

@@ -22,7 +22,7 @@ import org.bson.Document;
 import org.pgraft.fauxdb.harness.Programs;
 
 /**
- * Applications with three drivers and their default settings, except for one workaround in load.js. They never repeat an operation
+ * Applications with three drivers and their default settings. They never repeat an operation
  * themselves. A round of a worker is an insert, an increment of a counter that all share, findOneAndUpdate, a read, and a transaction
  * with two writes.
  *
@@ -45,7 +45,8 @@ final class Load implements AutoCloseable {
   private final MongoCollection<Document> counters;
   private volatile boolean stopping;
 
-  Load(String uri) throws IOException {
+  /** @param workaround whether mongoose gets the listener that it needs if the process of FauxDB fails */
+  Load(String uri, boolean workaround) throws IOException {
     Path node = Path.of("target/mongoose-" + MONGOOSE).toAbsolutePath();
     if (!Files.exists(node.resolve("package.json"))) {
       Programs.run(List.of("npm", "install", "--prefix", Files.createDirectories(node).toString(), "--ignore-scripts", "--no-audit", "mongoose@" + MONGOOSE));
@@ -61,7 +62,7 @@ final class Load implements AutoCloseable {
       counters.insertOne(new Document("_id", worker).append("tickets", 0).append("paid", 0));
       rounds.put(worker, 0);
     }
-    start("env", "NODE_PATH=" + node.resolve("node_modules"), "node", "tests/failover/load.js", uri, "node1", "node2");
+    start("env", "WORKAROUND=" + workaround, "NODE_PATH=" + node.resolve("node_modules"), "node", "tests/failover/load.js", uri, "node1", "node2");
     start("/usr/bin/python3", "tests/failover/load.py", uri, "python1", "python2");
     start(() -> work("java1"));
     start(() -> work("java2"));

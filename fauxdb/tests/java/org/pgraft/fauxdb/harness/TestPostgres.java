@@ -30,7 +30,8 @@ public final class TestPostgres implements AutoCloseable {
         Programs.run(List.of("chown", "postgres", directory.toString()));
       }
       // The collation of the database must not matter, so the tests use one that differs from C.
-      program("initdb", "-D", directory + "/data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync", "--locale=C", "--locale-provider=icu", "--icu-locale=en");
+      program("initdb", "-D", directory + "/data", "-U", "postgres", "-A", "trust", "-E", "UTF8", "--no-sync", "--locale=C",
+          "--locale-provider=icu", "--icu-locale=en");
       start();
       program("psql", "-X", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres", "-c", "CREATE ROLE fauxdb LOGIN NOINHERIT", "-c", "CREATE DATABASE fauxdb",
           "-c", "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
