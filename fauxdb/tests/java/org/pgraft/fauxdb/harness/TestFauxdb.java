@@ -48,8 +48,9 @@ public final class TestFauxdb implements AutoCloseable {
     return "mongodb://127.0.0.1:" + port + "/";
   }
 
+  /** Without the name of the replica set, the Java driver would send writes to a single host even if it is not the primary. */
   public MongoClient connect() {
-    return MongoClients.create(uri());
+    return MongoClients.create(uri() + "?replicaSet=pgraft");
   }
 
   public long residentMegabytes() {
