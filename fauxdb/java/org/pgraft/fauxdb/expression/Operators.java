@@ -87,7 +87,12 @@ public final class Operators {
     });
     add("$mergeObjects", 0, ANY, Operators::merge);
 
-    nullable("$split", 2, 2, values -> library("$split", values));
+    nullable("$split", 2, 2, values -> {
+      if ("".equals(values.get(1))) {
+        throw Code.BadValue.error("$split requires a non-empty separator");
+      }
+      return library("$split", values);
+    });
     Stream.of("$substr", "$substrBytes", "$substrCP").forEach(name -> add(name, 3, 3, values -> Strings.substring(name.endsWith("CP"), values)));
     add("$toLower", 1, 1, values -> Strings.changeCase(values.get(0), false));
     add("$toUpper", 1, 1, values -> Strings.changeCase(values.get(0), true));
