@@ -58,8 +58,8 @@ public final class Monitor {
   }
 
   /**
-   * Checks with a new connection, because a command has lost its own. A driver retries only once, so it must not be told that this
-   * instance is still the primary while the server is shutting down.
+   * Checks with a new connection, because a command has lost its own. A driver retries only once, so this instance must not report
+   * itself as the primary while the server is shutting down.
    */
   public void verify() {
     long lostNanos = System.nanoTime();

@@ -94,7 +94,7 @@ public final class Catalog {
         " AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE') ORDER BY 1, 2"));
   }
 
-  /** The collections with a TTL index, whoever owns them. */
+  /** The collections of all owners that have a TTL index. */
   public static List<Table> withTtl(Work work) {
     return tables(work, Sql.of(" AND c.oid IN (SELECT indrelid FROM pg_index WHERE obj_description(indexrelid, 'pg_class') LIKE '%\"expireAfterSeconds\"%')"));
   }

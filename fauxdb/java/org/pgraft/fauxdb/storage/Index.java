@@ -154,7 +154,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
       }
     }
-    // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete, because only then it uses their statistics.
+    // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete: it ignores the statistics of partial indexes.
     FieldSql first = new FieldSql(keys.get(0).path());
     String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
     // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.

@@ -143,7 +143,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     byte[] encoded = null;
     Request next = null;
     try {
-      // A client that has given up waiting must not be surprised by a late write.
+      // Skip the command if its client has disconnected. A late write could undo a newer one.
       Document reply = complete.expectsReply() && !context.channel().isActive() ? null : server.dispatcher.execute(client, request);
       encoded = reply == null ? null : Bson.encode(reply);
       if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply()

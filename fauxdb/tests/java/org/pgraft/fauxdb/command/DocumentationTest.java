@@ -52,6 +52,9 @@ final class DocumentationTest {
   @Test
   void each_package_uses_only_those_below_it() throws IOException {
     List<String> layers = found("(?m)^\\| `([a-z]+)` \\|", Path.of("docs/architecture.md"));
+    try (Stream<Path> entries = Files.list(Path.of("java/org/pgraft/fauxdb"))) {
+      assertEquals(entries.filter(Files::isDirectory).map(entry -> entry.getFileName().toString()).sorted().toList(), layers.stream().sorted().toList());
+    }
     for (String layer : layers) {
       for (Path source : files("java/org/pgraft/fauxdb/" + layer, ".java")) {
         for (String used : found("org\\.pgraft\\.fauxdb\\.([a-z]+)", source)) {
