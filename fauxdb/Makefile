@@ -36,7 +36,7 @@ bench: all ## compare the speed with plain SQL; no other load may run
 install: all ## install the command fauxdb (prefix=/usr/local, DESTDIR=DIR)
 	rm -rf '$(sharedir)/lib'
 	install -D -m 755 -t '$(sharedir)/bin' bin/fauxdb
-	install -D -m 644 -t '$(sharedir)/sql' sql/fauxdb.sql
+	install -D -m 644 -t '$(sharedir)/sql' sql/*.sql
 	install -D -m 644 -t '$(sharedir)/lib' target/lib/*.jar
 	install -m 644 target/fauxdb.jar '$(sharedir)/'
 	install -D -m 644 -t '$(DESTDIR)$(prefix)/share/man/man1' docs/fauxdb.1

@@ -208,6 +208,54 @@ END
 $$;
 COMMENT ON FUNCTION fauxdb.reject_array(jsonb, text) IS 'raise the error FX002 for an array in a unique index';
 
+/* ---------- projections ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.int32(bytes bytea, start int) RETURNS int
+LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
+RETURN get_byte(bytes, start) | (get_byte(bytes, start + 1) << 8) | (get_byte(bytes, start + 2) << 16) | (get_byte(bytes, start + 3) << 24);
+COMMENT ON FUNCTION fauxdb.int32(bytea, int) IS 'the little-endian number at an offset';
+
+CREATE OR REPLACE FUNCTION fauxdb.string_end(bytes bytea, start int) RETURNS int
+LANGUAGE sql IMMUTABLE PARALLEL SAFE
+-- substr() copies, so it first takes only what most names need.
+RETURN start + coalesce(nullif(position('\x00'::bytea IN substr(bytes, start + 1, 256)), 0), position('\x00'::bytea IN substr(bytes, start + 1)));
+COMMENT ON FUNCTION fauxdb.string_end(bytea, int) IS 'the offset after the NUL that ends the string at an offset';
+
+CREATE OR REPLACE FUNCTION fauxdb.project(bson bytea, names bytea[], keep boolean) RETURNS bytea
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+DECLARE
+    -- A copy, so that a compressed value is unpacked only once.
+    bytes bytea := bson || ''::bytea;
+    fields bytea[] := '{}';
+    field int := 4;
+    kind int;
+    value int;
+    size int;
+BEGIN
+    LOOP
+        kind := get_byte(bytes, field);
+        EXIT WHEN kind = 0 OR keep AND cardinality(fields) = cardinality(names);
+        value := fauxdb.string_end(bytes, field + 1);
+        -- The types are those of the BSON specification, version 1.1.
+        size := CASE WHEN kind IN (2, 13, 14) THEN fauxdb.int32(bytes, value) + 4 WHEN kind IN (3, 4, 15) THEN fauxdb.int32(bytes, value)
+                     WHEN kind IN (1, 9, 17, 18) THEN 8 WHEN kind = 16 THEN 4 WHEN kind = 7 THEN 12 WHEN kind = 8 THEN 1 WHEN kind = 19 THEN 16
+                     WHEN kind IN (6, 10, 127, 255) THEN 0 WHEN kind = 5 THEN fauxdb.int32(bytes, value) + 5
+                     WHEN kind = 12 THEN fauxdb.int32(bytes, value) + 16
+                     WHEN kind = 11 THEN fauxdb.string_end(bytes, fauxdb.string_end(bytes, value)) - value ELSE -1 END;
+        IF size < 0 THEN
+            RAISE 'invalid BSON at offset %', field USING ERRCODE = 'invalid_binary_representation';
+        ELSIF (substr(bytes, field + 2, value - field - 2) = ANY (names)) = keep THEN
+            fields := array_append(fields, substr(bytes, field + 1, value + size - field));
+        END IF;
+        field := value + size;
+    END LOOP;
+    bytes := CASE WHEN cardinality(fields) > 1 THEN (SELECT string_agg(f, '') FROM unnest(fields) f) ELSE coalesce(fields[1], '') END;
+    size := length(bytes) + 5;
+    RETURN set_byte(set_byte(set_byte(set_byte('\x00000000', 0, size), 1, size >> 8), 2, size >> 16), 3, size >> 24) || bytes || '\x00'::bytea;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.project(bytea, bytea[], boolean) IS 'a BSON document with only the named top-level fields, or without them';
+
 /* ---------- changes by SQL ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.discard_bson() RETURNS trigger

@@ -1,11 +1,12 @@
-// The load of FailoverTest with mongoose; see Load.java. Arguments: URI, names of workers.
+// The load of FailoverTest with mongoose; see Load.java. Arguments: URI, resume token, names of workers.
 const assert = require('node:assert');
 const mongoose = require('mongoose');
 
-const Order = mongoose.model('Order', new mongoose.Schema({ _id: String, worker: String }));
+const Order = mongoose.model('Order', new mongoose.Schema({ _id: String, worker: String, last: Boolean }));
 const Payment = mongoose.model('Payment', new mongoose.Schema({ _id: String, worker: String }));
 const Counter = mongoose.model('Counter', new mongoose.Schema({ _id: String, orders: Number, tickets: Number, paid: Number }));
 
+const ALL_WORKERS = 6;
 let stopping = false;
 process.stdin.on('end', () => { stopping = true; }).resume();
 
@@ -31,12 +32,23 @@ async function play(worker, number) {
 
 async function work(worker) {
   try {
-    for (let number = 1; !stopping; number++) {
-      await play(worker, number);
+    let number = 1;
+    while (!stopping) {
+      await play(worker, number++);
     }
+    await Order.create({ _id: `${worker}-${number}`, last: true });
   } catch (error) {
     console.log(`error ${worker} ${error}`);
   }
+}
+
+function watch(token) {
+  const stream = Order.watch([], { resumeAfter: { _data: token } });
+  let finished = 0;
+  return new Promise(resolve => stream.on('error', error => console.log(`error in the stream of node ${error}`)).on('change', ({ fullDocument }) => {
+    console.log(`event node ${fullDocument._id}`);
+    if (fullDocument.last && ++finished === ALL_WORKERS) resolve(stream.close());
+  }));
 }
 
 // As in docs/failover.md: if the process of FauxDB fails, the driver retries just the first broken connection.
@@ -50,9 +62,9 @@ async function connectWithWorkaround(uri) {
   });
 }
 
-async function main(uri, ...workers) {
+async function main(uri, token, ...workers) {
   await (process.env.WORKAROUND === 'true' ? connectWithWorkaround(uri) : mongoose.connect(uri));
-  await Promise.all(workers.map(work));
+  await Promise.all([watch(token), ...workers.map(work)]);
   await mongoose.disconnect();
 }
 

@@ -1,4 +1,4 @@
-"""The load of FailoverTest with pymongo; see Load.java. Arguments: URI, names of workers."""
+"""The load of FailoverTest with pymongo; see Load.java. Arguments: URI, resume token, names of workers."""
 import os
 import sys
 import threading
@@ -6,6 +6,7 @@ import time
 
 import pymongo
 
+ALL_WORKERS = 6
 client = pymongo.MongoClient(sys.argv[1])
 shop = client.get_default_database()
 stopping = threading.Event()
@@ -48,11 +49,25 @@ def work(worker):
         while not stopping.is_set():
             number += 1
             play(worker, number)
+        shop.orders.insert_one({"_id": f"{worker}-{number + 1}", "last": True})
     except Exception as error:
         report(f"error {worker} {error!r}")
 
 
-for name in sys.argv[2:]:
+def watch():
+    try:
+        finished = 0
+        with shop.orders.watch(resume_after={"_data": sys.argv[2]}) as stream:
+            while finished < ALL_WORKERS:
+                order = stream.next()["fullDocument"]
+                report(f"event python {order['_id']}")
+                finished += "last" in order
+    except Exception as error:
+        report(f"error in the stream of python {error!r}")
+
+
+threading.Thread(target=watch).start()
+for name in sys.argv[3:]:
     threading.Thread(target=work, args=(name,)).start()
 sys.stdin.read()
 stopping.set()

@@ -7,9 +7,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.pgraft.fauxdb.command.Expiry;
 import org.pgraft.fauxdb.command.Services;
 import org.pgraft.fauxdb.config.Settings;
+import org.pgraft.fauxdb.replica.Status.Role;
+import org.pgraft.fauxdb.watch.ChangeStreams;
 import org.pgraft.fauxdb.wire.Server;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +45,13 @@ public final class Main {
     repeat("expire sessions", Duration.ofSeconds(1), () -> {
       services.cursors().expire(System.nanoTime());
       services.transactions().expire(System.nanoTime());
+      services.changeStreams().expire(System.nanoTime());
+    });
+    repeat("look for changes", ChangeStreams.INTERVAL, () -> services.changeStreams().check(Instant.now()));
+    repeat("delete old changes", Duration.ofSeconds(1), () -> {
+      if (services.monitor().status().role() == Role.PRIMARY) {
+        services.changeStreams().trim(Instant.now());
+      }
     });
     repeat("expire documents", Duration.ofSeconds(settings.ttlIntervalSeconds()), () -> Expiry.run(services, Instant.now()));
     LoggerFactory.getLogger(Main.class).info("listening on {} port {}, {} authentication, {} TLS", settings.listenAddress().getHostAddress(), settings.port(),
@@ -49,11 +59,16 @@ public final class Main {
   }
 
   private static void repeat(String name, Duration interval, Runnable task) {
+    // A failure that lasts is logged once.
+    AtomicReference<String> lastFailure = new AtomicReference<>();
     Executors.newSingleThreadScheduledExecutor(body -> new Thread(body, name)).scheduleWithFixedDelay(() -> {
       try {
         task.run();
+        lastFailure.set(null);
       } catch (RuntimeException | OutOfMemoryError e) {
-        LoggerFactory.getLogger(Main.class).warn("could not {}: {}", name, e.toString());
+        if (!e.toString().equals(lastFailure.getAndSet(e.toString()))) {
+          LoggerFactory.getLogger(Main.class).warn("could not {}: {}", name, e.toString());
+        }
       }
     }, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
   }

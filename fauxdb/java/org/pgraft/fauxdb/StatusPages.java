@@ -27,6 +27,7 @@ final class StatusPages {
     gauge("fauxdb_connections", "Connections of clients.", server::connections);
     gauge("fauxdb_postgres_connections_in_use", "Connections to PostgreSQL that are not free.", services.postgres()::connectionsInUse);
     gauge("fauxdb_cursors", "Open cursors.", services.cursors()::count);
+    gauge("fauxdb_change_streams", "Open change streams.", services.changeStreams()::count);
     gauge("fauxdb_transactions", "Open transactions.", services.transactions()::count);
     gauge("fauxdb_heap_bytes", "Heap in use.", () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
 

@@ -13,11 +13,13 @@ public enum Code {
   UnsatisfiableWriteConcern(100), WriteConflict(112), CommandNotSupported(115), DocumentValidationFailure(121),
   ExceededMemoryLimit(146), ViewDepthLimitExceeded(165), CommandNotSupportedOnView(166),
   InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
-  TransactionTooOld(225), ConversionFailure(241), NoSuchTransaction(251), ExceededTimeLimit(262), OperationNotSupportedInTransaction(263),
+  TransactionTooOld(225), RetryChangeStream(234), CursorKilled(237),
+  ConversionFailure(241), NoSuchTransaction(251), InvalidResumeToken(260), ExceededTimeLimit(262),
+  OperationNotSupportedInTransaction(263), ChangeStreamFatalError(280), ChangeStreamHistoryLost(286),
   QueryExceededMemoryLimitNoDiskUseAllowed(292), MechanismUnavailable(334), UnsupportedOpQueryCommand(352), NotWritablePrimary(10107),
   BSONObjectTooLarge(10334), DuplicateKey(11000), Interrupted(11601), InterruptedDueToReplStateChange(11602),
   NotPrimaryNoSecondaryOk(13435),
-  NotPrimaryOrSecondary(13436), OutOfDiskSpace(14031), KeyTooLong(17280);
+  NotPrimaryOrSecondary(13436), OutOfDiskSpace(14031), KeyTooLong(17280), ChangeStreamNotEnabled(40573);
 
   private final int number;
 

@@ -91,9 +91,13 @@ record Call(Services services, Client client, Request request, Work work, boolea
     return new Cursors.Owner(client.user, work, request.inTransaction());
   }
 
+  /** For a command that has the option {@code cursor}. */
+  long firstBatchSize() {
+    return new Fields("cursor", fields().document("cursor")).allow(Set.of("batchSize")).count("batchSize", FIRST_BATCH);
+  }
+
   /** The reply of a command that has the option {@code cursor}. */
   Document cursor(String namespace, Stream<Document> documents) {
-    long batchSize = new Fields("cursor", fields().document("cursor")).allow(Set.of("batchSize")).count("batchSize", FIRST_BATCH);
-    return services.cursors().open(owner(), namespace, documents.map(Bson::encode), batchSize, false);
+    return services.cursors().open(owner(), namespace, documents.map(Bson::encode), firstBatchSize(), false);
   }
 }

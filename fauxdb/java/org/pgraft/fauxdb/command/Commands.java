@@ -19,6 +19,8 @@ final class Commands {
     LOCAL,
     /** The primary, or a secondary if the client allows that. */
     READ,
+    /** The same, but the command takes connections itself. */
+    WATCH,
     /** The primary. The command can be retried. */
     WRITE,
     /** The primary. The command changes collections or indexes. */
@@ -117,9 +119,9 @@ final class Commands {
     if (request.inTransaction() && !IN_TRANSACTIONS.contains(name)) {
       throw Code.OperationNotSupportedInTransaction.error("Cannot run '" + name + "' in a multi-document transaction.");
     }
-    if (request.inTransaction() && Reads.hasOutput(request)) {
-      throw Code.OperationNotSupportedInTransaction.error("$out and $merge cannot be used in a transaction");
+    if (request.inTransaction() && (Reads.hasOutput(request) || Watches.opens(request))) {
+      throw Code.OperationNotSupportedInTransaction.error("$out, $merge and $changeStream cannot be used in a transaction");
     }
-    return command;
+    return Watches.opens(request) ? new Command(Kind.WATCH, Watches::open, command.options) : command;
   }
 }

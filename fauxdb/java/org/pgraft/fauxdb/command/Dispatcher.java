@@ -4,8 +4,10 @@ import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Histogram;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
@@ -33,12 +35,18 @@ public final class Dispatcher {
     this.services = services;
   }
 
+  /** Completes when a request may be executed. A streaming hello and a change stream wait for news, without a thread. Never blocks. */
+  public CompletableFuture<Void> ready(Client client, Request request) {
+    return request.isHello() ? services.hello().ready(request.body())
+        : Watches.continues(services, client, request) ? Watches.ready(services, client, request) : CompletableFuture.completedFuture(null);
+  }
+
   public Lane lane(Client client, Request request) {
     if ((request.isHello() || request.name().equals("ping")) && !services.failPoints().isAnyActive()) {
       return Lane.IMMEDIATE;
     }
     boolean continues = request.inTransaction() ? hasIdleTransaction(client, request.body())
-        : List.of("getMore", "killCursors", "endSessions").contains(request.name());
+        : List.of("getMore", "killCursors", "endSessions").contains(request.name()) && !Watches.continues(services, client, request);
     return continues ? Lane.HAS_CONNECTION : Lane.NEEDS_CONNECTION;
   }
 
@@ -51,12 +59,14 @@ public final class Dispatcher {
   public Document execute(Client client, Request request) {
     long start = System.nanoTime();
     String label = Commands.names().contains(request.name()) ? request.name() : "other";
+    Instant now = Instant.now();
+    boolean watching = Watches.continues(services, client, request);
     Document reply;
     try {
       reply = services.failPoints().around(client, request, () -> run(client, request).append("ok", 1.0));
     } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
       ERRORS.labels(label).inc();
-      reply = Replies.failure(e);
+      reply = watching ? Replies.streamFailure(e) : Replies.failure(e);
       if (e instanceof SqlFailure failure && failure.lostConnection()) {
         // A driver retries once: here and at once if the version is unchanged, and otherwise on the next primary.
         services.postgres().renew();
@@ -68,7 +78,7 @@ public final class Dispatcher {
     if (reply != null && BATCH_WRITES.contains(label)) {
       client.lastWrite = LastWrite.of(label, reply);
     }
-    return reply == null ? null : Replies.complete(request, reply);
+    return reply == null ? null : Replies.complete(request, reply, now);
   }
 
   private Document run(Client client, Request request) {
@@ -77,7 +87,7 @@ public final class Dispatcher {
       throw Code.Unauthorized.error("command " + request.name() + " requires authentication");
     }
     boolean writes = command.kind() == Kind.WRITE || command.kind() == Kind.SCHEMA || Reads.hasOutput(request);
-    if (writes || request.inTransaction() || command.kind() == Kind.READ) {
+    if (writes || request.inTransaction() || command.kind() == Kind.READ || command.kind() == Kind.WATCH) {
       Concerns.checkRole(request, writes || request.inTransaction(), services.monitor().status().role());
     }
     Document unsatisfied = Concerns.checkWriteConcern(request, Math.max(1, services.settings().members().size()));
@@ -85,7 +95,7 @@ public final class Dispatcher {
     try {
       if (request.inTransaction() && !request.name().endsWith("Transaction")) {
         reply = inTransaction(client, request, command);
-      } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL) {
+      } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL || command.kind() == Kind.WATCH) {
         reply = command.run().apply(new Call(services, client, request, null, false));
       } else {
         reply = withConnection(client, request, command, writes);

@@ -15,7 +15,7 @@ import org.pgraft.fauxdb.session.WriteId;
 
 /** The fail points with which the test suites of drivers inject errors. They need the setting test_commands. Thread-safe. */
 public final class FailPoints {
-  private static final Set<String> NAMES = Set.of("failCommand", "onPrimaryTransactionalWrite", "maxTimeAlwaysTimeOut");
+  private static final Set<String> NAMES = Set.of("failCommand", "onPrimaryTransactionalWrite", "maxTimeAlwaysTimeOut", "failGetMoreAfterCursorCheckout");
 
   /** A point lets so many commands pass, and then fires so many times. */
   private record Point(Fields data, long skip, long times, AtomicLong seen) {}
@@ -84,6 +84,13 @@ public final class FailPoints {
     Document reply = write.has("failBeforeCommitExceptionCode") ? error(write.count("failBeforeCommitExceptionCode", 0)) : command.get();
     interrupted = write.has("failBeforeCommitExceptionCode") ? null : id;
     return write.flag("closeConnection", true) ? null : reply;
+  }
+
+  void beforeChangeStreamBatch() {
+    Fields failure = fire("failGetMoreAfterCursorCheckout", data -> true);
+    if (failure != null) {
+      throw Code.error((int) failure.count("errorCode"), "Failing getMore via 'failGetMoreAfterCursorCheckout' failpoint");
+    }
   }
 
   private static Document failCommand(Fields data, Supplier<Document> command) {

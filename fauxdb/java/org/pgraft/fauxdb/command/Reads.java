@@ -19,6 +19,7 @@ import org.pgraft.fauxdb.query.Expression;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Reshaping;
+import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Definition;
@@ -48,6 +49,15 @@ final class Reads {
     return definition == null || definition.isView() || !query.sort().collation().isSimple() ? null : call.collection();
   }
 
+  /** The projection of a find; null without one. */
+  private static Projection projection(Fields fields, Query query, Variables variables) {
+    return fields.document("projection").isEmpty() ? null : Projection.parse(fields.document("projection"), query.filter(), variables);
+  }
+
+  private static Selection selection(Projection projection) {
+    return projection == null ? Selection.ALL : projection.selection();
+  }
+
   static Document find(Call call) {
     Fields fields = call.fields();
     for (String option : List.of("tailable", "awaitData", "returnKey", "showRecordId")) {
@@ -57,11 +67,11 @@ final class Reads {
     }
     Variables variables = call.variables(fields);
     Query query = query(call, "filter", variables);
-    Projection projection = fields.document("projection").isEmpty() ? null
-        : Projection.parse(fields.document("projection"), query.filter(), variables);
+    Projection projection = projection(fields, query, variables);
     Collection collection = projection == null ? direct(call, query) : null;
     Stream<byte[]> documents = collection != null ? collection.find(query).map(Row::bson)
-        : documents(call, query, variables).map(document -> Bson.encode(projection == null ? document : projection.apply(document)));
+        : call.context(variables).find(call.request().namespace().collection(), query, selection(projection))
+            .map(document -> Bson.encode(projection == null ? document : projection.apply(document)));
     return call.services().cursors().open(call.owner(), call.request().namespace().toString(), documents, fields.count("batchSize", Call.FIRST_BATCH),
         fields.flag("singleBatch", false));
   }
@@ -163,7 +173,8 @@ final class Reads {
     };
     Collection collection = call.collection();
     boolean collated = !query.sort().collation().isSimple();
-    Document plan = collection == null ? new Document("stage", "EOF") : collection.explain(collated ? Query.of(query.filter()) : query, analyze);
+    Selection selection = collated ? Selection.ALL : pipeline != null ? pipeline.selection() : selection(projection(statement, query, variables));
+    Document plan = collection == null ? new Document("stage", "EOF") : collection.explain(collated ? Query.of(query.filter()) : query, selection, analyze);
     plan.putIfNotNull("sortedInMemory", collated ? true : null);
     plan.putIfNotNull("stagesInMemory", pipeline == null ? null : pipeline.stagesInMemory());
     Document reply = new Document("explainVersion", "1").append("queryPlanner", new Document("namespace", call.request().namespace().toString())

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Set;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.storage.DuplicateKey;
+import org.pgraft.fauxdb.storage.History;
 import org.pgraft.fauxdb.storage.SqlFailure;
+import org.pgraft.fauxdb.watch.Token;
 import org.slf4j.LoggerFactory;
 
 /** Turns exceptions into replies, and adds the labels by which drivers decide whether to retry. */
@@ -20,12 +22,26 @@ public final class Replies {
 
   /** Conflicts, after which a transaction is known to be aborted. */
   private static final Set<Integer> ABORTED = Set.of(112, 251, 24, 246, 267);
+  /** The codes in the specification "Change Streams" that are not also retryable. */
+  private static final Set<Integer> RESUMABLE = Set.of(63, 133, 150, 234, 13388);
   private static final int MAX_MESSAGE = 4000;
 
   private Replies() {}
 
   public static Document failure(Throwable cause) {
     return new Document("ok", 0.0).appendAll(describe(cause));
+  }
+
+  /** The failure of a change stream. Its label says whether the driver may resume it. */
+  static Document streamFailure(Throwable cause) {
+    Document reply = failure(cause);
+    if (Code.WriteConflict.number() == (Integer) reply.get("code")) {
+      // A collection was dropped during a lookup. A new stream does not find it anymore.
+      reply = failure(Code.RetryChangeStream.error((String) reply.get("errmsg")));
+    }
+    Object code = reply.get("code");
+    reply.putIfNotNull("errorLabels", RETRYABLE.contains(code) || RESUMABLE.contains(code) ? List.of("ResumableChangeStreamError") : null);
+    return reply;
   }
 
   static Document describe(Throwable cause) {
@@ -52,7 +68,8 @@ public final class Replies {
     return Code.InternalError.error(cause.toString());
   }
 
-  static Document complete(Request request, Document reply) {
+  /** @param start when the command began; a change stream that starts at this time has the changes of the command */
+  static Document complete(Request request, Document reply, Instant start) {
     Object code = reply.get("writeConcernError") instanceof Document error ? error.get("code") : reply.get("code");
     boolean ends = request.name().endsWith("Transaction");
     if (code instanceof Integer number && !reply.containsKey("errorLabels")) {
@@ -64,7 +81,7 @@ public final class Replies {
       }
     }
     // With this time, drivers mark the reads that must see their own writes. A secondary refuses those.
-    BsonTimestamp time = new BsonTimestamp(Instant.now(), 1);
+    BsonTimestamp time = Token.clusterTime(History.position(start));
     return reply.append("$clusterTime", new Document("clusterTime", time).append("signature", new Document("hash", new BinData(new byte[20]))
         .append("keyId", 0L)))
         .append("operationTime", time);

@@ -7,15 +7,17 @@ import org.pgraft.fauxdb.session.Cursors;
 import org.pgraft.fauxdb.session.Transactions;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Postgres;
+import org.pgraft.fauxdb.watch.ChangeStreams;
 
 /** The parts of an instance that all commands share. All are thread-safe. */
 public record Services(Settings settings, Postgres postgres, Monitor monitor, Hello hello, Catalog catalog, Cursors cursors,
-    Transactions transactions, FailPoints failPoints) {
+    Transactions transactions, ChangeStreams changeStreams, FailPoints failPoints) {
   public static Services create(Settings settings) {
     Postgres postgres = new Postgres(settings);
     Monitor monitor = new Monitor(postgres);
     Cursors cursors = new Cursors(settings.maxPostgresConnections());
-    return new Services(settings, postgres, monitor, new Hello(settings, monitor), new Catalog(), cursors, new Transactions(postgres, cursors),
-        new FailPoints());
+    Catalog catalog = new Catalog();
+    return new Services(settings, postgres, monitor, new Hello(settings, monitor), catalog, cursors, new Transactions(postgres, cursors),
+        new ChangeStreams(postgres, catalog), new FailPoints());
   }
 }

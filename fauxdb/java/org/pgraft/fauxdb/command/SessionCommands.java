@@ -39,15 +39,22 @@ final class SessionCommands {
   }
 
   static Document getMore(Call call) {
-    long batchSize = call.fields().count("batchSize", 0);
-    return call.services().cursors().more(call.owner(), call.fields().count("getMore", 0), batchSize == 0 ? Long.MAX_VALUE : batchSize);
+    long id = call.fields().count("getMore", 0);
+    long batchSize = call.fields().count("batchSize", 0) == 0 ? Long.MAX_VALUE : call.fields().count("batchSize");
+    if (Watches.continues(call.services(), call.client(), call.request())) {
+      call.services().failPoints().beforeChangeStreamBatch();
+      return call.services().changeStreams().more(call.client().user, id, batchSize);
+    }
+    return call.services().cursors().more(call.owner(), id, batchSize);
   }
 
   static Document killCursors(Call call) {
     List<Object> killed = new ArrayList<>();
     List<Object> unknown = new ArrayList<>();
     for (Object id : call.fields().list("cursors")) {
-      (id instanceof Number number && call.services().cursors().kill(call.owner(), number.longValue()) ? killed : unknown).add(id);
+      boolean found = id instanceof Number number && (call.services().cursors().kill(call.owner(), number.longValue())
+          || call.services().changeStreams().kill(call.client().user, number.longValue()));
+      (found ? killed : unknown).add(id);
     }
     return new Document("cursorsKilled", killed).append("cursorsNotFound", unknown).append("cursorsAlive", List.of()).append("cursorsUnknown", List.of());
   }

@@ -183,7 +183,7 @@ final class Writes {
     int[] counts = {0, 0};
     if (collection != null) {
       try (Stream<Row> rows = multi ? collection.find(Query.of(filter)) : Stream.empty()) {
-        (multi ? rows.map(row -> collection.modify(row, filter, update::apply)) : Stream.of(collection.modifyFirst(query, update::apply)))
+        (multi ? rows.map(row -> collection.modify(row, filter, update)) : Stream.of(collection.modifyFirst(query, update)))
             .forEachOrdered(change -> {
               counts[0] += change == null ? 0 : 1;
               counts[1] += change == null || change.after() == change.before() ? 0 : 1;
@@ -237,7 +237,7 @@ final class Writes {
     Projection projection = Projection.parse(fields.document("fields"), query.filter(), variables);
     Change change = writes.upserting(upsert, () -> {
       Collection collection = call.target(upsert);
-      Change found = collection == null ? null : collection.modifyFirst(query, document -> remove ? null : update.apply(document));
+      Change found = collection == null ? null : collection.modifyFirst(query, remove ? document -> null : update);
       return found != null ? found : new Change(null, upsert ? upsert(collection, update) : null);
     });
     Document outcome = new Document("n", change.before() != null || upsert ? 1 : 0);

@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Collection;
@@ -40,6 +41,11 @@ public record Context(Work work, Catalog catalog, String database, Variables var
 
   /** Reads a collection or a view. The caller closes the stream. */
   public Stream<Document> find(String name, Query query) {
+    return find(name, query, Selection.ALL);
+  }
+
+  /** The same, but fields that are not selected may be missing. */
+  public Stream<Document> find(String name, Query query, Selection selection) {
     Definition definition = catalog.definition(work, new Namespace(database, name));
     if (definition == null) {
       return Stream.empty();
@@ -49,7 +55,7 @@ public record Context(Work work, Catalog catalog, String database, Variables var
       return inMemory(find(name, Query.of(query.filter())), query);
     }
     Collection collection = catalog.find(work, definition.namespace());
-    return collection == null ? Stream.empty() : collection.find(query).map(Row::document);
+    return collection == null ? Stream.empty() : collection.find(query, selection).map(Row::document);
   }
 
   private Stream<Document> findInView(Fields view, Query query) {

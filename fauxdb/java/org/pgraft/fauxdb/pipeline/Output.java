@@ -78,7 +78,7 @@ public final class Output {
       default -> throw Code.BadValue.error("unrecognized value of whenMatched: " + action);
     };
     Update update = new Update(change, same, List.of(), context.variables().with("new", document).let(fields.document("let"), document));
-    if (target.modifyFirst(Query.of(same), update::apply) != null) {
+    if (target.modifyFirst(Query.of(same), update) != null) {
       // The insert reports the duplicate.
       return !action.equals("fail");
     }

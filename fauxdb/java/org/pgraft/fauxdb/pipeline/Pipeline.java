@@ -13,7 +13,9 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Reshaping;
+import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Index;
@@ -21,7 +23,7 @@ import org.pgraft.fauxdb.storage.Query;
 
 /**
  * An aggregation pipeline. PostgreSQL runs the leading stages {@code $match}, {@code $sort}, {@code $skip} and {@code $limit}, and a
- * count that follows them. The other stages run here, on one document at a time where they can.
+ * count or a selection of fields that follows them. The other stages run here, on one document at a time where they can.
  */
 public final class Pipeline {
   /** A stage must not change the documents that it receives. */
@@ -64,6 +66,12 @@ public final class Pipeline {
     return query;
   }
 
+  /** The fields that PostgreSQL must return. */
+  public Selection selection() {
+    return leading < sources.size() && Reshaping.parse(sources.get(leading), context.variables()) instanceof Projection projection
+        ? projection.selection() : Selection.ALL;
+  }
+
   /** The names of the stages that run in FauxDB. */
   public List<String> stagesInMemory() {
     return sources.stream().skip(leading).map(Map.Entry::getKey).toList();
@@ -75,7 +83,7 @@ public final class Pipeline {
     if (collection != null && leading < stages.size() && stages.get(leading) instanceof Group group && group.onlyCounts()) {
       return apply(group.counted(collection.count(query)), leading + 1);
     }
-    return apply(context.find(name, query), leading);
+    return apply(context.find(name, query, selection()), leading);
   }
 
   /** Runs the pipeline on documents that are not from a collection. */
@@ -143,7 +151,7 @@ public final class Pipeline {
       case "$unionWith" -> Joins.union(operand instanceof String ? new Fields(name, new Document("coll", operand)) : Fields.of(name, operand), context);
       case "$out", "$merge" -> throw new MongoServerError(40601, name + " can only be the final stage in the pipeline");
       case "$collStats", "$indexStats", "$documents" -> throw Code.unsupported(name + " except as the first stage of an aggregate command");
-      case "$changeStream" -> throw new MongoServerError(40573, "FauxDB does not support change streams");
+      case "$changeStream" -> throw new MongoServerError(40602, "$changeStream is only valid as the first stage of an aggregate command");
       default -> throw MISSING_STAGES.contains(name) ? Code.unsupported("the stage " + name)
           : new MongoServerError(40324, "Unrecognized pipeline stage name: '" + name + "'");
     };

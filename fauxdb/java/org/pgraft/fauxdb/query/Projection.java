@@ -3,9 +3,11 @@ package org.pgraft.fauxdb.query;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 import org.pgraft.fauxdb.bson.Code;
@@ -34,6 +36,7 @@ public final class Projection implements UnaryOperator<Document> {
   /** Whether fields without a rule are removed; null until a rule decides it. */
   private Boolean inclusion;
   private boolean withoutId;
+  private boolean positional;
 
   private Projection(Variables variables, Filter filter) {
     this.variables = variables;
@@ -72,6 +75,7 @@ public final class Projection implements UnaryOperator<Document> {
     if (filter != null && name.endsWith(".$")) {
       Path array = Path.strict(name.substring(0, name.length() - 2));
       decide(name, true);
+      positional = true;
       rule(array.toString()).change = (document, old) -> old instanceof List<?> list ? List.of(matched(document, array, list)) : old;
     } else if (value instanceof Number || value instanceof Boolean) {
       if (name.equals("_id")) {
@@ -140,6 +144,19 @@ public final class Projection implements UnaryOperator<Document> {
       rule = rule.children.computeIfAbsent(steps.get(i), step -> new Rule());
     }
     return rule;
+  }
+
+  public Selection selection() {
+    if (positional || root.computes()) {
+      return Selection.ALL;
+    }
+    Set<String> names = new HashSet<>(root.children.keySet());
+    if (inclusion) {
+      names.add("_id");
+    } else {
+      names.removeIf(name -> name.equals("_id") || root.children.get(name).change != null || !root.children.get(name).children.isEmpty());
+    }
+    return new Selection(names, inclusion);
   }
 
   @Override

@@ -10,7 +10,7 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 
 /** A parsed update: a replacement, a list of operators, or a pipeline. Immutable. */
-public final class Update {
+public final class Update implements UnaryOperator<Document> {
   private static final Comparator<Path> BY_STEPS = (a, b) -> Values.compare(a.steps(), b.steps());
 
   private final Filter filter;
@@ -62,6 +62,7 @@ public final class Update {
   }
 
   /** The new version of a document. The argument is not changed. */
+  @Override
   public Document apply(Document old) {
     return apply(old, false);
   }

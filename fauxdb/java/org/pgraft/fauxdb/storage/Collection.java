@@ -5,6 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +18,11 @@ import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Collation;
+import org.pgraft.fauxdb.query.Difference;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Selection;
+import org.pgraft.fauxdb.query.Update;
 import org.pgraft.fauxdb.query.Variables;
 
 /**
@@ -34,10 +38,6 @@ public final class Collection {
   /** A result of up to this many rows needs no cursor in PostgreSQL. */
   private static final int SMALL_RESULT = 101;
 
-  /** The driver reads many rows at once. Larger documents are left out and fetched one by one, so that memory is bounded. */
-  private static final String SMALL_COLUMNS = "key, version, CASE WHEN octet_length(bson) <= 32768 THEN bson END,"
-      + " CASE WHEN bson IS NOT NULL THEN NULL WHEN octet_length(doc::text) <= 32768 THEN doc END";
-  private static final String COLUMNS = "key, version, bson, CASE WHEN bson IS NULL THEN doc END";
 
   private final Work work;
   private final Definition definition;
@@ -55,26 +55,26 @@ public final class Collection {
   }
 
   private static Row row(ResultSet row) throws SQLException {
-    byte[] bson = row.getBytes(3);
-    String json = row.getString(4);
-    if (json != null) {
-      Document document = Json.read(json);
-      bson = Bson.encode(new Document("_id", document.get("_id")).appendAll(document));
-    }
-    return new Row(row.getString(1), row.getString(2), bson);
+    return new Row(row.getString(1), row.getString(2), Row.bson(row.getBytes(3), row.getString(4)));
   }
 
   /** The documents of a query, read on demand. The caller closes the stream. */
   public Stream<Row> find(Query query) {
+    return find(query, Selection.ALL);
+  }
+
+  /** The same, but fields that are not selected may be missing. */
+  public Stream<Row> find(Query query, Selection selection) {
     Select select = new Select(definition, query);
     boolean exact = select.isExact();
     long skip = exact ? query.skip() : 0;
     long limit = exact ? query.limit() : Query.NO_LIMIT;
-    List<Row> first = work.query(select.rows(limit == 1 ? COLUMNS : SMALL_COLUMNS, skip, Math.min(limit, SMALL_RESULT + 1)), Collection::row);
+    Selection needed = exact ? selection : Selection.ALL;
+    List<Row> first = work.query(select.rows(Columns.of(needed, limit == 1), skip, Math.min(limit, SMALL_RESULT + 1)), Collection::row);
     Stream<Row> rows = first.stream();
     if (first.size() > SMALL_RESULT || first.stream().anyMatch(row -> row.bson() == null)) {
       // Start again, so that all rows are from one snapshot.
-      rows = work.stream(select.rows(SMALL_COLUMNS, skip, limit), Collection::row)
+      rows = work.stream(select.rows(Columns.of(needed, false), skip, limit), Collection::row)
           .map(row -> row.bson() != null ? row : reread(row, query.filter(), "")).filter(Objects::nonNull);
     }
     return exact ? rows : rows.filter(row -> query.filter().matches(row.document())).skip(query.skip()).limit(query.limit());
@@ -82,8 +82,8 @@ public final class Collection {
 
   /** The current version of a row; null if it was deleted or no longer matches. */
   private Row reread(Row row, Filter filter, String locking) {
-    return work.query(Sql.of("SELECT " + COLUMNS.replace("version", "xmin") + " FROM " + table + " WHERE key = ?" + locking, row.key()), Collection::row)
-        .stream().filter(current -> current.version().equals(row.version()) || filter.matches(current.document())).findAny().orElse(null);
+    return work.query(Sql.of("SELECT " + Columns.WHOLE.text().replace("version", "xmin") + " FROM " + table + " WHERE key = ?" + locking, row.key()),
+        Collection::row).stream().filter(current -> current.version().equals(row.version()) || filter.matches(current.document())).findAny().orElse(null);
   }
 
   public long count(Query query) {
@@ -103,9 +103,9 @@ public final class Collection {
   }
 
   /** The SQL of a query, PostgreSQL's plan for it, and whether FauxDB must test the rows again. */
-  public Document explain(Query query, boolean analyze) {
+  public Document explain(Query query, Selection selection, boolean analyze) {
     Select select = new Select(definition, query);
-    Sql sql = select.isExact() ? select.rows(COLUMNS, query.skip(), query.limit()) : select.rows(COLUMNS, 0, Query.NO_LIMIT);
+    Sql sql = select.isExact() ? select.rows(Columns.of(selection, true), query.skip(), query.limit()) : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
     List<String> plan = work.query(Sql.concat(analyze ? "EXPLAIN (ANALYZE) " : "EXPLAIN ", sql), row -> row.getString(1));
     Document result = new Document("stage", "COLLSCAN");
     for (String line : plan) {
@@ -182,7 +182,7 @@ public final class Collection {
   /**
    * Changes or deletes a row that was read without a lock. If another session has changed it since, it is locked and read again.
    *
-   * @param function returns the new document, or null to delete it
+   * @param function returns the new document, or null to delete it. Change streams report a replacement unless it is an {@link Update}
    * @return null if the document is gone or no longer matches the filter
    */
   public Change modify(Row found, Filter filter, UnaryOperator<Document> function) {
@@ -199,8 +199,8 @@ public final class Collection {
         validate(after);
       }
       Prepared next = after == null ? null : encode(after, bson);
-      if (next == null ? work.write(Sql.concat("DELETE FROM ", table, same))
-          : write(Sql.concat(Sql.of("UPDATE " + table + " SET doc = ?::jsonb, bson = ?", next.json, next.bson), same), next)) {
+      Document difference = definition.recorded() && function instanceof Update update && !update.isReplacement() ? Difference.between(before, after) : null;
+      if (next == null ? work.write(Sql.concat("DELETE FROM ", table, same)) : write(Sql.concat(update(next, difference), same), next)) {
         return new Change(before, after);
       }
       if (attempt > 0) {
@@ -209,6 +209,14 @@ public final class Collection {
       row = reread(row, filter, " FOR UPDATE");
     }
     return null;
+  }
+
+  /** @param difference the changed fields, for the trigger that records the change; null for a replacement */
+  private Sql update(Prepared next, Document difference) {
+    String update = "UPDATE " + table + " SET doc = ?::jsonb, bson = ";
+    return difference == null ? Sql.of(update + "?", next.json, next.bson)
+        : Sql.of(update + "CASE WHEN set_config('fauxdb.update', ?, true) IS NOT NULL THEN ? END", next.json,
+            Base64.getEncoder().encodeToString(Bson.encode(difference)), next.bson);
   }
 
   /** Changes or deletes the first document of a query, like {@link #modify}; null if there is none. */

@@ -13,8 +13,9 @@ import org.pgraft.fauxdb.query.Path;
  *
  * @param options as {@code listCollections} reports them
  * @param parts the index of MongoDB to which each index in PostgreSQL belongs, by the name of the latter; without the primary key
+ * @param recorded whether its changes are recorded for change streams
  */
-public record Definition(Namespace namespace, Document options, Map<String, Index> parts) {
+public record Definition(Namespace namespace, Document options, Map<String, Index> parts, boolean recorded) {
   /** A view is a table without columns, whose options have its pipeline. */
   public boolean isView() {
     return options.containsKey("viewOn");

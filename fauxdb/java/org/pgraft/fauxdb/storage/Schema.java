@@ -79,7 +79,7 @@ public final class Schema {
     if (options.containsKey("viewOn")) {
       run("CREATE TABLE " + namespace.sql() + " ()");
       setOptions(options);
-      return new Definition(namespace, options, Map.of());
+      return new Definition(namespace, options, Map.of(), false);
     }
     // The key is a column, so that an update that changes no indexed field can stay in its page without a new index entry.
     run("CREATE TABLE " + namespace.sql() + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
@@ -87,7 +87,7 @@ public final class Schema {
     run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
         + " FOR EACH ROW WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION fauxdb.discard_bson()");
     setOptions(options);
-    return new Definition(namespace, options, Map.of());
+    return new Definition(namespace, options, Map.of(), exists("SELECT WHERE fauxdb.start_recording(?::regclass)", namespace.sql()));
   }
 
   public void setOptions(Document options) {
@@ -99,14 +99,21 @@ public final class Schema {
   /** Drops the collection, and returns what it was. */
   public Definition drop() {
     Definition definition = require();
+    recordRemoval(namespace, null, null);
     run("DROP TABLE " + namespace.sql());
     return definition;
+  }
+
+  /** Records a drop or a rename for change streams. */
+  private void recordRemoval(Namespace removed, String database, String collection) {
+    work.execute(Sql.of("SELECT fauxdb.record_removal(?::regclass, ?::text, ?::text)", removed.sql(), database, collection));
   }
 
   /** Gives another collection this name. */
   public void takeOver(Namespace source) {
     Document options = new Schema(work, source).require().options();
     prepareName();
+    recordRemoval(source, namespace.database(), namespace.collection());
     // The name in between is free in both schemas.
     String between = Sql.identifier("$" + suffix());
     run("ALTER TABLE " + source.sql() + " RENAME TO " + between);
@@ -166,8 +173,9 @@ public final class Schema {
     });
   }
 
-  /** Drops the schema of a database if it is empty and belongs to the role. */
+  /** Completes the drop of a database. Its schema is dropped if it is empty and belongs to the role. */
   public static void dropIfEmpty(Work work, String database) {
+    work.execute(Sql.of("SELECT fauxdb.record_database_drop(?)", database));
     work.query(Sql.of("SELECT collname FROM pg_collation c JOIN pg_namespace n ON n.oid = collnamespace"
         + " WHERE nspname = ?::name AND starts_with(collname, ?)"
         + " AND pg_has_role(collowner, 'USAGE')"

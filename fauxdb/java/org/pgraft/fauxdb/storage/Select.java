@@ -95,7 +95,7 @@ final class Select {
   }
 
   /** @param columns expressions over key, version, doc and bson */
-  Sql rows(String columns, long skip, long limit) {
+  Sql rows(Sql columns, long skip, long limit) {
     List<Sort.Key> order = order();
     String orderBy = order.isEmpty() ? "" : IntStream.range(0, order.size()).mapToObj(i -> "s" + i + (order.get(i).descending() ? " DESC" : ""))
         .collect(Collectors.joining(", ", " ORDER BY ", ""));

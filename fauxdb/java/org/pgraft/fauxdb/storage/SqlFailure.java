@@ -70,6 +70,8 @@ public final class SqlFailure extends RuntimeException {
       case "23505" -> Code.DuplicateKey;
       case "23514", "23503", "23502" -> Code.DocumentValidationFailure;
       case "FX002" -> Code.CommandNotSupported;
+      case "FX010" -> Code.ChangeStreamNotEnabled;
+      case "FX011" -> Code.ChangeStreamHistoryLost;
       case "54000" -> Code.KeyTooLong;
       case "53100" -> Code.OutOfDiskSpace;
       default -> Code.OperationFailed;

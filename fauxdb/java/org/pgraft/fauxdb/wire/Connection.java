@@ -8,7 +8,6 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.bson.Bson;
@@ -135,8 +134,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void submit(Message complete, Request request, int responseTo) {
-    CompletableFuture<Void> ready = request.isHello() ? server.hello.ready(request.body()) : CompletableFuture.completedFuture(null);
-    ready.thenRun(() -> server.executor(server.dispatcher.lane(client, request)).execute(() -> execute(complete, request, responseTo)));
+    server.dispatcher.ready(client, request)
+        .thenRun(() -> server.executor(server.dispatcher.lane(client, request)).execute(() -> execute(complete, request, responseTo)));
   }
 
   private void execute(Message complete, Request request, int responseTo) {

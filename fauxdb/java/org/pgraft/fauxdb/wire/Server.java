@@ -31,7 +31,6 @@ import org.pgraft.fauxdb.replica.Hello;
  */
 public final class Server {
   final Dispatcher dispatcher;
-  final Hello hello;
   final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
   final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
 
@@ -47,7 +46,6 @@ public final class Server {
   public Server(Services services) {
     settings = services.settings();
     dispatcher = new Dispatcher(services);
-    hello = services.hello();
     starting = workers("command");
     continuing = workers("continue");
   }

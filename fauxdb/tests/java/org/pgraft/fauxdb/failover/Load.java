@@ -5,10 +5,13 @@ import static com.mongodb.client.model.Updates.inc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoChangeStreamCursor;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoCursor;
 import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.changestream.ChangeStreamDocument;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,18 +27,22 @@ import org.pgraft.fauxdb.harness.Programs;
 /**
  * Applications with three drivers and their default settings. They never repeat an operation
  * themselves. A round of a worker is an insert, an increment of a counter that all share, findOneAndUpdate, a read, and a transaction
- * with two writes.
+ * with two writes. Each driver also watches the orders with a change stream, until each worker has inserted one that is marked as its last.
  *
- * <p>A worker reports "round WORKER NUMBER MILLISECONDS", with the time of the slowest operation. Each other line is an error.
+ * <p>A worker reports "round WORKER NUMBER MILLISECONDS", with the time of the slowest operation. A stream reports "event DRIVER
+ * WORKER-NUMBER" for each order. Each other line is an error.
  */
 final class Load implements AutoCloseable {
   static final int OPERATIONS_PER_ROUND = 5;
   private static final List<String> WORKERS = List.of("java1", "java2", "node1", "node2", "python1", "python2");
 
+  private static final List<String> DRIVERS = List.of("java", "node", "python");
   /** The last major version that runs with the Node.js of Debian 12. */
   private static final String MONGOOSE = "8.19.2";
 
   private final Map<String, Integer> rounds = new ConcurrentHashMap<>();
+  /** The last order of each worker in the stream of each driver. */
+  private final Map<String, Integer> events = new ConcurrentHashMap<>();
   private final List<String> errors = new CopyOnWriteArrayList<>();
   private final AtomicLong longestMillis = new AtomicLong();
   private final List<Process> processes = new ArrayList<>();
@@ -62,8 +69,13 @@ final class Load implements AutoCloseable {
       counters.insertOne(new Document("_id", worker).append("tickets", 0).append("paid", 0));
       rounds.put(worker, 0);
     }
-    start("env", "WORKAROUND=" + workaround, "NODE_PATH=" + node.resolve("node_modules"), "node", "tests/failover/load.js", uri, "node1", "node2");
-    start("/usr/bin/python3", "tests/failover/load.py", uri, "python1", "python2");
+    // All streams start here, however long their drivers need to connect.
+    MongoChangeStreamCursor<ChangeStreamDocument<Document>> stream = shop.getCollection("orders").watch().cursor();
+    stream.tryNext();
+    String token = stream.getResumeToken().getString("_data").getValue();
+    start(() -> watch(stream));
+    start("env", "WORKAROUND=" + workaround, "NODE_PATH=" + node.resolve("node_modules"), "node", "tests/failover/load.js", uri, token, "node1", "node2");
+    start("/usr/bin/python3", "tests/failover/load.py", uri, token, "python1", "python2");
     start(() -> work("java1"));
     start(() -> work("java2"));
   }
@@ -83,11 +95,25 @@ final class Load implements AutoCloseable {
 
   private void work(String worker) {
     try {
-      for (int number = 1; !stopping; number++) {
-        play(worker, number);
+      int number = 1;
+      while (!stopping) {
+        play(worker, number++);
       }
+      shop.getCollection("orders").insertOne(new Document("_id", worker + "-" + number).append("last", true));
     } catch (RuntimeException | AssertionError e) {
       report("error " + worker + " " + e);
+    }
+  }
+
+  private void watch(MongoCursor<ChangeStreamDocument<Document>> stream) {
+    try (stream) {
+      for (int finished = 0; finished < WORKERS.size();) {
+        Document order = stream.next().getFullDocument();
+        report("event java " + order.get("_id"));
+        finished += order.containsKey("last") ? 1 : 0;
+      }
+    } catch (RuntimeException e) {
+      report("error in the stream of java " + e);
     }
   }
 
@@ -121,7 +147,8 @@ final class Load implements AutoCloseable {
     if (words[0].equals("round")) {
       longestMillis.accumulateAndGet(Long.parseLong(words[3]), Math::max);
       rounds.put(words[1], Integer.parseInt(words[2]));
-    } else {
+    } else if (!words[0].equals("event")
+        || events.merge(words[1] + " " + words[2].split("-")[0], 1, Integer::sum) != Integer.parseInt(words[2].split("-")[1])) {
       errors.add(line);
     }
   }
@@ -141,9 +168,10 @@ final class Load implements AutoCloseable {
     for (Process process : processes) {
       process.getOutputStream().close();
     }
-    Programs.await("the workers have finished", () -> threads.stream().noneMatch(Thread::isAlive));
+    Programs.await("the workers have finished", () -> !errors.isEmpty() || threads.stream().noneMatch(Thread::isAlive));
     assertEquals(List.of(), errors);
     rounds.forEach((worker, count) -> {
+      DRIVERS.forEach(driver -> assertEquals(count + 1, events.get(driver + " " + worker), "events of " + worker + " in the stream of " + driver));
       assertEquals((long) count, shop.getCollection("orders").countDocuments(eq("worker", worker)), "orders of " + worker);
       assertEquals((long) count, shop.getCollection("payments").countDocuments(eq("worker", worker)), "payments of " + worker);
       assertEquals(new Document("_id", worker).append("tickets", count).append("paid", count), counters.find(eq(worker)).first());

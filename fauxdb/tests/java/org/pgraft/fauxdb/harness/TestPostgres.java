@@ -35,7 +35,7 @@ public final class TestPostgres implements AutoCloseable {
       start();
       program("psql", "-X", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres", "-c", "CREATE ROLE fauxdb LOGIN NOINHERIT", "-c", "CREATE DATABASE fauxdb",
           "-c", "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
-      sql(Files.readString(Path.of("sql/fauxdb.sql")));
+      sql(Files.readString(Path.of("sql/fauxdb.sql")) + Files.readString(Path.of("sql/changes.sql")));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,0 +1,359 @@
+/*
+ * The history of changes, from which change streams read. A superuser runs this file after fauxdb.sql. Running it again is harmless.
+ *
+ * A trigger adds a row to fauxdb.changes in the transaction of each write. Writers do not wait for each other, so they cannot know
+ * the order of their commits. The primary's instance gives the rows their positions afterwards, and streams read only rows that
+ * have one. Positions are ordinary data, so they are the same on all servers and survive a failover.
+ */
+BEGIN;
+SET LOCAL search_path = pg_catalog;
+SET LOCAL client_min_messages = warning;
+
+-- FOR KEY SHARE on this row holds up only a change of "enabled". FOR NO KEY UPDATE is the lock for positions and the horizon.
+CREATE TABLE IF NOT EXISTS fauxdb.change_log (
+    enabled boolean PRIMARY KEY,
+    max_age interval,
+    max_bytes bigint,
+    horizon bigint
+);
+COMMENT ON TABLE fauxdb.change_log IS 'one row with the state of the history; see fauxdb.enable_change_streams()';
+COMMENT ON COLUMN fauxdb.change_log.horizon IS 'the history has all changes after this position';
+
+CREATE TABLE IF NOT EXISTS fauxdb.changes (
+    id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    xid xid8 NOT NULL DEFAULT pg_current_xact_id(),
+    position bigint UNIQUE,
+    total_bytes bigint,
+    relation regclass,
+    operation text NOT NULL,
+    database text NOT NULL,
+    collection text,
+    bson bytea,
+    doc jsonb,
+    description bytea,
+    new_database text,
+    new_collection text,
+    readers regrole[]
+) WITH (autovacuum_vacuum_scale_factor = 0.05);
+COMMENT ON TABLE fauxdb.changes IS 'recent changes of all collections';
+COMMENT ON COLUMN fauxdb.changes.position IS 'unique time shortly after the commit, in nanoseconds since 1970; null until it is assigned';
+COMMENT ON COLUMN fauxdb.changes.total_bytes IS 'approximate size of this change and all earlier ones';
+COMMENT ON COLUMN fauxdb.changes.bson IS 'the new document; for an update or a delete, only its _id';
+COMMENT ON COLUMN fauxdb.changes.doc IS 'instead of bson, for a document that SQL has written';
+COMMENT ON COLUMN fauxdb.changes.description IS 'the changed fields of an update, in BSON';
+COMMENT ON COLUMN fauxdb.changes.readers IS 'for a drop, the roles that could read the table; its grants are gone afterwards';
+
+-- CREATE INDEX IF NOT EXISTS would wait for all writers, also if the index exists.
+DO $$
+BEGIN
+    IF to_regclass('fauxdb.changes_drops') IS NULL THEN
+        CREATE INDEX changes_drops ON fauxdb.changes (relation, id) WHERE readers IS NOT NULL;
+        INSERT INTO fauxdb.change_log VALUES (false);
+    END IF;
+END
+$$;
+
+/* ---------- names and privileges ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.caller() RETURNS oid
+LANGUAGE sql STABLE
+RETURN quote_ident(coalesce(nullif(current_setting('role'), 'none'), session_user))::regrole;
+COMMENT ON FUNCTION fauxdb.caller() IS 'the role of the session, also inside a function with SECURITY DEFINER';
+
+CREATE OR REPLACE FUNCTION fauxdb.may_watch(role oid, relation regclass) RETURNS boolean
+LANGUAGE sql STABLE
+RETURN (SELECT has_table_privilege(role, c.oid, 'SELECT') AND has_schema_privilege(role, c.relnamespace, 'USAGE') AND NOT c.relrowsecurity
+          FROM pg_class c WHERE c.oid = relation);
+COMMENT ON FUNCTION fauxdb.may_watch(oid, regclass) IS 'whether a role may read all rows of a table; null if the table is gone';
+
+CREATE OR REPLACE FUNCTION fauxdb.collection_name(relation regclass, table_name text) RETURNS text
+LANGUAGE sql STABLE
+-- The owner can write any comment, but not one that has the hash of another name.
+RETURN CASE WHEN strpos(table_name, '$') = 0 THEN table_name ELSE coalesce((
+    SELECT name FROM jsonb_extract_path_text(substring(obj_description(relation, 'pg_class') FROM '^fauxdb (.*)')::jsonb, 'name') name
+     WHERE right(table_name, 16) = left(encode(sha256(convert_to(name, 'UTF8')), 'hex'), 16)), table_name) END;
+COMMENT ON FUNCTION fauxdb.collection_name(regclass, text) IS 'name of the collection in a table, whose name may be shortened';
+
+CREATE OR REPLACE VIEW fauxdb.collections AS
+SELECT c.oid::regclass AS relation, n.nspname::text AS database, c.relname::text AS table_name, c.relowner AS owner,
+       EXISTS (SELECT FROM pg_trigger t WHERE t.tgrelid = c.oid AND t.tgname = '$changes' AND t.tgenabled IN ('O', 'A')) AS recorded
+  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+ WHERE c.relkind = 'r' AND c.relpersistence = 'p' AND c.relnatts > 0 AND starts_with(obj_description(c.oid, 'pg_class'), 'fauxdb {');
+COMMENT ON VIEW fauxdb.collections IS 'the tables that are collections, and whether their changes are recorded';
+
+/* ---------- recording ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.record_change() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    name text := TG_TABLE_NAME;
+    same_id boolean;
+    described text;
+    changed_fields bytea;
+BEGIN
+    IF strpos(name, '$') > 0 THEN
+        name := fauxdb.collection_name(TG_RELID, name);
+    END IF;
+    IF TG_OP = 'TRUNCATE' THEN
+        INSERT INTO fauxdb.changes (relation, operation, database, collection) VALUES (TG_RELID, 'drop', TG_TABLE_SCHEMA, name);
+        RETURN NULL;
+    END IF;
+    -- The owner of the table could replace a column, and the casts of its type would run as the superuser.
+    IF pg_typeof(NEW.doc) <> 'jsonb'::regtype OR pg_typeof(NEW.bson) <> 'bytea'::regtype THEN
+        RAISE 'columns "doc" and "bson" of % have the wrong type', TG_RELID::regclass USING ERRCODE = 'datatype_mismatch';
+    END IF;
+    IF TG_OP = 'UPDATE' THEN
+        same_id := NEW.doc -> '_id' = OLD.doc -> '_id';
+        -- FauxDB sets this in the same statement. Without it, or if a trigger has discarded the BSON, the change is a replacement.
+        described := nullif(current_setting('fauxdb.update', true), '');
+        PERFORM set_config('fauxdb.update', '', true);
+        IF NEW.bson IS NOT NULL AND NEW.bson IS DISTINCT FROM OLD.bson THEN
+            changed_fields := decode(described, 'base64');
+        ELSIF NEW.doc = OLD.doc THEN
+            RETURN NULL;
+        END IF;
+    END IF;
+    IF TG_OP = 'DELETE' OR NOT same_id THEN
+        INSERT INTO fauxdb.changes (relation, operation, database, collection, bson, doc)
+        VALUES (TG_RELID, 'delete', TG_TABLE_SCHEMA, name, fauxdb.project(OLD.bson, '{_id}', true),
+                CASE WHEN OLD.bson IS NULL THEN jsonb_build_object('_id', OLD.doc -> '_id') END);
+    END IF;
+    IF same_id AND changed_fields IS NOT NULL THEN
+        INSERT INTO fauxdb.changes (relation, operation, database, collection, bson, description)
+        VALUES (TG_RELID, 'update', TG_TABLE_SCHEMA, name, fauxdb.project(NEW.bson, '{_id}', true), changed_fields);
+    ELSIF TG_OP <> 'DELETE' THEN
+        INSERT INTO fauxdb.changes (relation, operation, database, collection, bson, doc)
+        VALUES (TG_RELID, CASE WHEN same_id THEN 'replace' ELSE 'insert' END, TG_TABLE_SCHEMA, name, NEW.bson,
+                CASE WHEN NEW.bson IS NULL THEN NEW.doc END);
+    END IF;
+    RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.record_change() IS 'trigger: add the change of a row to the history';
+
+CREATE OR REPLACE FUNCTION fauxdb.start_recording(collection regclass) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    IF NOT (SELECT enabled FROM fauxdb.change_log FOR KEY SHARE) THEN
+        RETURN false;
+    END IF;
+    IF NOT EXISTS (SELECT FROM fauxdb.collections WHERE relation = collection AND pg_has_role(fauxdb.caller(), owner, 'USAGE')) THEN
+        RAISE 'must be owner of collection %', collection USING ERRCODE = 'insufficient_privilege';
+    END IF;
+    -- Triggers fire in the order of their names. A change must be recorded before another trigger can cause the next one.
+    EXECUTE format('CREATE OR REPLACE TRIGGER "$changes" AFTER INSERT OR UPDATE OR DELETE ON %s FOR EACH ROW EXECUTE FUNCTION fauxdb.record_change()',
+                   collection);
+    EXECUTE format('CREATE OR REPLACE TRIGGER "$truncate" AFTER TRUNCATE ON %s EXECUTE FUNCTION fauxdb.record_change()', collection);
+    RETURN true;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.start_recording(regclass) IS 'record the changes of a collection; false if change streams are not enabled';
+
+CREATE OR REPLACE FUNCTION fauxdb.record_removal(removed regclass, to_database text DEFAULT NULL, to_collection text DEFAULT NULL) RETURNS void
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    source fauxdb.collections;
+BEGIN
+    -- A caller can record only what it could do.
+    SELECT * INTO source FROM fauxdb.collections c
+     WHERE relation = removed AND recorded AND (pg_has_role(fauxdb.caller(), owner, 'USAGE')
+           OR pg_has_role(fauxdb.caller(), (SELECT nspowner FROM pg_namespace WHERE nspname = c.database), 'USAGE'));
+    IF FOUND AND (to_database IS NULL
+                  OR has_schema_privilege(fauxdb.caller(), to_database, 'CREATE') AND to_regclass(format('%I.%I', to_database, to_collection)) IS NULL) THEN
+        -- The record must follow those of all writes to the table.
+        EXECUTE format('LOCK TABLE %s', removed);
+        INSERT INTO fauxdb.changes (relation, operation, database, collection, new_database, new_collection, readers)
+        VALUES (removed, CASE WHEN to_database IS NULL THEN 'drop' ELSE 'rename' END, source.database, fauxdb.collection_name(removed, source.table_name),
+                to_database, to_collection, CASE WHEN to_database IS NULL THEN ARRAY(SELECT oid FROM pg_roles WHERE fauxdb.may_watch(oid, removed)) END);
+    END IF;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.record_removal(regclass, text, text) IS 'record that the caller is about to drop a collection, or to rename it';
+
+CREATE OR REPLACE FUNCTION fauxdb.record_database_drop(dropped text) RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    INSERT INTO fauxdb.changes (operation, database, readers)
+    SELECT 'dropDatabase', dropped, array_agg(DISTINCT reader) FROM fauxdb.changes, unnest(readers) reader
+     WHERE position IS NULL AND xid = pg_current_xact_id() AND database = dropped
+    HAVING count(*) > 0 AND NOT EXISTS (SELECT FROM fauxdb.collections WHERE database = dropped)
+$$;
+COMMENT ON FUNCTION fauxdb.record_database_drop(text) IS 'record that this transaction has dropped the last collections of a database';
+
+/* ---------- administration ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.enable_change_streams(max_age interval DEFAULT '24 hours', max_size text DEFAULT '1 GB') RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    was_enabled boolean := (SELECT enabled FROM fauxdb.change_log FOR UPDATE);
+BEGIN
+    IF (max_age BETWEEN '1 second' AND '10 years' AND pg_size_bytes(max_size) >= 1024 * 1024) IS NOT TRUE THEN
+        RAISE 'invalid limit for the history of changes' USING ERRCODE = 'invalid_parameter_value',
+            HINT = 'max_age must be from 1 second to 10 years, and max_size at least 1 MB.';
+    END IF;
+    -- A snapshot from before the lock could miss a new collection.
+    IF current_setting('transaction_isolation') <> 'read committed' THEN
+        RAISE 'change streams must be enabled with the isolation level READ COMMITTED' USING ERRCODE = 'invalid_transaction_state';
+    END IF;
+    UPDATE fauxdb.change_log SET enabled = true, max_age = enable_change_streams.max_age, max_bytes = pg_size_bytes(max_size);
+    IF NOT was_enabled THEN
+        DELETE FROM fauxdb.changes;
+        UPDATE fauxdb.change_log SET horizon = extract(epoch FROM clock_timestamp()) * 1e9;
+    END IF;
+    PERFORM fauxdb.start_recording(relation) FROM fauxdb.collections WHERE NOT recorded;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.enable_change_streams(interval, text) IS
+    'record the changes of all collections, and keep them until they exceed the age or the total size; call it again to change the limits';
+
+CREATE OR REPLACE FUNCTION fauxdb.disable_change_streams() RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    collection regclass;
+BEGIN
+    UPDATE fauxdb.change_log SET enabled = false;
+    DELETE FROM fauxdb.changes;
+    FOR collection IN SELECT relation FROM fauxdb.collections WHERE recorded LOOP
+        -- DROP TRIGGER would also wait for open cursors.
+        EXECUTE format('ALTER TABLE %s DISABLE TRIGGER "$changes", DISABLE TRIGGER "$truncate"', collection);
+    END LOOP;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.disable_change_streams() IS 'stop recording changes, and delete the history';
+
+/* ---------- positions ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.order_changes(now_nanos bigint) RETURNS void
+LANGUAGE plpgsql SET enable_seqscan = off AS $$
+DECLARE
+    log fauxdb.change_log;
+    last record;
+BEGIN
+    SELECT * INTO log FROM fauxdb.change_log FOR NO KEY UPDATE;
+    SELECT position, total_bytes INTO last FROM fauxdb.changes WHERE position IS NOT NULL ORDER BY position DESC LIMIT 1;
+    -- A transaction that has waited for another one, or has begun after its commit, has the higher last ID.
+    UPDATE fauxdb.changes c
+       SET position = greatest(now_nanos, last.position, log.horizon) + o.number, total_bytes = coalesce(last.total_bytes, 0) + o.bytes
+      FROM (SELECT id, row_number() OVER w AS number, sum(bytes) OVER w AS bytes
+              FROM (SELECT id, max(id) OVER (PARTITION BY xid) AS last_id,
+                           200 + coalesce(pg_column_size(bson), pg_column_size(doc), 0) + coalesce(pg_column_size(description), 0) AS bytes
+                      FROM fauxdb.changes WHERE position IS NULL) committed
+            WINDOW w AS (ORDER BY last_id, id)) o
+     WHERE c.id = o.id;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.order_changes(bigint) IS 'give positions to all committed changes that have none';
+
+CREATE OR REPLACE FUNCTION fauxdb.poll_changes(now_nanos bigint, seen bigint, OUT head bigint, OUT changed_database text, OUT changed_collection text)
+RETURNS SETOF record LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    SELECT horizon INTO head FROM fauxdb.change_log WHERE enabled;
+    IF NOT FOUND THEN
+        RETURN;
+    END IF;
+    IF NOT pg_is_in_recovery() AND EXISTS (SELECT FROM fauxdb.changes WHERE position IS NULL) THEN
+        PERFORM fauxdb.order_changes(now_nanos);
+    END IF;
+    SELECT greatest(max(position), (SELECT horizon FROM fauxdb.change_log)) INTO head FROM fauxdb.changes;
+    RETURN NEXT;
+    IF head > seen THEN
+        RETURN QUERY SELECT DISTINCT head, n.database, n.collection
+                       FROM fauxdb.changes c, LATERAL (VALUES (c.database, c.collection), (c.new_database, c.new_collection)) n(database, collection)
+                      WHERE c.position > seen AND c.position <= head AND n.database IS NOT NULL;
+    END IF;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.poll_changes(bigint, bigint) IS
+    'order new changes on a primary; return the last position, and again with each collection that has changed after "seen"; no rows if not enabled';
+
+CREATE OR REPLACE FUNCTION fauxdb.trim_changes(now_nanos bigint) RETURNS boolean
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    log fauxdb.change_log;
+    least_position bigint;
+    least_bytes bigint;
+    change record;
+    last_old bigint;
+BEGIN
+    SELECT * INTO log FROM fauxdb.change_log;
+    least_position := now_nanos - extract(epoch FROM log.max_age) * 1e9;
+    SELECT total_bytes - log.max_bytes INTO least_bytes FROM fauxdb.changes WHERE position IS NOT NULL ORDER BY position DESC LIMIT 1;
+    -- The horizon skips the index entries of deleted rows.
+    FOR change IN SELECT position, total_bytes FROM fauxdb.changes WHERE position > log.horizon ORDER BY position LIMIT 10000 LOOP
+        EXIT WHEN change.position >= least_position AND change.total_bytes >= least_bytes;
+        last_old := change.position;
+    END LOOP;
+    IF last_old IS NULL THEN
+        RETURN false;
+    END IF;
+    UPDATE fauxdb.change_log SET horizon = greatest(horizon, last_old);
+    DELETE FROM fauxdb.changes WHERE position > log.horizon AND position <= last_old;
+    RETURN last_old = change.position;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.trim_changes(bigint) IS 'delete up to 10,000 changes that exceed the limits; true if there may be more';
+
+/* ---------- reading ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.read_changes(after bigint, must_exist boolean, in_database text, in_collection text, max_count bigint)
+RETURNS SETOF fauxdb.changes LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    reader oid := fauxdb.caller();
+    head bigint := (SELECT max(position) FROM fauxdb.changes);
+    change fauxdb.changes;
+    progress fauxdb.changes;
+    log fauxdb.change_log;
+    checked regclass;
+    allowed boolean;
+    bytes bigint := 0;
+BEGIN
+    progress.position := after;
+    progress.operation := 'end';
+    FOR change IN SELECT * FROM fauxdb.changes WHERE position > after AND position <= head ORDER BY position LIMIT 10000 LOOP
+        EXIT WHEN max_count = 0 OR bytes > 1024 * 1024;
+        progress.position := change.position;
+        CONTINUE WHEN (in_database IS NULL
+                       OR change.database = in_database AND coalesce(change.collection = in_collection, true)
+                       OR change.new_database = in_database AND coalesce(change.new_collection = in_collection, true)) IS NOT TRUE;
+        IF change.readers IS NOT NULL THEN
+            allowed := reader::regrole = ANY (change.readers);
+            checked := NULL;
+        ELSIF change.relation IS DISTINCT FROM checked THEN
+            -- Two statements, so that the second sees the record of a drop if the first no longer sees the table.
+            allowed := fauxdb.may_watch(reader, change.relation);
+            allowed := coalesce((SELECT reader::regrole = ANY (d.readers) FROM fauxdb.changes d
+                                  WHERE d.relation = change.relation AND d.id > change.id AND d.readers IS NOT NULL ORDER BY d.id LIMIT 1), allowed);
+            checked := change.relation;
+        END IF;
+        IF allowed THEN
+            max_count := max_count - 1;
+            bytes := bytes + coalesce(octet_length(change.bson), octet_length(change.doc::text), 0) + coalesce(octet_length(change.description), 0);
+            RETURN NEXT change;
+        END IF;
+    END LOOP;
+    IF progress.position < head THEN
+        progress.operation := 'more';
+    END IF;
+    RETURN NEXT progress;
+
+    -- This comes last, so that it notices changes that were deleted in the meantime. A standby may still receive the position.
+    SELECT * INTO log FROM fauxdb.change_log;
+    IF NOT log.enabled THEN
+        RAISE 'change streams are not enabled' USING ERRCODE = 'FX010', HINT = 'A superuser can run SELECT fauxdb.enable_change_streams() in PostgreSQL.';
+    ELSIF after < log.horizon THEN
+        RAISE 'the history of changes no longer reaches back to the resume point' USING ERRCODE = 'FX011',
+            HINT = 'Start a new stream. fauxdb.enable_change_streams() sets how much is kept.';
+    ELSIF must_exist AND (after <= head OR NOT pg_is_in_recovery())
+          AND NOT EXISTS (SELECT FROM fauxdb.changes WHERE position = after UNION ALL SELECT FROM fauxdb.change_log WHERE horizon = after) THEN
+        RAISE 'the resume token is not from the history of this server' USING ERRCODE = 'FX011', HINT = 'Start a new stream.';
+    END IF;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.read_changes(bigint, boolean, text, text, bigint) IS
+    'changes after a position that the caller may read; a null name stands for all. The last row has the position reached, and the operation "more" or "end"';
+
+REVOKE ALL ON FUNCTION fauxdb.record_change(), fauxdb.enable_change_streams(interval, text), fauxdb.disable_change_streams(),
+    fauxdb.order_changes(bigint), fauxdb.poll_changes(bigint, bigint), fauxdb.trim_changes(bigint) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION fauxdb.poll_changes(bigint, bigint), fauxdb.trim_changes(bigint) TO fauxdb;
+GRANT SELECT ON fauxdb.collections TO PUBLIC;
+
+COMMIT;
