@@ -14,17 +14,19 @@ CREATE TABLE IF NOT EXISTS fauxdb.change_log (
     enabled boolean PRIMARY KEY,
     max_age interval,
     max_bytes bigint,
-    horizon bigint
+    horizon bigint,
+    origin text
 );
 COMMENT ON TABLE fauxdb.change_log IS 'one row with the state of the history; see fauxdb.enable_change_streams()';
 COMMENT ON COLUMN fauxdb.change_log.horizon IS 'the history has all changes after this position';
+COMMENT ON COLUMN fauxdb.change_log.origin IS 'value of fauxdb.origin() when the history began';
 
 CREATE TABLE IF NOT EXISTS fauxdb.changes (
-    id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+    id bigint GENERATED ALWAYS AS IDENTITY,
     xid xid8 NOT NULL DEFAULT pg_current_xact_id(),
-    position bigint UNIQUE,
+    position bigint,
     total_bytes bigint,
-    relation regclass,
+    relation oid,
     operation text NOT NULL,
     database text NOT NULL,
     collection text,
@@ -33,7 +35,7 @@ CREATE TABLE IF NOT EXISTS fauxdb.changes (
     description bytea,
     new_database text,
     new_collection text,
-    readers regrole[]
+    readers oid[]
 ) WITH (autovacuum_vacuum_scale_factor = 0.05);
 COMMENT ON TABLE fauxdb.changes IS 'recent changes of all collections';
 COMMENT ON COLUMN fauxdb.changes.position IS 'unique time shortly after the commit, in nanoseconds since 1970; null until it is assigned';
@@ -47,11 +49,21 @@ COMMENT ON COLUMN fauxdb.changes.readers IS 'for a drop, the roles that could re
 DO $$
 BEGIN
     IF to_regclass('fauxdb.changes_drops') IS NULL THEN
-        CREATE INDEX changes_drops ON fauxdb.changes (relation, id) WHERE readers IS NOT NULL;
+        CREATE INDEX changes_drops ON fauxdb.changes (relation) WHERE readers IS NOT NULL;
+        CREATE INDEX changes_ordered ON fauxdb.changes (position) WHERE position IS NOT NULL;
+        CREATE INDEX changes_pending ON fauxdb.changes (xid) WHERE position IS NULL;
+        -- The table has no key, so that no restored row can make a write fail. A publication of all tables needs this instead.
+        ALTER TABLE fauxdb.changes REPLICA IDENTITY FULL;
+        CREATE UNIQUE INDEX change_log_one_row ON fauxdb.change_log ((true));
         INSERT INTO fauxdb.change_log VALUES (false);
     END IF;
 END
 $$;
+
+CREATE OR REPLACE FUNCTION fauxdb.origin() RETURNS text
+LANGUAGE sql
+RETURN (pg_control_system()).system_identifier || '/' || 'fauxdb.changes'::regclass::oid;
+COMMENT ON FUNCTION fauxdb.origin() IS 'a text that changes when a dump is restored; the OIDs in the history then mean other tables and roles';
 
 /* ---------- names and privileges ---------- */
 
@@ -66,12 +78,19 @@ RETURN (SELECT has_table_privilege(role, c.oid, 'SELECT') AND has_schema_privile
           FROM pg_class c WHERE c.oid = relation);
 COMMENT ON FUNCTION fauxdb.may_watch(oid, regclass) IS 'whether a role may read all rows of a table; null if the table is gone';
 
+CREATE OR REPLACE FUNCTION fauxdb.table_name(collection text) RETURNS text
+LANGUAGE sql STABLE
+RETURN CASE WHEN octet_length(collection) <= 63 THEN collection
+            ELSE left(collection, (SELECT max(n) FROM generate_series(1, 46) n WHERE octet_length(left(collection, n)) <= 46))
+                 || '$' || left(encode(sha256(convert_to(collection, 'UTF8')), 'hex'), 16) END;
+COMMENT ON FUNCTION fauxdb.table_name(text) IS 'name of the table for a collection; Namespace.java computes the same';
+
 CREATE OR REPLACE FUNCTION fauxdb.collection_name(relation regclass, table_name text) RETURNS text
 LANGUAGE sql STABLE
--- The owner can write any comment, but not one that has the hash of another name.
+-- The owner can write any comment, so the name in it must lead back to this table.
 RETURN CASE WHEN strpos(table_name, '$') = 0 THEN table_name ELSE coalesce((
     SELECT name FROM jsonb_extract_path_text(substring(obj_description(relation, 'pg_class') FROM '^fauxdb (.*)')::jsonb, 'name') name
-     WHERE right(table_name, 16) = left(encode(sha256(convert_to(name, 'UTF8')), 'hex'), 16)), table_name) END;
+     WHERE octet_length(name) <= 255 AND fauxdb.table_name(name) = table_name), table_name) END;
 COMMENT ON FUNCTION fauxdb.collection_name(regclass, text) IS 'name of the collection in a table, whose name may be shortened';
 
 CREATE OR REPLACE VIEW fauxdb.collections AS
@@ -158,8 +177,8 @@ BEGIN
     SELECT * INTO source FROM fauxdb.collections c
      WHERE relation = removed AND recorded AND (pg_has_role(fauxdb.caller(), owner, 'USAGE')
            OR pg_has_role(fauxdb.caller(), (SELECT nspowner FROM pg_namespace WHERE nspname = c.database), 'USAGE'));
-    IF FOUND AND (to_database IS NULL
-                  OR has_schema_privilege(fauxdb.caller(), to_database, 'CREATE') AND to_regclass(format('%I.%I', to_database, to_collection)) IS NULL) THEN
+    IF FOUND AND (to_database IS NULL OR has_schema_privilege(fauxdb.caller(), to_database, 'CREATE') AND octet_length(to_collection) <= 255
+                  AND to_regclass(format('%I.%I', to_database, fauxdb.table_name(to_collection))) IS NULL) THEN
         -- The record must follow those of all writes to the table.
         EXECUTE format('LOCK TABLE %s', removed);
         INSERT INTO fauxdb.changes (relation, operation, database, collection, new_database, new_collection, readers)
@@ -181,6 +200,13 @@ COMMENT ON FUNCTION fauxdb.record_database_drop(text) IS 'record that this trans
 
 /* ---------- administration ---------- */
 
+CREATE OR REPLACE FUNCTION fauxdb.restart_history() RETURNS void
+LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
+    DELETE FROM fauxdb.changes;
+    UPDATE fauxdb.change_log SET horizon = extract(epoch FROM clock_timestamp()) * 1e9, origin = fauxdb.origin();
+$$;
+COMMENT ON FUNCTION fauxdb.restart_history() IS 'delete the history; all earlier resume tokens become invalid';
+
 CREATE OR REPLACE FUNCTION fauxdb.enable_change_streams(max_age interval DEFAULT '24 hours', max_size text DEFAULT '1 GB') RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -195,11 +221,10 @@ BEGIN
         RAISE 'change streams must be enabled with the isolation level READ COMMITTED' USING ERRCODE = 'invalid_transaction_state';
     END IF;
     UPDATE fauxdb.change_log SET enabled = true, max_age = enable_change_streams.max_age, max_bytes = pg_size_bytes(max_size);
-    IF NOT was_enabled THEN
-        DELETE FROM fauxdb.changes;
-        UPDATE fauxdb.change_log SET horizon = extract(epoch FROM clock_timestamp()) * 1e9;
-    END IF;
     PERFORM fauxdb.start_recording(relation) FROM fauxdb.collections WHERE NOT recorded;
+    IF NOT was_enabled THEN
+        PERFORM fauxdb.restart_history();
+    END IF;
 END
 $$;
 COMMENT ON FUNCTION fauxdb.enable_change_streams(interval, text) IS
@@ -208,62 +233,78 @@ COMMENT ON FUNCTION fauxdb.enable_change_streams(interval, text) IS
 CREATE OR REPLACE FUNCTION fauxdb.disable_change_streams() RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    collection regclass;
+    active record;
 BEGIN
     UPDATE fauxdb.change_log SET enabled = false;
-    DELETE FROM fauxdb.changes;
-    FOR collection IN SELECT relation FROM fauxdb.collections WHERE recorded LOOP
+    FOR active IN SELECT tgrelid, tgname FROM pg_trigger WHERE tgfoid = 'fauxdb.record_change'::regproc AND tgenabled <> 'D' LOOP
         -- DROP TRIGGER would also wait for open cursors.
-        EXECUTE format('ALTER TABLE %s DISABLE TRIGGER "$changes", DISABLE TRIGGER "$truncate"', collection);
+        EXECUTE format('ALTER TABLE %s DISABLE TRIGGER %I', active.tgrelid::regclass, active.tgname);
     END LOOP;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.disable_change_streams() IS 'stop recording changes, and delete the history';
+COMMENT ON FUNCTION fauxdb.disable_change_streams() IS 'stop recording changes; FauxDB then deletes the history';
 
 /* ---------- positions ---------- */
 
-CREATE OR REPLACE FUNCTION fauxdb.order_changes(now_nanos bigint) RETURNS void
-LANGUAGE plpgsql SET enable_seqscan = off AS $$
+CREATE OR REPLACE FUNCTION fauxdb.order_changes(now_nanos bigint, least_xid xid8) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET enable_seqscan = off AS $$
 DECLARE
-    log fauxdb.change_log;
-    last record;
+    last_position bigint := greatest(now_nanos, (SELECT horizon FROM fauxdb.change_log FOR NO KEY UPDATE));
+    total bigint;
+    change record;
 BEGIN
-    SELECT * INTO log FROM fauxdb.change_log FOR NO KEY UPDATE;
-    SELECT position, total_bytes INTO last FROM fauxdb.changes WHERE position IS NOT NULL ORDER BY position DESC LIMIT 1;
+    SELECT position, total_bytes INTO change FROM fauxdb.changes WHERE position IS NOT NULL ORDER BY position DESC LIMIT 1;
+    last_position := greatest(last_position, change.position);
+    total := coalesce(change.total_bytes, 0);
     -- A transaction that has waited for another one, or has begun after its commit, has the higher last ID.
-    UPDATE fauxdb.changes c
-       SET position = greatest(now_nanos, last.position, log.horizon) + o.number, total_bytes = coalesce(last.total_bytes, 0) + o.bytes
-      FROM (SELECT id, row_number() OVER w AS number, sum(bytes) OVER w AS bytes
-              FROM (SELECT id, max(id) OVER (PARTITION BY xid) AS last_id,
-                           200 + coalesce(pg_column_size(bson), pg_column_size(doc), 0) + coalesce(pg_column_size(description), 0) AS bytes
-                      FROM fauxdb.changes WHERE position IS NULL) committed
-            WINDOW w AS (ORDER BY last_id, id)) o
-     WHERE c.id = o.id;
+    -- This is a loop, because the plan of a join would depend on statistics that are never current.
+    FOR change IN SELECT ctid AS place, 200 + coalesce(pg_column_size(bson), pg_column_size(doc), 0) + coalesce(pg_column_size(description), 0) AS bytes
+                    FROM fauxdb.changes WHERE position IS NULL AND xid >= least_xid ORDER BY max(id) OVER (PARTITION BY xid), id LOOP
+        last_position := last_position + 1;
+        total := total + change.bytes;
+        UPDATE fauxdb.changes SET position = last_position, total_bytes = total WHERE ctid = change.place;
+    END LOOP;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.order_changes(bigint) IS 'give positions to all committed changes that have none';
+COMMENT ON FUNCTION fauxdb.order_changes(bigint, xid8) IS 'give positions to the committed changes that have none, from a transaction ID on';
 
-CREATE OR REPLACE FUNCTION fauxdb.poll_changes(now_nanos bigint, seen bigint, OUT head bigint, OUT changed_database text, OUT changed_collection text)
+CREATE OR REPLACE FUNCTION fauxdb.poll_changes(now_nanos bigint, seen bigint, least_xid xid8,
+    OUT head bigint, OUT next_xid xid8, OUT changed_database text, OUT changed_collection text)
 RETURNS SETOF record LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    log fauxdb.change_log;
 BEGIN
-    SELECT horizon INTO head FROM fauxdb.change_log WHERE enabled;
-    IF NOT FOUND THEN
+    SELECT * INTO log FROM fauxdb.change_log;
+    IF NOT log.enabled THEN
+        -- Restored triggers may still add rows. The lock keeps the first rows of a new history safe.
+        IF NOT pg_is_in_recovery() AND EXISTS (SELECT FROM fauxdb.changes) THEN
+            PERFORM FROM fauxdb.change_log WHERE NOT enabled FOR KEY SHARE;
+            DELETE FROM fauxdb.changes WHERE FOUND AND ctid = ANY (ARRAY(SELECT ctid FROM fauxdb.changes LIMIT 100000));
+        END IF;
         RETURN;
     END IF;
-    IF NOT pg_is_in_recovery() AND EXISTS (SELECT FROM fauxdb.changes WHERE position IS NULL) THEN
-        PERFORM fauxdb.order_changes(now_nanos);
+    next_xid := '0';
+    IF NOT pg_is_in_recovery() THEN
+        IF log.origin <> fauxdb.origin() THEN
+            PERFORM fauxdb.restart_history();
+        END IF;
+        -- While an old snapshot exists, as in pg_dump, the index keeps an entry for each ordered row. This bound skips those.
+        next_xid := pg_snapshot_xmin(pg_current_snapshot());
+        IF EXISTS (SELECT FROM fauxdb.changes WHERE position IS NULL AND xid >= least_xid) THEN
+            PERFORM fauxdb.order_changes(now_nanos, least_xid);
+        END IF;
     END IF;
     SELECT greatest(max(position), (SELECT horizon FROM fauxdb.change_log)) INTO head FROM fauxdb.changes;
     RETURN NEXT;
     IF head > seen THEN
-        RETURN QUERY SELECT DISTINCT head, n.database, n.collection
+        RETURN QUERY SELECT DISTINCT head, next_xid, n.database, n.collection
                        FROM fauxdb.changes c, LATERAL (VALUES (c.database, c.collection), (c.new_database, c.new_collection)) n(database, collection)
                       WHERE c.position > seen AND c.position <= head AND n.database IS NOT NULL;
     END IF;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.poll_changes(bigint, bigint) IS
-    'order new changes on a primary; return the last position, and again with each collection that has changed after "seen"; no rows if not enabled';
+COMMENT ON FUNCTION fauxdb.poll_changes(bigint, bigint, xid8) IS
+    'order new changes on a primary. Returns the last position and least_xid for the next call, and both again with each collection that has changed after "seen". No rows if not enabled';
 
 CREATE OR REPLACE FUNCTION fauxdb.trim_changes(now_nanos bigint) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -286,7 +327,7 @@ BEGIN
         RETURN false;
     END IF;
     UPDATE fauxdb.change_log SET horizon = greatest(horizon, last_old);
-    DELETE FROM fauxdb.changes WHERE position > log.horizon AND position <= last_old;
+    DELETE FROM fauxdb.changes WHERE position <= last_old;
     RETURN last_old = change.position;
 END
 $$;
@@ -302,10 +343,12 @@ DECLARE
     change fauxdb.changes;
     progress fauxdb.changes;
     log fauxdb.change_log;
-    checked regclass;
+    checked oid;
     allowed boolean;
+    size bigint;
     bytes bigint := 0;
 BEGIN
+    after := coalesce(after, greatest(head, (SELECT horizon FROM fauxdb.change_log)));
     progress.position := after;
     progress.operation := 'end';
     FOR change IN SELECT * FROM fauxdb.changes WHERE position > after AND position <= head ORDER BY position LIMIT 10000 LOOP
@@ -315,18 +358,25 @@ BEGIN
                        OR change.database = in_database AND coalesce(change.collection = in_collection, true)
                        OR change.new_database = in_database AND coalesce(change.new_collection = in_collection, true)) IS NOT TRUE;
         IF change.readers IS NOT NULL THEN
-            allowed := reader::regrole = ANY (change.readers);
+            allowed := reader = ANY (change.readers);
             checked := NULL;
         ELSIF change.relation IS DISTINCT FROM checked THEN
             -- Two statements, so that the second sees the record of a drop if the first no longer sees the table.
             allowed := fauxdb.may_watch(reader, change.relation);
-            allowed := coalesce((SELECT reader::regrole = ANY (d.readers) FROM fauxdb.changes d
-                                  WHERE d.relation = change.relation AND d.id > change.id AND d.readers IS NOT NULL ORDER BY d.id LIMIT 1), allowed);
+            allowed := coalesce((SELECT reader = ANY (d.readers) FROM fauxdb.changes d WHERE d.relation = change.relation AND d.readers IS NOT NULL
+                                    AND coalesce(d.position > change.position, true) ORDER BY d.id LIMIT 1), allowed);
             checked := change.relation;
         END IF;
         IF allowed THEN
             max_count := max_count - 1;
-            bytes := bytes + coalesce(octet_length(change.bson), octet_length(change.doc::text), 0) + coalesce(octet_length(change.description), 0);
+            size := coalesce(octet_length(change.bson), octet_length(change.doc::text), 0)::bigint + coalesce(octet_length(change.description), 0);
+            IF size > 64 * 1024 * 1024 THEN
+                -- Only SQL can write such a row. FauxDB reports that it cannot be read.
+                change.bson := '';
+                change.doc := NULL;
+                change.description := NULL;
+            END IF;
+            bytes := bytes + size;
             RETURN NEXT change;
         END IF;
     END LOOP;
@@ -339,7 +389,7 @@ BEGIN
     SELECT * INTO log FROM fauxdb.change_log;
     IF NOT log.enabled THEN
         RAISE 'change streams are not enabled' USING ERRCODE = 'FX010', HINT = 'A superuser can run SELECT fauxdb.enable_change_streams() in PostgreSQL.';
-    ELSIF after < log.horizon THEN
+    ELSIF after < log.horizon OR log.origin <> fauxdb.origin() THEN
         RAISE 'the history of changes no longer reaches back to the resume point' USING ERRCODE = 'FX011',
             HINT = 'Start a new stream. fauxdb.enable_change_streams() sets how much is kept.';
     ELSIF must_exist AND (after <= head OR NOT pg_is_in_recovery())
@@ -349,11 +399,11 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.read_changes(bigint, boolean, text, text, bigint) IS
-    'changes after a position that the caller may read; a null name stands for all. The last row has the position reached, and the operation "more" or "end"';
+    'changes after a position that the caller may read; a null name stands for all, and a null position for the last one. The last row has the position reached, and the operation "more" or "end"';
 
 REVOKE ALL ON FUNCTION fauxdb.record_change(), fauxdb.enable_change_streams(interval, text), fauxdb.disable_change_streams(),
-    fauxdb.order_changes(bigint), fauxdb.poll_changes(bigint, bigint), fauxdb.trim_changes(bigint) FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION fauxdb.poll_changes(bigint, bigint), fauxdb.trim_changes(bigint) TO fauxdb;
+    fauxdb.restart_history(), fauxdb.order_changes(bigint, xid8), fauxdb.poll_changes(bigint, bigint, xid8), fauxdb.trim_changes(bigint) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION fauxdb.poll_changes(bigint, bigint, xid8), fauxdb.trim_changes(bigint) TO fauxdb;
 GRANT SELECT ON fauxdb.collections TO PUBLIC;
 
 COMMIT;

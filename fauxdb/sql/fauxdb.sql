@@ -4,6 +4,9 @@
  *
  * A key is a text that sorts in the collation "C" as its value sorts in MongoDB. Indexes store keys, so the key of a value
  * must never change. Keys.java computes the same keys for the values in filters.
+ *
+ * PL/pgSQL resolves the types of variables once per session, with the search_path of the first caller. A later caller can have
+ * more privileges. So each function either sets search_path or qualifies these types.
  */
 BEGIN;
 SET LOCAL search_path = pg_catalog;
@@ -30,7 +33,7 @@ GRANT USAGE ON SCHEMA fauxdb TO PUBLIC;
 CREATE OR REPLACE FUNCTION fauxdb.number_key(n numeric) RETURNS text
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
 DECLARE
-    digits text := ltrim(replace(n::text, '.', ''), '-0');
+    digits pg_catalog.text := ltrim(replace(n::text, '.', ''), '-0');
 BEGIN
     -- The exponent, shifted to five digits, and the significant digits.
     digits := (length(digits) - scale(n) + 50000)::text || rtrim(digits, '0');
@@ -47,8 +50,8 @@ COMMENT ON FUNCTION fauxdb.number_key(numeric) IS 'key of a finite number';
 CREATE OR REPLACE FUNCTION fauxdb.key(value jsonb, nested boolean DEFAULT false) RETURNS text
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
-    kind text := jsonb_typeof(value);
-    result text;
+    kind pg_catalog.text := jsonb_typeof(value);
+    result pg_catalog.text;
 BEGIN
     IF kind = 'string' THEN
         result := 'E' || (value #>> '{}');
@@ -123,8 +126,8 @@ COMMENT ON FUNCTION fauxdb.id(jsonb) IS 'key of the _id of a document; an error 
 CREATE OR REPLACE FUNCTION fauxdb.resolve(value jsonb, path text[], sorting boolean DEFAULT false) RETURNS jsonb[]
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
-    result jsonb[] := '{}';
-    element jsonb;
+    result pg_catalog.jsonb[] := '{}';
+    element pg_catalog.jsonb;
     is_document boolean;
 BEGIN
     FOR step IN 1 .. cardinality(path) LOOP
@@ -156,8 +159,8 @@ COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[], boolean) IS 'values at a path 
 CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], sorting boolean DEFAULT false) RETURNS text[]
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
-    result text[] := CASE WHEN sorting THEN '{}'::text[] ELSE '{""}' END;
-    value jsonb;
+    result pg_catalog.text[] := CASE WHEN sorting THEN '{}'::text[] ELSE '{""}' END;
+    value pg_catalog.jsonb;
 BEGIN
     FOREACH value IN ARRAY fauxdb.resolve(doc, path, sorting) LOOP
         IF jsonb_typeof(value) IS DISTINCT FROM 'array' THEN
@@ -179,7 +182,7 @@ COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], boolean) IS
 CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
 DECLARE
-    key text COLLATE "C";
+    key pg_catalog.text COLLATE "C";
 BEGIN
     FOREACH key IN ARRAY keys LOOP
         IF key >= low COLLATE "C" AND key < high COLLATE "C" THEN
@@ -222,7 +225,7 @@ RETURN start + coalesce(nullif(position('\x00'::bytea IN substr(bytes, start + 1
 COMMENT ON FUNCTION fauxdb.string_end(bytea, int) IS 'the offset after the NUL that ends the string at an offset';
 
 CREATE OR REPLACE FUNCTION fauxdb.project(bson bytea, names bytea[], keep boolean) RETURNS bytea
-LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     -- A copy, so that a compressed value is unpacked only once.
     bytes bytea := bson || ''::bytea;

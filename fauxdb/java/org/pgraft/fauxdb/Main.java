@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb;
 
 import java.io.IOException;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -12,7 +13,6 @@ import org.pgraft.fauxdb.command.Expiry;
 import org.pgraft.fauxdb.command.Services;
 import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Status.Role;
-import org.pgraft.fauxdb.watch.ChangeStreams;
 import org.pgraft.fauxdb.wire.Server;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +47,7 @@ public final class Main {
       services.transactions().expire(System.nanoTime());
       services.changeStreams().expire(System.nanoTime());
     });
-    repeat("look for changes", ChangeStreams.INTERVAL, () -> services.changeStreams().check(Instant.now()));
+    repeat("look for changes", Duration.ofMillis(1), () -> services.changeStreams().pollWhenDue(Clock.systemUTC()));
     repeat("delete old changes", Duration.ofSeconds(1), () -> {
       if (services.monitor().status().role() == Role.PRIMARY) {
         services.changeStreams().trim(Instant.now());

@@ -19,8 +19,6 @@ final class Commands {
     LOCAL,
     /** The primary, or a secondary if the client allows that. */
     READ,
-    /** The same, but the command takes connections itself. */
-    WATCH,
     /** The primary. The command can be retried. */
     WRITE,
     /** The primary. The command changes collections or indexes. */
@@ -122,6 +120,6 @@ final class Commands {
     if (request.inTransaction() && (Reads.hasOutput(request) || Watches.opens(request))) {
       throw Code.OperationNotSupportedInTransaction.error("$out, $merge and $changeStream cannot be used in a transaction");
     }
-    return Watches.opens(request) ? new Command(Kind.WATCH, Watches::open, command.options) : command;
+    return command;
   }
 }

@@ -37,8 +37,7 @@ public final class Dispatcher {
 
   /** Completes when a request may be executed. A streaming hello and a change stream wait for news, without a thread. Never blocks. */
   public CompletableFuture<Void> ready(Client client, Request request) {
-    return request.isHello() ? services.hello().ready(request.body())
-        : Watches.continues(services, client, request) ? Watches.ready(services, client, request) : CompletableFuture.completedFuture(null);
+    return request.isHello() ? services.hello().ready(request.body()) : Watches.ready(services, client, request);
   }
 
   public Lane lane(Client client, Request request) {
@@ -87,7 +86,7 @@ public final class Dispatcher {
       throw Code.Unauthorized.error("command " + request.name() + " requires authentication");
     }
     boolean writes = command.kind() == Kind.WRITE || command.kind() == Kind.SCHEMA || Reads.hasOutput(request);
-    if (writes || request.inTransaction() || command.kind() == Kind.READ || command.kind() == Kind.WATCH) {
+    if (writes || request.inTransaction() || command.kind() == Kind.READ) {
       Concerns.checkRole(request, writes || request.inTransaction(), services.monitor().status().role());
     }
     Document unsatisfied = Concerns.checkWriteConcern(request, Math.max(1, services.settings().members().size()));
@@ -95,7 +94,7 @@ public final class Dispatcher {
     try {
       if (request.inTransaction() && !request.name().endsWith("Transaction")) {
         reply = inTransaction(client, request, command);
-      } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL || command.kind() == Kind.WATCH) {
+      } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL) {
         reply = command.run().apply(new Call(services, client, request, null, false));
       } else {
         reply = withConnection(client, request, command, writes);

@@ -135,6 +135,9 @@ final class Reads {
   }
 
   static Document aggregate(Call call) {
+    if (Watches.opens(call.request())) {
+      return Watches.open(call);
+    }
     if (call.fields().flag("explain", false)) {
       return plan(call, false);
     }

@@ -27,8 +27,13 @@ final class Watches {
         && services.changeStreams().isOpen(client.user, id.longValue());
   }
 
-  /** Completes when a request that continues a stream may be answered. Its {@code maxTimeMS} is the time to wait for events. */
+  /** Completes when a request may be executed; at once if it is not for a stream. The {@code maxTimeMS} of a getMore is the time to wait for events. */
   static CompletableFuture<Void> ready(Services services, Client client, Request request) {
+    if (opens(request) && (client.isLoggedIn() || !services.settings().authentication())) {
+      return services.changeStreams().refresh();
+    } else if (!continues(services, client, request)) {
+      return CompletableFuture.completedFuture(null);
+    }
     return services.changeStreams().ready(client.user, ((Number) request.body().get("getMore")).longValue(),
         request.body().get("maxTimeMS") instanceof Number millis ? millis.longValue() : DEFAULT_WAIT_MILLIS);
   }
@@ -42,11 +47,10 @@ final class Watches {
       throw Code.unsupported("explain, hint and let for a change stream");
     }
     List<Object> stages = fields.list("pipeline");
-    Instant now = Instant.now();
     ChangeStream.Request request = new ChangeStream.Request(call.client().user, call.request().database(),
         fields.get("aggregate") instanceof String ? call.request().namespace().collection() : null,
         Fields.of("$changeStream", Reshaping.stage(stages.get(0)).getValue()), stages.subList(1, stages.size()),
-        Variables.at(now).with(Collation.parse(fields.document("collation"))));
-    return call.services().changeStreams().open(request, call.firstBatchSize(), now);
+        Variables.at(Instant.now()).with(Collation.parse(fields.document("collation"))));
+    return call.services().changeStreams().open(call.work(), request, call.firstBatchSize());
   }
 }

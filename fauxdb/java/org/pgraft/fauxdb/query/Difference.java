@@ -10,19 +10,48 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** The fields in which two versions of a document differ: the {@code updateDescription} of a change event. */
 public final class Difference {
-  private final Document updated = new Document();
-  private final List<String> removed = new ArrayList<>();
+  /** Each path repeats the names of its parents, so all of them could be far longer than the document. */
+  private static final int MAX_PATH_CHARACTERS = 256 << 10;
+
+  /** A path. Its text is built only if its value has changed. */
+  private record Step(Step parent, String name) {
+    long length() {
+      return name.length() + (parent == null ? 0 : parent.length() + 1);
+    }
+
+    String text() {
+      return parent == null ? name : parent.text() + "." + name;
+    }
+  }
+
+  /** @param value {@link Values#MISSING} if the field was removed */
+  private record Entry(Step path, Object value) {}
+
+  private final List<Entry> entries = new ArrayList<>();
 
   private Difference() {}
 
-  /** Null if paths cannot describe the change, because fields were reordered or have a dot in their name. */
+  /** Null if paths cannot describe the change: fields were reordered or have a dot in their name, or the paths are too long. */
   public static Document between(Document before, Document after) {
     if (!isComparable(before, after)) {
       return null;
     }
     Difference difference = new Difference();
-    difference.compareFields("", before, after);
-    return new Document("updatedFields", difference.updated).append("removedFields", difference.removed).append("truncatedArrays", List.of());
+    difference.compareFields(null, before, after);
+    return difference.entries.stream().mapToLong(entry -> entry.path.length()).sum() > MAX_PATH_CHARACTERS ? null : difference.describe();
+  }
+
+  private Document describe() {
+    Document updated = new Document();
+    List<String> removed = new ArrayList<>();
+    for (Entry entry : entries) {
+      if (entry.value == Values.MISSING) {
+        removed.add(entry.path.text());
+      } else {
+        updated.put(entry.path.text(), entry.value);
+      }
+    }
+    return new Document("updatedFields", updated).append("removedFields", removed).append("truncatedArrays", List.of());
   }
 
   /** Whether setting and removing fields by their paths can turn one document into the other. */
@@ -37,20 +66,33 @@ public final class Difference {
     return a == b || Arrays.equals(Bson.encode(new Document("", a)), Bson.encode(new Document("", b)));
   }
 
-  private void compareFields(String prefix, Document before, Document after) {
-    before.keySet().stream().filter(name -> !after.containsKey(name)).forEach(name -> removed.add(prefix + name));
-    after.forEach((name, value) -> compare(prefix + name, before.getOrMissing(name), value));
+  private void compareFields(Step parent, Document before, Document after) {
+    before.keySet().stream().filter(name -> !after.containsKey(name)).forEach(name -> entries.add(new Entry(new Step(parent, name), Values.MISSING)));
+    after.forEach((name, value) -> compare(new Step(parent, name), before.getOrMissing(name), value));
   }
 
-  private void compare(String path, Object before, Object after) {
+  private void compare(Step path, Object before, Object after) {
     if (before instanceof Document old && after instanceof Document current && isComparable(old, current)) {
-      compareFields(path + ".", old, current);
-    } else if (before instanceof List<?> old && after instanceof List<?> current && !old.isEmpty() && current.size() >= old.size()) {
-      for (int i = 0; i < current.size(); i++) {
-        compare(path + "." + i, i < old.size() ? old.get(i) : Values.MISSING, current.get(i));
-      }
+      compareFields(path, old, current);
+    } else if (before instanceof List<?> old && after instanceof List<?> current && current.size() >= old.size()) {
+      compareElements(path, old, current);
     } else if (!isIdentical(before, after)) {
-      updated.put(path, after);
+      entries.add(new Entry(path, after));
+    }
+  }
+
+  /** An array appears as a whole if most of its elements differ. */
+  private void compareElements(Step path, List<?> before, List<?> after) {
+    int first = entries.size();
+    int changed = 0;
+    for (int i = 0; i < after.size(); i++) {
+      int size = entries.size();
+      compare(new Step(path, Integer.toString(i)), i < before.size() ? before.get(i) : Values.MISSING, after.get(i));
+      changed += entries.size() > size ? 1 : 0;
+    }
+    if (changed > after.size() / 2) {
+      entries.subList(first, entries.size()).clear();
+      entries.add(new Entry(path, after));
     }
   }
 }

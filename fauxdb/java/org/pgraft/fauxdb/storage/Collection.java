@@ -214,9 +214,10 @@ public final class Collection {
   /** @param difference the changed fields, for the trigger that records the change; null for a replacement */
   private Sql update(Prepared next, Document difference) {
     String update = "UPDATE " + table + " SET doc = ?::jsonb, bson = ";
-    return difference == null ? Sql.of(update + "?", next.json, next.bson)
+    // A replacement sets the variable, too. An earlier statement that changed no row may have left a value.
+    return !definition.recorded() ? Sql.of(update + "?", next.json, next.bson)
         : Sql.of(update + "CASE WHEN set_config('fauxdb.update', ?, true) IS NOT NULL THEN ? END", next.json,
-            Base64.getEncoder().encodeToString(Bson.encode(difference)), next.bson);
+            difference == null ? "" : Base64.getEncoder().encodeToString(Bson.encode(difference)), next.bson);
   }
 
   /** Changes or deletes the first document of a query, like {@link #modify}; null if there is none. */

@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.watch;
 
 import de.bwaldvogel.mongo.bson.BsonTimestamp;
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -61,10 +62,10 @@ public final class ChangeStream {
   private volatile CompletableFuture<Void> news = CompletableFuture.completedFuture(null);
   private volatile boolean awaited;
   private volatile boolean killed;
+  /** Null until the first read, for a stream that starts with the next change. */
   private Token token;
 
-  /** @param head the position after which the stream starts, unless its options say otherwise */
-  ChangeStream(Request request, long head) {
+  ChangeStream(Request request) {
     this.request = request;
     Fields options = request.options.allow(OPTIONS);
     boolean cluster = options.flag("allChangesForCluster", false);
@@ -77,11 +78,11 @@ public final class ChangeStream {
       throw Code.unsupported("fullDocument: '" + fullDocument + "' in a change stream");
     }
     lookUp = fullDocument.equals("updateLookup");
-    token = start(options, head);
+    token = start(options);
     size = 2048 + Values.memory(request.stages) + Values.memory(options.document());
   }
 
-  private static Token start(Fields options, long head) {
+  private static Token start(Fields options) {
     if (Stream.of("resumeAfter", "startAfter", "startAtOperationTime").filter(options::has).count() > 1) {
       throw Code.InvalidOptions.error("Only one type of resume option is allowed, but multiple were found.");
     }
@@ -96,7 +97,7 @@ public final class ChangeStream {
     } else if (options.has("startAtOperationTime")) {
       throw Code.TypeMismatch.error("startAtOperationTime must be a timestamp");
     }
-    return new Token(head, Kind.CHANGE);
+    return null;
   }
 
   String namespace() {
@@ -136,7 +137,10 @@ public final class ChangeStream {
     if (scope.collection() != null) {
       History.checkPrivileges(work, new Namespace(scope.database(), scope.collection()));
     }
-    Page page = History.read(work, scope, token.position(), token.kind() != Kind.TIME, count);
+    Page page = History.read(work, scope, token == null ? null : token.position(), token != null && token.kind() != Kind.TIME, count);
+    if (token == null) {
+      token = new Token(page.reached(), Kind.CHANGE);
+    }
     Iterator<Change> changes = page.changes().iterator();
     List<Bson.Raw> events = new ArrayList<>();
     long bytes = 0;
@@ -173,7 +177,7 @@ public final class ChangeStream {
   }
 
   private boolean ends(Change change) {
-    return scope.collection() != null ? change.document() == null : scope.database() != null && change.source().collection() == null;
+    return scope.collection() != null ? !change.hasDocument() : scope.database() != null && change.source().collection() == null;
   }
 
   private static Document header(Token token, String operation) {
@@ -181,18 +185,26 @@ public final class ChangeStream {
   }
 
   private Document event(Token id, Change change, Work work, Catalog catalog) {
-    Document event = header(id, change.operation());
-    Document document = change.document() == null ? null : Bson.decode(change.document());
-    if (change.operation().equals("insert") || change.operation().equals("replace")) {
-      event.put("fullDocument", document);
-    } else if (change.operation().equals("update") && lookUp) {
-      event.put("fullDocument", current(change.source(), document.get("_id"), work, catalog));
-    }
-    event.put("ns", describe(change.source()));
+    Document event = header(id, change.operation()).append("ns", describe(change.source()));
     event.putIfNotNull("to", change.target() == null ? null : describe(change.target()));
-    event.putIfNotNull("documentKey", document == null ? null : new Document("_id", document.get("_id")));
-    event.putIfNotNull("updateDescription", change.description() == null ? null : Bson.decode(change.description()));
-    return event;
+    try {
+      return change.hasDocument() ? event.appendAll(contents(change, work, catalog)) : event;
+    } catch (MongoServerError e) {
+      // An error would end all streams at this change, also after the document is repaired.
+      return event.append("fauxdbError", e.getMessageWithoutErrorCode());
+    }
+  }
+
+  private Document contents(Change change, Work work, Catalog catalog) {
+    Document document = change.document();
+    Document contents = new Document("documentKey", new Document("_id", document.get("_id")));
+    if (change.operation().equals("insert") || change.operation().equals("replace")) {
+      contents.put("fullDocument", document);
+    } else if (change.operation().equals("update") && lookUp) {
+      contents.put("fullDocument", current(change.source(), document.get("_id"), work, catalog));
+    }
+    contents.putIfNotNull("updateDescription", change.description() == null ? null : Bson.decode(change.description()));
+    return contents;
   }
 
   private static Document describe(Scope name) {

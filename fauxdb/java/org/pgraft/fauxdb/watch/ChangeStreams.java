@@ -2,15 +2,16 @@ package org.pgraft.fauxdb.watch;
 
 import de.bwaldvogel.mongo.bson.Document;
 import java.security.SecureRandom;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.History;
@@ -23,12 +24,14 @@ import org.pgraft.fauxdb.storage.Work;
  * The open change streams. One query per instance looks for new changes, and wakes the streams that they concern. On the primary,
  * the same query gives the changes their positions.
  *
- * <p>Thread-safe. {@link #poll} runs under the lock of this object; a caller must not hold a connection, because it takes one.
+ * <p>Thread-safe. Only one thread calls {@link #pollWhenDue}. The others never wait for it, because a large transaction can keep it busy.
  */
 public final class ChangeStreams {
-  /** How often {@link #check} is to be called. This is the delay of an event. */
-  public static final Duration INTERVAL = Duration.ofMillis(50);
+  /** This is the usual delay of an event. */
+  private static final Duration INTERVAL = Duration.ofMillis(50);
   private static final Duration INTERVAL_WHILE_DISABLED = Duration.ofSeconds(1);
+  /** After a crash, PostgreSQL can use transaction IDs again. Usually a poll fails then, but a paused instance would not notice. */
+  private static final Duration FULL_POLL_INTERVAL = Duration.ofMinutes(1);
   private static final Duration MAX_IDLE = Duration.ofMinutes(10);
   private static final long MAX_WAIT_MILLIS = 60_000;
   private static final long MAX_BYTES = 64 << 20;
@@ -40,7 +43,10 @@ public final class ChangeStreams {
   private final Catalog catalog;
   /** The last position. It is unknown if change streams are not enabled, and after a failure. */
   private volatile long head = UNKNOWN;
-  private volatile long polledNanos = System.nanoTime();
+  private long leastXid;
+  private long fullPollNanos = System.nanoTime();
+  private final Semaphore requests = new Semaphore(0);
+  private volatile CompletableFuture<Void> nextPoll = new CompletableFuture<>();
 
   public ChangeStreams(Postgres postgres, Catalog catalog) {
     this.postgres = postgres;
@@ -51,29 +57,46 @@ public final class ChangeStreams {
     return open.size();
   }
 
-  /** Looks for new changes. While change streams are not enabled, most calls do nothing. */
-  public void check(Instant now) {
-    if (head != UNKNOWN || System.nanoTime() - polledNanos > INTERVAL_WHILE_DISABLED.toNanos()) {
-      poll(now);
+  /** Completes after the next poll. On the primary, a stream that starts then has no change that committed before this call. */
+  public CompletableFuture<Void> refresh() {
+    CompletableFuture<Void> done = nextPoll;
+    requests.release();
+    return done;
+  }
+
+  /** Waits for the interval or for {@link #refresh}, and looks for new changes. */
+  public void pollWhenDue(Clock clock) {
+    try {
+      requests.tryAcquire((head == UNKNOWN ? INTERVAL_WHILE_DISABLED : INTERVAL).toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return;
+    }
+    requests.drainPermits();
+    CompletableFuture<Void> done = nextPoll;
+    nextPoll = new CompletableFuture<>();
+    if (System.nanoTime() - fullPollNanos > FULL_POLL_INTERVAL.toNanos()) {
+      fullPollNanos = System.nanoTime();
+      leastXid = 0;
+    }
+    News news = null;
+    try (Work work = postgres.open(null)) {
+      news = History.poll(work, clock.instant(), head, leastXid);
+    } finally {
+      publish(news);
+      done.complete(null);
     }
   }
 
-  /** Returns the last position. On the primary, it is after all changes that have committed before the call. */
-  private synchronized long poll(Instant now) {
-    polledNanos = System.nanoTime();
+  /** @param news null if change streams are not enabled, and after a failure */
+  private void publish(News news) {
     long seen = head;
-    News news = null;
-    try (Work work = postgres.open(null)) {
-      news = History.poll(work, now, seen);
-    } finally {
-      head = news == null ? UNKNOWN : news.head();
-      for (ChangeStream stream : head == seen ? List.<ChangeStream>of() : open.values()) {
-        if (news == null || head < seen || news.changed().stream().anyMatch(stream.scope::overlaps)) {
-          stream.wake();
-        }
-      }
+    head = news == null ? UNKNOWN : news.head();
+    leastXid = news == null ? 0 : news.leastXid();
+    if (head != seen) {
+      open.values().stream().filter(stream -> news == null || head < seen || news.changed().stream().anyMatch(stream.scope::overlaps))
+          .forEach(ChangeStream::wake);
     }
-    return head;
   }
 
   /** Deletes old changes. Only the primary may call this. */
@@ -86,19 +109,19 @@ public final class ChangeStreams {
   }
 
   /** Opens a stream, and returns the reply with its first batch. */
-  public Document open(ChangeStream.Request request, long batchSize, Instant now) {
-    ChangeStream stream = new ChangeStream(request, poll(now));
+  public Document open(Work work, ChangeStream.Request request, long batchSize) {
+    ChangeStream stream = new ChangeStream(request);
     // A write describes its changed fields only if the catalog says that they are recorded.
     catalog.forget();
+    if (request.collection() != null) {
+      // This fails for a view.
+      catalog.find(work, new Namespace(request.database(), request.collection()));
+    }
+    History.checkRecorded(work, stream.scope);
     long id = random.nextLong(1, Long.MAX_VALUE);
     makeRoom(stream.size);
     open.put(id, stream);
-    return next("firstBatch", id, stream, batchSize, work -> {
-      if (request.collection() != null) {
-        catalog.find(work, new Namespace(request.database(), request.collection()));
-      }
-      History.checkRecorded(work, stream.scope);
-    });
+    return next(work, "firstBatch", id, stream, batchSize);
   }
 
   /** Closes the least recently used streams. Their drivers resume them if they are still in use. */
@@ -134,15 +157,15 @@ public final class ChangeStreams {
     if (stream == null) {
       throw Code.CursorNotFound.error("cursor id " + id + " not found");
     }
-    return next("nextBatch", id, stream, batchSize, work -> { });
+    try (Work work = postgres.open(user)) {
+      return next(work, "nextBatch", id, stream, batchSize);
+    }
   }
 
-  /** @param check runs after the read, whose errors are more general */
-  private Document next(String name, long id, ChangeStream stream, long batchSize, Consumer<Work> check) {
+  private Document next(Work work, String name, long id, ChangeStream stream, long batchSize) {
     boolean keep = false;
-    try (Work work = postgres.open(stream.request.user())) {
+    try {
       ChangeStream.Batch batch = stream.next(work, catalog, batchSize);
-      check.accept(work);
       keep = batch.token().kind() != Token.Kind.INVALIDATE;
       return new Document("cursor", new Document(name, batch.events()).append("postBatchResumeToken", batch.token().toDocument())
           .append("id", keep ? id : 0L).append("ns", stream.namespace()));

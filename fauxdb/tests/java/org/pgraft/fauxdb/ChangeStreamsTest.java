@@ -2,6 +2,7 @@ package org.pgraft.fauxdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.MongoException;
@@ -16,12 +17,18 @@ import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.changestream.FullDocument;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
+import org.bson.BsonInt32;
 import org.bson.BsonString;
 import org.bson.BsonTimestamp;
 import org.junit.jupiter.api.AfterAll;
@@ -257,7 +264,7 @@ final class ChangeStreamsTest extends WithServer {
       assertEquals(40573, code(() -> next(stream)));
     }
     items.insertOne(json("{_id: 2}"));
-    assertEquals(List.of("0"), POSTGRES.sql("SELECT count(*) FROM fauxdb.changes"));
+    Programs.await("the history is deleted", () -> POSTGRES.sql("SELECT count(*) FROM fauxdb.changes").equals(List.of("0")));
     assertTrue(assertThrows(MongoException.class, () -> open(items.watch())).getMessage().contains("fauxdb.enable_change_streams()"));
 
     enable();
@@ -305,5 +312,91 @@ final class ChangeStreamsTest extends WithServer {
     items.insertOne(json("{_id: 1}"));
     POSTGRES.sql("SET ROLE fauxdb; ALTER TABLE " + table + " RENAME bson TO old; ALTER TABLE " + table + " ADD bson text");
     assertTrue(assertThrows(IllegalStateException.class, () -> POSTGRES.sql("DELETE FROM " + table)).getMessage().contains("wrong type"));
+  }
+
+  @Test
+  void a_type_in_the_temporary_schema_does_not_run_as_the_superuser() {
+    items.insertOne(json("{_id: 1}"));
+    POSTGRES.sql("""
+        SET ROLE fauxdb;
+        CREATE FUNCTION pg_temp.trap() RETURNS boolean LANGUAGE sql AS $$ SELECT current_user <> 'postgres' $$;
+        CREATE DOMAIN pg_temp.bytea AS pg_catalog.bytea CHECK (pg_temp.trap());
+        SELECT fauxdb.project('\\x0500000000', '{_id}', true);
+        DELETE FROM\s""" + table);
+  }
+
+  @Test
+  void a_table_cannot_take_the_name_of_another_collection() {
+    items.insertOne(json("{_id: 1}"));
+    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+      String forged = database.getName() + ".\"$" + POSTGRES.sql("SELECT left(encode(sha256('items'), 'hex'), 16)").get(0) + "\"";
+      POSTGRES.sql("SET ROLE fauxdb; CREATE TABLE " + forged + " (doc jsonb, bson bytea); COMMENT ON TABLE " + forged + " IS 'fauxdb {\"name\": \"items\"}';"
+          + " SELECT fauxdb.start_recording('" + forged + "'); INSERT INTO " + forged + " VALUES ('{\"_id\": 2}')");
+      items.insertOne(json("{_id: 3}"));
+      assertEquals("insert 3", summary(stream, 1));
+    }
+  }
+
+  @Test
+  void an_update_that_loses_a_race_does_not_describe_the_next_replacement() throws SQLException {
+    items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}"));
+    try (MongoCursor<BsonDocument> stream = open(items.watch()); Connection rival = POSTGRES.connect()) {
+      rival.setAutoCommit(false);
+      rival.createStatement().execute("UPDATE " + table + " SET doc = '{\"_id\": 1}' WHERE doc->'_id' = '1'");
+      CompletableFuture<?> batch = CompletableFuture.runAsync(() -> database.runCommand(
+          json("{update: 'items', updates: [{q: {a: 1}, u: {$set: {ghost: 1}}}, {q: {_id: 2}, u: {b: 1}}]}")));
+      Programs.await("the update waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+      rival.commit();
+      batch.join();
+      assertEquals("replace 1, replace 2", summary(stream, 2));
+    }
+  }
+
+  @Test
+  void a_description_stays_small_and_a_document_that_cannot_be_read_does_not_end_the_stream() {
+    String name = "n".repeat(50_000);
+    BsonArray numbers = new BsonArray(Collections.nCopies(2000, new BsonInt32(0)));
+    items.insertOne(json("{_id: 1}").append(name, numbers));
+    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+      items.updateOne(json("{_id: 1}"), json("{$inc: {'" + name + ".$[]': 1}}"));
+      assertEquals(Set.of(name), next(stream).getDocument("updateDescription").getDocument("updatedFields").keySet());
+
+      POSTGRES.sql("INSERT INTO " + table + " VALUES ('{\"_id\": 2}', 'not BSON'), ('{\"_id\": 3}', NULL)");
+      assertEquals(Set.of("_id", "operationType", "clusterTime", "ns", "fauxdbError"), next(stream).keySet());
+      assertEquals("insert 3", summary(stream, 1));
+    }
+  }
+
+  @Test
+  void a_history_from_a_dump_is_discarded_because_its_oids_mean_other_tables() {
+    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+      items.insertOne(json("{_id: 1}"));
+      assertEquals("insert 1", summary(stream, 1));
+      POSTGRES.sql("UPDATE fauxdb.change_log SET origin = 'another server'");
+      assertEquals(286, code(() -> next(stream)));
+    }
+    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+      items.insertOne(json("{_id: 2}"));
+      assertEquals("insert 2", summary(stream, 1));
+    }
+  }
+
+  @Test
+  void while_the_ordering_is_held_up_new_streams_do_not_hold_up_other_commands() throws SQLException {
+    try (Connection holder = POSTGRES.connect()) {
+      holder.setAutoCommit(false);
+      holder.createStatement().execute("SELECT FROM fauxdb.change_log FOR NO KEY UPDATE");
+      items.insertOne(json("{_id: 1}"));
+      Programs.await("the ordering waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+      AtomicInteger started = new AtomicInteger();
+      CompletableFuture<?> streams = CompletableFuture.runAsync(() -> Programs.inParallel(20, number -> {
+        started.incrementAndGet();
+        open(items.watch()).close();
+      }));
+      Programs.await("all streams are requested", () -> started.get() == 20);
+      assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 100).forEach(i -> assertEquals(1, items.countDocuments())));
+      holder.commit();
+      streams.join();
+    }
   }
 }
