@@ -203,13 +203,61 @@ END
 $$;
 COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS 'key by which a document with an array at the path sorts';
 
-CREATE OR REPLACE FUNCTION fauxdb.reject_array(doc jsonb, field text) RETURNS boolean
-LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+/* ---------- unique indexes ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.entries(root jsonb, paths jsonb[], sparse boolean, known jsonb[] DEFAULT '{}') RETURNS SETOF jsonb
+LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE ROWS 2 AS $$
+DECLARE
+    value jsonb;
+    walked text[];
+    list jsonb;
+    list_path text[];
 BEGIN
-    RAISE 'arrays are not supported in the field "%", because it has a unique index', field USING ERRCODE = 'FX002';
+    -- Follow each path to its end or to an array. The value at the end moves to "known", and the path becomes null.
+    FOR i IN 1 .. cardinality(paths) LOOP
+        CONTINUE WHEN paths[i] IS NULL;
+        value := root;
+        walked := '{}';
+        WHILE paths[i] <> '[]' LOOP
+            walked := walked || (paths[i] ->> 0);
+            value := value -> (paths[i] ->> 0);
+            paths[i] := paths[i] - 0;
+            EXIT WHEN jsonb_typeof(value) = 'array';
+        END LOOP;
+        IF walked = '{}' OR jsonb_typeof(value) IS DISTINCT FROM 'array' THEN
+            known[i] := value;
+            paths[i] := NULL;
+        ELSIF walked <> list_path THEN
+            RAISE 'cannot index parallel arrays [%] [%]', walked[cardinality(walked)], list_path[cardinality(list_path)] USING ERRCODE = 'FX003';
+        ELSIF paths[i] ->> 0 ~ '^[0-9]+$' THEN
+            RAISE 'FauxDB does not support a position in an array as the field of a unique index' USING ERRCODE = 'FX004';
+        ELSE
+            list := value;
+            list_path := walked;
+        END IF;
+    END LOOP;
+    IF list IS NOT NULL THEN
+        -- As in MongoDB, an empty array counts as the value undefined, which differs from null.
+        FOR value IN SELECT jsonb_array_elements(CASE WHEN list = '[]' THEN '[{"$undefined": true}]' ELSE list END) LOOP
+            RETURN QUERY SELECT fauxdb.entries(value, paths, sparse, known);
+        END LOOP;
+    ELSIF NOT sparse OR array_remove(known, NULL) <> '{}' THEN
+        RETURN NEXT to_jsonb(known);
+    END IF;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.reject_array(jsonb, text) IS 'raise the error FX002 for an array in a unique index';
+COMMENT ON FUNCTION fauxdb.entries(jsonb, jsonb[], boolean, jsonb[]) IS
+    'entries of a document in an index on the paths; each is an array with one value for each path';
+
+CREATE OR REPLACE FUNCTION fauxdb.require_multikey() RETURNS trigger
+LANGUAGE plpgsql AS $$
+BEGIN
+    RAISE 'unique index "%" is not yet prepared for arrays', TG_ARGV[0]
+        USING ERRCODE = 'FX002', SCHEMA = TG_TABLE_SCHEMA, TABLE = TG_TABLE_NAME, CONSTRAINT = TG_ARGV[0],
+            HINT = 'Write the first document with such an array through FauxDB, or create the index after the documents.';
+END
+$$;
+COMMENT ON FUNCTION fauxdb.require_multikey() IS 'trigger: raise the error FX002, after which FauxDB creates the key table of a unique index';
 
 /* ---------- projections ---------- */
 

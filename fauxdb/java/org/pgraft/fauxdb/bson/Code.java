@@ -12,7 +12,7 @@ public enum Code {
   InvalidNamespace(73), UnknownReplWriteConcern(79), IndexOptionsConflict(85), IndexKeySpecsConflict(86), OperationFailed(96),
   UnsatisfiableWriteConcern(100), WriteConflict(112), CommandNotSupported(115), DocumentValidationFailure(121),
   ExceededMemoryLimit(146), ViewDepthLimitExceeded(165), CommandNotSupportedOnView(166),
-  InvalidPipelineOperator(168), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
+  InvalidPipelineOperator(168), CannotIndexParallelArrays(171), QueryPlanKilled(175), InvalidIndexSpecificationOption(197),
   TransactionTooOld(225), RetryChangeStream(234), CursorKilled(237),
   ConversionFailure(241), NoSuchTransaction(251), InvalidResumeToken(260), ExceededTimeLimit(262),
   OperationNotSupportedInTransaction(263), ChangeStreamFatalError(280), ChangeStreamHistoryLost(286),

@@ -5,6 +5,7 @@ import de.bwaldvogel.mongo.exception.MongoServerError;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Histogram;
 import java.time.Instant;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +63,7 @@ public final class Dispatcher {
     boolean watching = Watches.continues(services, client, request);
     Document reply;
     try {
-      reply = services.failPoints().around(client, request, () -> run(client, request).append("ok", 1.0));
+      reply = services.failPoints().around(client, request, () -> runWithArrays(client, request).append("ok", 1.0));
     } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
       ERRORS.labels(label).inc();
       reply = watching ? Replies.streamFailure(e) : Replies.failure(e);
@@ -78,6 +79,24 @@ public final class Dispatcher {
       client.lastWrite = LastWrite.of(label, reply);
     }
     return reply == null ? null : Replies.complete(request, reply, now);
+  }
+
+  /** If a unique index refuses its first array, makes it a multikey index and runs the command again. */
+  private Document runWithArrays(Client client, Request request) {
+    Set<SqlFailure.FirstArray> prepared = new HashSet<>();
+    while (true) {
+      try {
+        return run(client, request);
+      } catch (SqlFailure e) {
+        if (e.firstArray() == null || !prepared.add(e.firstArray())) {
+          throw e;
+        }
+        SchemaCommands.allowArrays(services, e.firstArray(), Concerns.maxTime(request));
+        if (request.inTransaction()) {
+          throw Code.WriteConflict.error("a unique index had to be prepared for its first array; retry the transaction");
+        }
+      }
+    }
   }
 
   private Document run(Client client, Request request) {

@@ -18,6 +18,7 @@ import org.pgraft.fauxdb.storage.Namespace;
 import org.pgraft.fauxdb.storage.Schema;
 import org.pgraft.fauxdb.storage.Sql;
 import org.pgraft.fauxdb.storage.SqlFailure;
+import org.pgraft.fauxdb.storage.Work;
 
 /** The commands that create, change and drop collections and indexes. */
 final class SchemaCommands {
@@ -110,6 +111,23 @@ final class SchemaCommands {
           : "index not found with name [" + nameOrKey + "]");
     }
     return index;
+  }
+
+  /** Makes a unique index a multikey index. This runs as the owner of the collection, because the writer need not be the owner. */
+  static void allowArrays(Services services, SqlFailure.FirstArray refused, long maxTime) {
+    Catalog.Table table;
+    try (Work work = services.postgres().open(null)) {
+      table = Catalog.of(work, refused);
+    }
+    if (table != null) {
+      try (Work work = services.postgres().open(table.owner())) {
+        work.limitTime(maxTime);
+        Schema.change(work, table.namespace(), schema -> {
+          schema.allowArrays(refused.index());
+          return null;
+        });
+      }
+    }
   }
 
   static Document drop(Call call) {

@@ -101,6 +101,12 @@ public final class Catalog {
     return tables(work, Sql.of(" AND c.oid IN (SELECT indrelid FROM pg_index WHERE obj_description(indexrelid, 'pg_class') LIKE '%\"expireAfterSeconds\"%')"));
   }
 
+  /** The collection with the unique index that has refused an array; null if it is gone. */
+  public static Table of(Work work, SqlFailure.FirstArray refused) {
+    return tables(work, Sql.of(" AND n.nspname = ?::name AND c.relname = ?::name", refused.schema(), refused.table()))
+        .stream().findAny().orElse(null);
+  }
+
   private static List<Table> tables(Work work, Sql condition) {
     return work.query(Sql.concat("SELECT n.nspname, c.relname, d.description, pg_get_userbyid(c.relowner), c.oid", TABLES, condition), row -> {
       try {

@@ -175,7 +175,8 @@ public final class Collection {
     } catch (SqlFailure e) {
       String name = e.violatedIndex();
       Index index = name == null ? null : definition.owner(name);
-      throw index == null ? e : DuplicateKey.of(definition.namespace(), index, Bson.decode(document.bson));
+      throw index == null ? e : e.duplicateEntry() != null ? DuplicateKey.ofEntry(definition.namespace(), index, e.duplicateEntry())
+          : DuplicateKey.of(definition.namespace(), index, Bson.decode(document.bson));
     }
   }
 

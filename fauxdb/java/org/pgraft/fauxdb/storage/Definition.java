@@ -44,6 +44,11 @@ public record Definition(Namespace namespace, Document options, Map<String, Inde
     return part.contains("$_id_$") ? Index.ID : parts.get(part);
   }
 
+  /** The name of one of the indexes in PostgreSQL that belong to an index. It is the same after a dump and a restore. */
+  String anyPart(Index index) {
+    return parts.keySet().stream().filter(part -> parts.get(part).name().equals(index.name())).min(String::compareTo).orElseThrow();
+  }
+
   public List<Index> indexes() {
     List<Index> indexes = new ArrayList<>(List.of(Index.ID));
     parts.values().stream().filter(index -> indexes.stream().noneMatch(other -> other.name().equals(index.name()))).forEach(indexes::add);

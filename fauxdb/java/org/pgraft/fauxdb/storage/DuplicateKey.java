@@ -3,7 +3,9 @@ package org.pgraft.fauxdb.storage;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.bson.ObjectId;
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.List;
 import java.util.stream.Collectors;
+import org.bson.BsonUndefined;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.bson.Values;
@@ -23,6 +25,17 @@ public final class DuplicateKey extends MongoServerError {
   static DuplicateKey of(Namespace namespace, Index index, Document document) {
     Document values = new Document();
     index.keys().forEach(key -> values.put(key.path().toString(), key.path().get(document) == Values.MISSING ? null : key.path().get(document)));
+    return new DuplicateKey(namespace, index, values);
+  }
+
+  /** @param entry a result of {@code fauxdb.entries()} */
+  static DuplicateKey ofEntry(Namespace namespace, Index index, String entry) {
+    List<?> found = (List<?>) Json.read("{\"entry\": " + entry + "}").get("entry");
+    Document values = new Document();
+    for (int i = 0; i < found.size(); i++) {
+      boolean emptyArray = found.get(i) instanceof Document document && document.containsKey("$undefined");
+      values.put(index.keys().get(i).path().toString(), emptyArray ? new BsonUndefined() : found.get(i));
+    }
     return new DuplicateKey(namespace, index, values);
   }
 

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.pgraft.fauxdb.bson.Json;
@@ -16,7 +17,11 @@ record FieldSql(Path path) {
 
   /** The value as jsonb. Valid for the shape PLAIN. */
   String value() {
-    return "doc" + path.steps().stream().map(step -> "->" + Sql.literal(Json.name(step))).collect(Collectors.joining());
+    return value("doc");
+  }
+
+  private String value(String document) {
+    return document + path.steps().stream().map(step -> "->" + Sql.literal(Json.name(step))).collect(Collectors.joining());
   }
 
   /** The key of the value. Valid for the shape PLAIN. */
@@ -25,14 +30,19 @@ record FieldSql(Path path) {
   }
 
   /** Two columns for a unique index: the key of a value that is not a string, and a string with a collation. */
-  String collatedKey(String collation) {
-    String ifString = "(CASE WHEN jsonb_typeof(" + value() + ") = 'string' THEN ";
-    return ifString + "'' ELSE " + key() + " END), " + ifString + value() + " #>> '{}' ELSE '' END) COLLATE " + collation;
+  static List<String> collatedKey(String value, String key, String collation) {
+    String ifString = "(CASE WHEN jsonb_typeof(" + value + ") = 'string' THEN ";
+    return List.of(ifString + "'' ELSE " + key + " END)", ifString + value + " #>> '{}' ELSE '' END) COLLATE " + collation);
   }
 
   /** True if the path leads through an array or ends at one; otherwise false or null. */
   String isArray() {
-    return IntStream.rangeClosed(1, path.steps().size()).mapToObj(length -> "jsonb_typeof(" + new FieldSql(path.prefix(length)).value() + ") = 'array'")
+    return isArray("doc");
+  }
+
+  String isArray(String document) {
+    return IntStream.rangeClosed(1, path.steps().size())
+        .mapToObj(length -> "jsonb_typeof(" + new FieldSql(path.prefix(length)).value(document) + ") = 'array'")
         .collect(Collectors.joining(" OR ", "(", ")"));
   }
 

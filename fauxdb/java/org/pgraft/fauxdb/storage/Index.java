@@ -23,7 +23,7 @@ import org.pgraft.fauxdb.query.Variables;
 
 /**
  * An index of MongoDB. In PostgreSQL it is a B-tree on the keys of its fields, and for each field an index of the documents with an
- * array there. Each of them has the specification as its comment.
+ * array there. Each of them has the specification as its comment. {@link Multikey} keeps the elements of arrays unique.
  *
  * @param specification as {@code listIndexes} reports it
  * @param partial the documents in the index
@@ -137,40 +137,63 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     }
   }
 
+  boolean isUnique() {
+    return specification.containsKey("unique");
+  }
+
+  /** The condition for the documents of a partial index. */
+  String where() {
+    return condition().sql().text();
+  }
+
+  /** The condition for the documents with an array in a field of the index; null instead of false is possible. */
+  String hasArray(String document) {
+    return keys.stream().map(key -> new FieldSql(key.path()).isArray(document)).collect(Collectors.joining(" OR ", "(", ")"));
+  }
+
+  String collationName(Namespace namespace) {
+    return Sql.identifier(namespace.database()) + "." + Sql.identifier(COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
+  }
+
+  String createCollation(Namespace namespace) {
+    return "CREATE COLLATION IF NOT EXISTS " + collationName(namespace) + " (provider = icu, deterministic = false, locale = "
+        + Sql.literal(collation().languageTag()) + ")";
+  }
+
   /** The statements that create the indexes in PostgreSQL. */
   List<String> create(Namespace namespace, String suffix) {
-    boolean unique = specification.containsKey("unique");
     boolean sparse = specification.containsKey("sparse");
-    String where = condition().sql().text();
+    String where = where();
+    List<FieldSql> fields = keys.stream().map(key -> new FieldSql(key.path())).toList();
     String columns = keys.stream().map(key -> "(" + new FieldSql(key.path()).key() + ")" + (key.descending() ? " DESC" : ""))
-        .collect(Collectors.joining(", ", "(", ")"));
+        .collect(Collectors.joining(", "));
     List<String> definitions = new ArrayList<>();
-    for (Sort.Key key : keys) {
-      FieldSql field = new FieldSql(key.path());
-      // PostgreSQL cannot keep the elements of arrays unique, so a unique index refuses arrays.
-      String method = unique ? "(fauxdb.reject_array(doc, " + Sql.literal(key.path().toString()) + "))" : "USING gin ((" + field.keys()
-          + ")) WITH (fastupdate = off)";
+    for (FieldSql field : fields) {
       if (!field.isId()) {
-        definitions.add("INDEX %s " + (method + " WHERE " + field.isArray() + " AND " + where).replace("%", "%%"));
+        definitions.add("INDEX %s " + ("USING gin ((" + field.keys() + ")) WITH (fastupdate = off) WHERE " + field.isArray() + " AND " + where)
+            .replace("%", "%%"));
       }
     }
     // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete: it ignores the statistics of partial indexes.
-    FieldSql first = new FieldSql(keys.get(0).path());
+    FieldSql first = fields.get(0);
     String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
     // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
-    boolean collated = unique && !collation().isSimple();
-    definitions.add((unique && !sparse && !collated ? "UNIQUE " : "") + "INDEX %s " + (columns + " WHERE " + plain).replace("%", "%%"));
+    boolean collated = isUnique() && !collation().isSimple();
+    boolean second = collated || isUnique() && (sparse || keys.size() == MAX_FIELDS);
+    // The last column is null for documents with arrays, so that they are never duplicates here.
+    definitions.add(isUnique() && !second
+        ? "UNIQUE INDEX %s " + ("(" + columns + ", nullif(" + hasArray("doc") + " IS TRUE, true)) WHERE " + plain).replace("%", "%%")
+        : "INDEX %s " + ("(" + columns + ") WHERE " + plain).replace("%", "%%"));
     List<String> statements = new ArrayList<>();
     if (collated) {
-      String rules = Sql.identifier(namespace.database()) + "."
-          + Sql.identifier(COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
-      statements.add("CREATE COLLATION IF NOT EXISTS " + rules + " (provider = icu, deterministic = false, locale = "
-          + Sql.literal(collation().languageTag()) + ")");
-      columns = keys.stream().map(key -> new FieldSql(key.path()).collatedKey(rules)).collect(Collectors.joining(", ", "(", ")"));
+      statements.add(createCollation(namespace));
+      columns = fields.stream().flatMap(field -> FieldSql.collatedKey(field.value(), field.key(), collationName(namespace)).stream())
+          .collect(Collectors.joining(", "));
     }
-    if (unique && sparse || collated) {
-      String present = keys.stream().map(key -> new FieldSql(key.path()).value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ")"));
-      definitions.add("UNIQUE INDEX %s " + (columns + " WHERE " + (sparse ? present + " AND " : "") + where).replace("%", "%%"));
+    if (second) {
+      String present = fields.stream().map(field -> field.value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ") AND "));
+      definitions.add("UNIQUE INDEX %s " + ("(" + columns + ") WHERE " + (sparse ? present : "") + hasArray("doc") + " IS NOT TRUE AND " + where)
+          .replace("%", "%%"));
     }
     for (int i = 0; i < definitions.size(); i++) {
       // No collection has "$" in its name.

@@ -100,6 +100,7 @@ public final class Schema {
   public Definition drop() {
     Definition definition = require();
     recordRemoval(namespace, null, null);
+    uniqueIndexes(definition).forEach(Multikey::drop);
     run("DROP TABLE " + namespace.sql());
     return definition;
   }
@@ -111,15 +112,33 @@ public final class Schema {
 
   /** Gives another collection this name. */
   public void takeOver(Namespace source) {
-    Document options = new Schema(work, source).require().options();
+    Definition definition = new Schema(work, source).require();
     prepareName();
     recordRemoval(source, namespace.database(), namespace.collection());
+    // The trigger of a multikey index has the schema of the key table in its text.
+    boolean moves = !source.database().equals(namespace.database());
+    if (moves) {
+      uniqueIndexes(definition).forEach(Multikey::drop);
+    }
     // The name in between is free in both schemas.
     String between = Sql.identifier("$" + suffix());
     run("ALTER TABLE " + source.sql() + " RENAME TO " + between);
     run("ALTER TABLE " + Sql.identifier(source.database()) + "." + between + " SET SCHEMA " + Sql.identifier(namespace.database()));
     run("ALTER TABLE " + Sql.identifier(namespace.database()) + "." + between + " RENAME TO " + Sql.identifier(namespace.table()));
-    setOptions(options);
+    setOptions(definition.options());
+    if (moves) {
+      uniqueIndexes(require()).forEach(Multikey::create);
+    }
+  }
+
+  private Stream<Multikey> uniqueIndexes(Definition definition) {
+    return definition.indexes().stream().filter(Index::isUnique)
+        .map(index -> new Multikey(work, definition.namespace(), index, definition.anyPart(index)));
+  }
+
+  /** Makes a unique index a multikey index, if it still exists. @param part the name of one of its indexes in PostgreSQL */
+  public void allowArrays(String part) {
+    Stream.ofNullable(find()).flatMap(this::uniqueIndexes).filter(unique -> unique.part().equals(part)).forEach(Multikey::enable);
   }
 
   /** Creates an index, unless it exists. Writes to the collection wait meanwhile. */
@@ -148,6 +167,9 @@ public final class Schema {
       throw Code.CannotCreateIndex.error("a collection can have at most " + MAX_INDEXES + " indexes");
     }
     index.create(namespace, suffix()).forEach(this::run);
+    if (index.isUnique()) {
+      new Multikey(work, namespace, index, require().anyPart(index)).create();
+    }
     // The planner has no statistics for the expressions of a new index. Those of an empty table would mislead it.
     if (exists("SELECT WHERE pg_relation_size(?::regclass) > 100000", namespace.sql())) {
       run("ANALYZE " + namespace.sql());
@@ -166,6 +188,7 @@ public final class Schema {
   }
 
   public void dropIndex(Index index) {
+    uniqueIndexes(require()).filter(unique -> unique.index().name().equals(index.name())).forEach(Multikey::drop);
     require().parts().forEach((name, owner) -> {
       if (owner.name().equals(index.name())) {
         run("DROP INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name));

@@ -9,6 +9,9 @@ import org.postgresql.util.ServerErrorMessage;
 
 /** An error of PostgreSQL or of the connection to it. */
 public final class SqlFailure extends RuntimeException {
+  /** A unique index that has refused an array, because it is not a multikey index yet. All names are those in PostgreSQL. */
+  public record FirstArray(String schema, String table, String index) {}
+
   private static final long serialVersionUID = 1;
   private static final Set<String> CONFLICTS = Set.of("40001", "40P01", "55P03");
   private static final Set<String> SCHEMA_RACES = Set.of("42P01", "3F000", "42P06", "42P07", "42710", "2BP01");
@@ -47,7 +50,8 @@ public final class SqlFailure extends RuntimeException {
 
   /** Whether the document is the cause, so that the other documents of a batch can still be written. */
   public boolean isDocumentError() {
-    return !isConflict() && (state.startsWith("23") || state.startsWith("22") || state.startsWith("54") || state.equals("FX002") || state.equals("P0001"));
+    return !isConflict() && (state.startsWith("23") || state.startsWith("22") || state.startsWith("54")
+        || state.equals("FX003") || state.equals("FX004") || state.equals("P0001"));
   }
 
   /** Whether {@code fauxdb.record_reply()} found that the write was executed before. */
@@ -60,6 +64,16 @@ public final class SqlFailure extends RuntimeException {
     return state.equals("23505") && !isConflict() ? details.getConstraint() : null;
   }
 
+  /** The duplicate values as an array in JSON, if the trigger of a multikey index has reported them; otherwise null. */
+  String duplicateEntry() {
+    return "doc".equals(details.getColumn()) ? details.getDetail() : null;
+  }
+
+  /** Null for other errors. */
+  public FirstArray firstArray() {
+    return state.equals("FX002") ? new FirstArray(details.getSchema(), details.getTable(), details.getConstraint()) : null;
+  }
+
   /** The error for the client. */
   public MongoServerError toError() {
     String message = details == null ? getCause().getMessage() : details.getMessage() + (details.getHint() == null ? "" : ". " + details.getHint());
@@ -69,9 +83,11 @@ public final class SqlFailure extends RuntimeException {
       case "57014" -> Code.MaxTimeMSExpired;
       case "23505" -> Code.DuplicateKey;
       case "23514", "23503", "23502" -> Code.DocumentValidationFailure;
-      case "FX002" -> Code.CommandNotSupported;
       case "FX010" -> Code.ChangeStreamNotEnabled;
       case "FX011" -> Code.ChangeStreamHistoryLost;
+      case "FX002" -> Code.WriteConflict;
+      case "FX003" -> Code.CannotIndexParallelArrays;
+      case "FX004" -> Code.CommandNotSupported;
       case "54000" -> Code.KeyTooLong;
       case "53100" -> Code.OutOfDiskSpace;
       default -> Code.OperationFailed;

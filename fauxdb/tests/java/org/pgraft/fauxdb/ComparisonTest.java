@@ -6,6 +6,8 @@ import com.mongodb.MongoException;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.IndexOptions;
+import com.mongodb.client.model.ReplaceOptions;
 import com.mongodb.client.model.UpdateOptions;
 import de.bwaldvogel.mongo.backend.DefaultQueryMatcher;
 import java.io.IOException;
@@ -126,6 +128,60 @@ final class ComparisonTest extends WithServer {
       }
       compare(update.toJson(SHELL) + " on " + (upsert ? "nothing" : document.toJson(SHELL)),
           collection -> List.of(collection.updateOne(filter, update, new UpdateOptions().upsert(upsert)).getModifiedCount(), collection.find(filter).first()));
+    }
+  }
+
+  private static String nested(Random random, int depth) {
+    return switch (random.nextInt(depth == 0 ? 3 : 8)) {
+      case 0, 1 -> "" + random.nextInt(6);
+      case 2 -> List.of("null", "'x'", "'X'", "2.0", "[]", "{}").get(random.nextInt(6));
+      case 3 -> "{x: " + nested(random, depth - 1) + "}";
+      case 4 -> "{x: " + nested(random, depth - 1) + ", y: " + nested(random, 0) + "}";
+      case 5 -> "[{x: " + nested(random, depth - 1) + ", y: " + nested(random, 0) + "}, {x: " + nested(random, 0) + "}]";
+      default -> IntStream.range(0, random.nextInt(4)).mapToObj(i -> nested(random, depth - 1)).toList().toString();
+    };
+  }
+
+  private static List<?> errorCode(Runnable command) {
+    try {
+      command.run();
+      return List.of();
+    } catch (MongoException e) {
+      return List.of(e.getCode());
+    }
+  }
+
+  @Test
+  void writes_with_unique_indexes() {
+    Random random = new Random(seed);
+    for (String keys : List.of("{a: 1}", "{'a.x': 1}", "{a: 1, b: -1}", "{'a.x': 1, 'a.y': 1}", "{b: 1, 'a.x.x': 1}", "{a: 1, 'a.x': 1}")) {
+      for (IndexOptions options : List.of(new IndexOptions(), new IndexOptions().sparse(true),
+          new IndexOptions().partialFilterExpression(json("{c: {$gt: 0}}")))) {
+        List.of(original, items).forEach(MongoCollection::drop);
+        int before = differences.size();
+        for (int i = 0; i < 200 && differences.size() == before; i++) {
+          BsonDocument id = json("{_id: " + random.nextInt(12) + "}");
+          BsonDocument document = json("{" + (random.nextInt(8) == 0 ? "" : "a: " + nested(random, 2) + ", ")
+              + (random.nextBoolean() ? "" : "b: " + nested(random, random.nextInt(2)) + ", ") + "c: " + random.nextInt(4) + "}");
+          BsonDocument push = json("{$push: {a: " + nested(random, 1) + "}}");
+          int kind = i == 0 ? 0 : random.nextInt(20);
+          String what = keys + " " + options + ": write " + kind + " of " + id + " " + document + " " + push + " in " + all(original.find());
+          compare(what, collection -> {
+            List<?> code = errorCode(() -> {
+              switch (kind) {
+                case 0 -> {
+                  collection.dropIndexes();
+                  collection.createIndex(json(keys), options.unique(true));
+                }
+                case 1, 2, 3 -> collection.deleteOne(id);
+                case 4, 5, 6 -> collection.updateOne(id, push);
+                default -> collection.replaceOne(id, document, new ReplaceOptions().upsert(true));
+              }
+            });
+            return List.of(code, all(collection.find().sort(json("{_id: 1}"))));
+          });
+        }
+      }
     }
   }
 

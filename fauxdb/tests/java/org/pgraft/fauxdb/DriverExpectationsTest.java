@@ -38,15 +38,6 @@ final class DriverExpectationsTest extends WithServer {
   }
 
   @Test
-  void anArrayInAUniqueIndexFailsOnlyItsOwnInsert() {
-    run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', unique: true}]}");
-    assertEquals(115, code(() -> items.insertOne(json("{_id: 1, a: [1]}"))));
-    BsonDocument reply = run("{insert: 'items', ordered: false, documents: [{_id: 1, a: [1]}, {_id: 2, a: 2}]}");
-    assertEquals(1, reply.getArray("writeErrors").size());
-    assertEquals(List.of(2), ids(items.find()));
-  }
-
-  @Test
   void aHintGivesTheOrderAndTheDocumentsOfItsIndex() {
     items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}", "{_id: 3, a: 3}"));
     run("{createIndexes: 'items', indexes: [{key: {a: -1}, name: 'a', sparse: true}]}");

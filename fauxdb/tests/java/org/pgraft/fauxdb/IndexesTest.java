@@ -1,18 +1,30 @@
 package org.pgraft.fauxdb;
 
+import static com.mongodb.client.model.CollationStrength.SECONDARY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.ExplainVerbosity;
+import com.mongodb.MongoException;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.Collation;
 import com.mongodb.client.model.IndexOptions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.fauxdb.harness.Programs;
 import org.pgraft.fauxdb.harness.WithServer;
 
@@ -65,11 +77,183 @@ final class IndexesTest extends WithServer {
       assertEquals(11000, code(() -> items.insertOne(json(duplicate))), duplicate);
     }
     assertEquals(11000, code(() -> items.updateOne(json("{a: 1}"), json("{$set: {a: 2}}"))));
-    assertEquals(115, code(() -> items.insertOne(json("{a: [4]}"))));
     items.dropIndex("a_1");
     items.insertMany(documents("{a: 1}", "{a: [4]}"));
     assertEquals(11000, code(() -> items.createIndex(json("{d: 1}"), new IndexOptions().unique(true))));
     assertEquals(List.of("_id_", "b_1", "c_1"), all(items.listIndexes().map(index -> index.getString("name"))));
+  }
+
+  private void unique(String keys, IndexOptions options) {
+    items.createIndex(json(keys), options.unique(true));
+  }
+
+  private void assertRefused(int code, String... documents) {
+    for (String document : documents) {
+      assertEquals(code, code(() -> items.insertOne(json(document))), document);
+    }
+  }
+
+  private List<String> keyTables() {
+    return POSTGRES.sql("SELECT oid::regclass FROM pg_class WHERE relkind = 'r' AND relname LIKE '$keys%' AND relnamespace::regnamespace::text = '"
+        + database.getName() + "'");
+  }
+
+  @Test
+  void no_two_documents_share_an_element_of_a_unique_index() {
+    unique("{a: 1}", new IndexOptions());
+    items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}"));
+    assertEquals(List.of(), keyTables());
+    assertRefused(11000, "{a: [5, 1.0]}", "{a: [null]}");
+    items.insertMany(documents("{_id: 3, a: [2, 3, 2]}", "{_id: 4, a: []}", "{_id: 5, a: [[2, 3]]}"));
+    assertRefused(11000, "{a: 3}", "{a: [4, 3]}", "{a: []}", "{a: [[2, 3]]}");
+    BsonDocument reply = database.runCommand(json("{insert: 'items', ordered: false, documents: [{a: [9, 3]}, {a: 9}, {a: []}]}"),
+        BsonDocument.class);
+    assertEquals(documents("{a: 3}", "{a: undefined}"), reply.getArray("writeErrors").stream().map(e -> e.asDocument().get("keyValue")).toList());
+    assertEquals(json("{a: 1}"), reply.getArray("writeErrors").get(0).asDocument().get("keyPattern"));
+
+    assertEquals(11000, code(() -> items.updateOne(json("{_id: 3}"), json("{$push: {a: 1}}"))));
+    items.updateOne(json("{_id: 3}"), json("{$pull: {a: 2}}"));
+    items.deleteOne(json("{_id: 1}"));
+    items.insertOne(json("{a: [1, 2]}"));
+    assertRefused(11000, "{a: 3}");
+    items.dropIndex("a_1");
+    items.insertOne(json("{a: 3}"));
+    assertEquals(List.of(), keyTables());
+    assertEquals(11000, code(() -> unique("{a: 1}", new IndexOptions())));
+  }
+
+  @Test
+  void arrays_work_in_sparse_partial_compound_and_collated_unique_indexes() {
+    unique("{'mails.address': 1}", new IndexOptions().sparse(true).collation(Collation.builder().locale("en").collationStrength(SECONDARY).build()));
+    items.insertMany(documents("{mails: []}", "{mails: []}", "{mails: [{}, {address: 'a'}, {address: 'A'}]}", "{mails: [{}, {address: 'b'}]}"));
+    assertRefused(11000, "{mails: [{address: 'B'}]}", "{mails: {address: 'A'}}");
+    items.updateOne(json("{'mails.address': 'a'}"), json("{$pull: {mails: {address: 'a'}}}"));
+    assertRefused(11000, "{mails: [{address: 'a'}]}");
+    items.deleteOne(json("{'mails.address': 'A'}"));
+    items.insertOne(json("{mails: [{address: 'a'}]}"));
+
+    unique("{shop: 1, 'lines.sku': 1, 'lines.size': 1}", new IndexOptions().partialFilterExpression(json("{open: true}")));
+    items.insertMany(documents("{open: true, shop: 1, lines: [{sku: 1, size: 1}, {sku: 2, size: 2}]}", "{shop: [1], lines: [{sku: 1, size: 1}]}",
+        "{open: true, shop: 1, lines: [{sku: 1, size: 2}]}", "{open: true, shop: 2, lines: [{sku: 1, size: 1}]}"));
+    assertRefused(11000, "{open: true, shop: [3, 1], lines: {sku: 2, size: 2}}");
+    assertRefused(171, "{open: true, shop: [4], lines: [{sku: 4}]}");
+
+    unique("{'point.0': 1}", new IndexOptions().sparse(true));
+    assertRefused(115, "{point: [1, 2]}");
+  }
+
+  @Test
+  void a_unique_index_on_existing_arrays_is_used_by_queries_and_moves_with_its_collection() {
+    items.insertMany(IntStream.range(0, 1000).mapToObj(i -> json(i % 2 == 0 ? "{a: " + i + "}" : "{a: [" + i + ", " + -i + "]}")).toList());
+    unique("{a: 1}", new IndexOptions());
+    assertEquals(1, rowsRead("{a: -7}", "{}", 0));
+    assertEquals(1, rowsRead("{a: 8}", "{}", 0));
+    MongoCollection<BsonDocument> moved = CLIENT.getDatabase(database.getName() + "moved").getCollection("other", BsonDocument.class);
+    items.renameCollection(moved.getNamespace());
+    assertEquals(List.of(), keyTables());
+    assertEquals(11000, code(() -> moved.insertOne(json("{a: -7}"))));
+    CLIENT.getDatabase(database.getName() + "moved").drop();
+    assertEquals(List.of(), POSTGRES.sql("SELECT nspname FROM pg_namespace WHERE nspname = '" + database.getName() + "moved'"));
+  }
+
+  private String insert(int id, String value) {
+    return "INSERT INTO " + table + " VALUES ('{\"_id\": " + id + ", \"a\": " + value + "}')";
+  }
+
+  private static String state(String sql) {
+    return ((SQLException) assertThrows(IllegalStateException.class, () -> POSTGRES.sql(sql)).getCause()).getSQLState();
+  }
+
+  @Test
+  void sql_cannot_write_a_duplicate_element_even_after_a_dump_and_a_restore() {
+    unique("{a: 1}", new IndexOptions());
+    assertEquals("FX002", state(insert(1, "[1, 2]")));
+    items.insertOne(json("{_id: 1, a: [1, 2]}"));
+    POSTGRES.dumpAndRestore(database.getName());
+    String writer = database.getName() + "_writer";
+    POSTGRES.sql("CREATE ROLE %1$s; GRANT USAGE ON SCHEMA %2$s TO %1$s; GRANT ALL ON %3$s TO %1$s".formatted(writer, database.getName(), table));
+    String asWriter = "SET ROLE " + writer + "; ";
+    POSTGRES.sql(asWriter + insert(2, "[3]"));
+    assertEquals("23505", state(asWriter + insert(3, "2")));
+    assertEquals("42501", state(asWriter + "DELETE FROM " + keyTables().get(0)));
+    POSTGRES.sql(asWriter + "TRUNCATE " + table + "; " + insert(3, "2"));
+    items.dropIndex("a_1");
+    assertEquals(List.of(), keyTables());
+  }
+
+  @Test
+  void row_security_does_not_hide_documents_from_a_unique_index() {
+    unique("{a: 1}", new IndexOptions());
+    items.insertOne(json("{a: 1, b: [1], hidden: true}"));
+    POSTGRES.sql("ALTER TABLE %1$s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY p ON %1$s USING (doc->'hidden' IS NULL)"
+        .formatted(table));
+    unique("{b: 1}", new IndexOptions());
+    assertRefused(11000, "{a: [1], b: 2}", "{a: 2, b: 1}");
+    assertEquals(0, items.countDocuments());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ"})
+  void the_first_array_waits_for_an_open_transaction_and_sees_its_value(String isolation) throws Exception {
+    unique("{a: 1}", new IndexOptions());
+    try (Connection connection = POSTGRES.connect(); Statement other = connection.createStatement()) {
+      // The first round creates the key table, and the second uses it.
+      for (int value : List.of(1, 2)) {
+        other.execute("BEGIN ISOLATION LEVEL " + isolation + "; " + insert(value, "" + value));
+        CompletableFuture<Integer> code = CompletableFuture.supplyAsync(() -> code(() -> items.insertOne(json("{a: [0, " + value + "]}"))));
+        Programs.await("the insert waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+        other.execute("COMMIT");
+        assertEquals(11000, code.get());
+      }
+    }
+  }
+
+  @Test
+  void a_snapshot_from_before_the_first_array_neither_adds_duplicates_nor_leaves_keys_behind() throws SQLException {
+    unique("{a: 1}", new IndexOptions());
+    items.insertOne(json("{_id: 1, a: 1}"));
+    try (Connection connection = POSTGRES.connect(); Statement old = connection.createStatement()) {
+      old.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT FROM " + table + "; SAVEPOINT start");
+      items.insertOne(json("{_id: 2, a: [2]}"));
+      for (String write : List.of(insert(3, "2"), insert(3, "[1]"), "DELETE FROM " + table)) {
+        assertEquals("40001", assertThrows(SQLException.class, () -> old.execute(write)).getSQLState(), write);
+        old.execute("ROLLBACK TO start");
+      }
+    }
+  }
+
+  @Test
+  void a_transaction_can_create_a_unique_index_only_with_its_collection() {
+    try (ClientSession session = CLIENT.startSession()) {
+      session.startTransaction();
+      items.createIndex(session, json("{a: 1}"), new IndexOptions().unique(true));
+      items.insertOne(session, json("{a: [1, 2]}"));
+      session.commitTransaction();
+      assertRefused(11000, "{a: 2}");
+      session.startTransaction();
+      assertEquals(263, code(() -> items.createIndex(session, json("{b: 1}"), new IndexOptions().unique(true))));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void exactly_one_of_several_concurrent_writers_gets_each_value(boolean inTransactions) {
+    unique("{a: 1}", new IndexOptions());
+    Programs.inParallel(4, writer -> {
+      try (ClientSession session = CLIENT.startSession()) {
+        for (int value = 1; value <= 40; value++) {
+          BsonDocument document = json(List.of("{a: %d}", "{a: [%d]}", "{a: [%1$d, -%1$d]}", "{a: [-%1$d, %1$d]}").get(writer).formatted(value));
+          try {
+            assertTrue((inTransactions ? session.withTransaction(() -> items.insertOne(session, document)) : items.insertOne(document))
+                .wasAcknowledged());
+          } catch (MongoException e) {
+            assertEquals(11000, e.getCode(), e.getMessage());
+          }
+        }
+      }
+    });
+    assertEquals(40, items.countDocuments());
+    IntStream.rangeClosed(1, 40).forEach(value -> assertEquals(1, items.countDocuments(json("{a: " + value + "}"))));
   }
 
   @Test

@@ -12,6 +12,7 @@ import com.mongodb.MongoTimeoutException;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.IndexOptions;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,6 +69,19 @@ final class UsersTest extends WithServer {
 
   private MongoCollection<BsonDocument> items(MongoClient client) {
     return client.getDatabase(database.getName()).getCollection("items", BsonDocument.class);
+  }
+
+  @Test
+  void a_user_who_may_only_insert_can_write_the_first_array_of_a_unique_index() {
+    try (MongoClient alice = connect("alice:secret@"); MongoClient bob = connect("bob:secret@")) {
+      items(alice).createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+      POSTGRES.sql("GRANT USAGE ON SCHEMA " + database.getName() + " TO bob; GRANT INSERT ON " + table + " TO bob");
+      items(bob).insertOne(json("{a: [1, 2]}"));
+      assertEquals(11000, code(() -> items(bob).insertOne(json("{a: 2}"))));
+      assertEquals(List.of("alice"),
+          POSTGRES.sql("SELECT proowner::regrole FROM pg_proc WHERE pronamespace = '" + database.getName() + "'::regnamespace"));
+      alice.getDatabase(database.getName()).drop();
+    }
   }
 
   @Test

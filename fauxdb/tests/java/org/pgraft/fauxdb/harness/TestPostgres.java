@@ -57,6 +57,13 @@ public final class TestPostgres implements AutoCloseable {
     program("pg_ctl", "stop", "-D", directory + "/data", "-m", "immediate");
   }
 
+  /** Drops a schema, and restores it from a dump. */
+  public void dumpAndRestore(String schema) {
+    program("pg_dump", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres", "-n", schema, "-f", directory + "/dump", "fauxdb");
+    program("psql", "-X", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres", "-v", "ON_ERROR_STOP=1", "-c", "DROP SCHEMA " + schema + " CASCADE",
+        "-f", directory + "/dump", "fauxdb");
+  }
+
   public String url() {
     return "jdbc:postgresql://127.0.0.1:" + port + "/fauxdb";
   }
