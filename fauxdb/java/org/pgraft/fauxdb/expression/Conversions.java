@@ -6,9 +6,7 @@ import de.bwaldvogel.mongo.bson.ObjectId;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
-import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.HexFormat;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Code;
@@ -22,6 +20,9 @@ final class Conversions {
   private Conversions() {}
 
   static Object convert(Fields arguments) {
+    if (!arguments.has("to")) {
+      return arguments.has("input") ? null : arguments.get("onNull");
+    }
     String type = arguments.get("to") instanceof Number number ? TYPES.getOrDefault(number.intValue(), "") : arguments.string("to");
     if (!TYPES.containsValue(type)) {
       throw Code.unsupported("$convert to the type " + arguments.get("to"));
@@ -84,13 +85,7 @@ final class Conversions {
 
   private static Instant date(Object value) {
     if (value instanceof String text) {
-      String time = text.length() == 10 ? text + "T00:00" : text.replaceFirst(" ", "T");
-      try {
-        return Instant.ofEpochMilli(OffsetDateTime.parse(time.matches(".*T.*[-+Z].*") ? time : time + "Z").toInstant().toEpochMilli());
-      } catch (DateTimeException e) {
-        // MongoDB knows more forms, so onError must not hide this.
-        throw Code.unsupported("dates in other forms than ISO 8601: \"" + text + "\"");
-      }
+      return DateStrings.parse(text);
     }
     if (value instanceof Number && !(value instanceof Integer)) {
       return Instant.ofEpochMilli(whole(value).longValueExact());

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.expression.Operators;
@@ -205,7 +206,11 @@ public final class Expression {
   private static Node call(String name, Object operand, Variables scope) {
     Operators.Operator operator = Operators.find(name);
     if (!operator.names().isEmpty()) {
-      Fields.of(name, operand).allow(operator.names());
+      Set<String> given = Fields.of(name, operand).allow(operator.names()).document().keySet();
+      // Later, an argument that is absent looks like a missing field.
+      if (name.equals("$convert") && !given.containsAll(Set.of("input", "to"))) {
+        throw Code.FailedToParse.error("Missing 'input' or 'to' parameter to $convert");
+      }
     }
     List<Node> arguments = nodes(operand, scope);
     checkCount(name, arguments.size(), operator.fewest(), operator.most());

@@ -214,6 +214,9 @@ public final class FilterParser {
         return fail("Unknown type name alias: " + type);
       }
     }
+    if (names.isEmpty()) {
+      throw Code.FailedToParse.error(path + " must match at least one type");
+    }
     return new Filter.Other(path, true, value -> names.contains(Values.type(value)));
   }
 

@@ -98,11 +98,10 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         set(document, destination, old);
       }
       case "$inc", "$mul" -> set(document, target, calculate(old == Values.MISSING ? 0 : old, target));
-      case "$push", "$pop" -> {
-        int size = array(old, target).size();
-        if (value instanceof Document push && push.containsKey("$each") && push.get("$position") instanceof Number position) {
-          push.put("$position", (int) Math.max(-size, Math.min(position.longValue(), size)));
-        }
+      case "$push" -> set(document, target, Push.apply(array(old, target), value));
+      case "$pop" -> {
+        // The library has another error for a field that is not an array.
+        array(old, target);
         UpdateOperators.apply(document, operator, target.toString(), value);
       }
       default -> UpdateOperators.apply(document, operator, target.toString(), value);

@@ -131,6 +131,20 @@ final class ComparisonTest extends WithServer {
     }
   }
 
+  @Test
+  void dates_in_strings() {
+    store(documents("{_id: 1}"));
+    for (String date : List.of("2018-03-20", "2018-3-2", "18-03-20", "2018-03", "20180320", "2018/3/20", "3/2/69", "03/20/2018", "20/03/2018",
+        "20-03-2018", "2.3.2018", "2018-02-30", "Mar 2nd, 2018", "20-Mar-18", "Mon, 20 March 2018", "2018-Mar-20", "March 2018", "+12018-03-20")) {
+      for (String time : List.of("", "T12", " 1:02", "T01:02:03", " 11:00:06.9999", " 3pm", " 12:04:05 AM", " 13:00 pm", "T24:00:00", "T120000")) {
+        for (String zone : List.of("", "Z", " UTC", " PDT", "+05", " -0530", "-5", " GMT+02:00")) {
+          String stage = "{$project: {r: {$toDate: '" + date + time + zone + "'}}}";
+          compare(stage, collection -> all(collection.aggregate(pipeline(stage))));
+        }
+      }
+    }
+  }
+
   private static String nested(Random random, int depth) {
     return switch (random.nextInt(depth == 0 ? 3 : 8)) {
       case 0, 1 -> "" + random.nextInt(6);

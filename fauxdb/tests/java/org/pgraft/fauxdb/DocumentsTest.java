@@ -108,6 +108,43 @@ final class DocumentsTest extends WithServer {
   }
 
   @Test
+  void push_sorts_binary_values_and_compares_arrays_as_a_whole() {
+    items.insertOne(json("{_id: 1, a: [BinData(128, 'Ag=='), 1], b: [{x: [1, 9]}, {x: BinData(128, 'AQ==')}, {x: 2}]}"));
+    items.updateOne(json("{}"), json("{$push: {a: {$each: [BinData(128, 'AQ==')], $sort: 1}, b: {$each: [7], $sort: {x: -1}, $slice: -3}}}"));
+    assertEquals(json("{_id: 1, a: [1, BinData(128, 'AQ=='), BinData(128, 'Ag==')], b: [{x: [1, 9]}, {x: 2}, 7]}"), items.find().first());
+  }
+
+  private BsonDocument evaluate(String expression) {
+    return database.aggregate(pipeline("{$documents: [{}]}, {$project: {r: " + expression + "}}"), BsonDocument.class).first();
+  }
+
+  @Test
+  void a_conversion_to_the_type_null_gives_null() {
+    assertEquals(json("{r: null}"), evaluate("{$convert: {input: 1, to: null, onNull: 5}}"));
+    assertEquals(json("{r: null}"), evaluate("{$convert: {input: 1, to: '$missing'}}"));
+    assertEquals(json("{r: 5}"), evaluate("{$convert: {input: null, to: null, onNull: 5}}"));
+    assertEquals(9, code(() -> evaluate("{$convert: {input: 1}}")));
+  }
+
+  @Test
+  void dates_can_be_strings_in_the_usual_forms() {
+    for (String text : List.of("2018-03-20 16:00:00 +0100", "20180320T150000Z", "2018/3/20 15:00", "03/20/18 10:00 EST", "20.03.2018 15:00",
+        "March 20th, 2018 3pm", "Tue, 20 Mar 2018 15:00:00 GMT", "Tue Mar 20 15:00:00 UTC 2018", "@1521558000")) {
+      assertEquals(json("{r: ISODate('2018-03-20T15:00:00Z')}"), evaluate("{$toDate: '" + text + "'}"), text);
+    }
+    for (String text : List.of("", "unknown", "2018", "2018-02-30", "20/03/2018")) {
+      assertEquals(json("{r: 0}"), evaluate("{$convert: {input: '" + text + "', to: 'date', onError: 0}}"), text);
+    }
+    assertEquals(115, code(() -> evaluate("{$convert: {input: '2018-03-20 +1 day', to: 'date', onError: 0}}")));
+  }
+
+  @Test
+  void a_filter_with_an_empty_list_of_types_is_an_error() {
+    items.insertOne(json("{a: 1}"));
+    assertEquals(9, code(() -> items.find(json("{a: {$type: []}}")).first()));
+  }
+
+  @Test
   void a_pipeline_groups_joins_and_writes_its_result() {
     items.insertMany(documents("{_id: 1, shop: 'a', price: NumberDecimal('0.10')}", "{_id: 2, shop: 'a', price: NumberDecimal('0.20')}",
         "{_id: 3, shop: 'b'}"));
