@@ -363,6 +363,30 @@ LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 $$;
 COMMENT ON FUNCTION fauxdb.expire_sessions() IS 'delete the replies of sessions that have not written for an hour';
 
+/* ---------- write concern ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.standbys(OUT primary_position bigint, OUT positions bigint[], OUT synchronous integer)
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    names text := current_setting('synchronous_standby_names');
+BEGIN
+    -- A standby that has reconnected can have two senders. A logical sender has a database; pg_basebackup and pg_receivewal replay nothing.
+    SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint, coalesce(array_agg((flushed - '0/0')::bigint) FILTER (WHERE has_data), '{}'),
+           CASE WHEN names = '' OR bool_or(is_synchronous AND NOT has_data) THEN 0
+                ELSE coalesce(substring(names FROM '(?i)^\s*(?:any|first)?\s*(\d+)\s*\(')::integer, 1) END
+      INTO primary_position, positions, synchronous
+      FROM (SELECT a.datid IS NULL AND r.replay_lsn IS NOT NULL AS has_data, max(r.flush_lsn) AS flushed,
+                   bool_or(r.sync_priority > 0) AS is_synchronous
+              FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid)
+             WHERE r.flush_lsn IS NOT NULL
+             GROUP BY 1, r.application_name, r.client_addr) receivers;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.standbys() IS
+    'bytes of WAL that the primary and each physical standby have flushed, and the number of such standbys for which a commit waits';
+REVOKE ALL ON FUNCTION fauxdb.standbys() FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION fauxdb.standbys() TO fauxdb;
+
 /* ---------- users ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.password(role text) RETURNS text

@@ -42,6 +42,9 @@ public final class Main {
     }
     // A single instance has no other one to which its clients could change.
     repeat("check PostgreSQL", Duration.ofMillis(settings.members().size() > 1 ? 100 : 500), services.monitor()::check);
+    if (settings.members().size() > 1) {
+      repeat("check the standbys", Duration.ofMillis(1), services.replication()::poll);
+    }
     repeat("expire sessions", Duration.ofSeconds(1), () -> {
       services.cursors().expire(System.nanoTime());
       services.transactions().expire(System.nanoTime());

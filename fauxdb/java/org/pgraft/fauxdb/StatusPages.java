@@ -29,6 +29,7 @@ final class StatusPages {
     gauge("fauxdb_cursors", "Open cursors.", services.cursors()::count);
     gauge("fauxdb_change_streams", "Open change streams.", services.changeStreams()::count);
     gauge("fauxdb_transactions", "Open transactions.", services.transactions()::count);
+    gauge("fauxdb_write_concern_waits", "Writes that wait for more standbys.", services.replication()::waiting);
     gauge("fauxdb_heap_bytes", "Heap in use.", () -> Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory());
 
     // Otherwise, a client that sends nothing keeps a thread forever.

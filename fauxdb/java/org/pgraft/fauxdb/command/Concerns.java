@@ -1,12 +1,15 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.replica.Status.Role;
 
-/** Checks the options that every command has: read preference, read concern, write concern and time limit. */
+/** Applies the options that every command has: read preference, read concern, write concern and time limit. */
 final class Concerns {
   private static final Set<String> READ_LEVELS = Set.of("local", "available", "majority");
 
@@ -31,7 +34,7 @@ final class Concerns {
     }
   }
 
-  /** The error for a write concern that can never be met; otherwise null. What a commit waits for is up to PostgreSQL. */
+  /** The error for a write concern that can never be met; otherwise null. */
   static Document checkWriteConcern(Request request, int members) {
     Object w = request.fields().document("writeConcern").get("w");
     if (w instanceof Number count && count.longValue() > members) {
@@ -39,6 +42,44 @@ final class Concerns {
     }
     boolean tag = w instanceof Document || w instanceof String && !w.equals("majority");
     return tag ? Replies.describe(Code.UnknownReplWriteConcern.error("No write concern mode named '" + w + "' found in replica set configuration")) : null;
+  }
+
+  /**
+   * Starts to wait for the write concern of a command that has committed. The wait does not keep the request, which may be large.
+   *
+   * @param version the version of the status before the command
+   * @return the fields to add to the reply; null if the commit has already met the write concern
+   */
+  static CompletableFuture<Document> awaitWriteConcern(Services services, Request request, long version, long startNanos) {
+    Document concern = request.fields().document("writeConcern");
+    int standbys = concern.get("w") instanceof Number count ? (int) Math.max(1, count.longValue()) - 1
+        : "majority".equals(concern.get("w")) ? services.settings().members().size() / 2 : 0;
+    if (standbys <= services.replication().synchronous()) {
+      return null;
+    }
+    CompletableFuture<Document> fields = new CompletableFuture<>();
+    if (concern.get("wtimeout") instanceof Number millis && millis.longValue() != 0) {
+      Document timeout = Replies.describe(Code.WriteConcernFailed.error("waiting for replication timed out"))
+          .append("errInfo", new Document("wtimeout", true));
+      fields.completeOnTimeout(new Document("writeConcernError", timeout), millis.longValue(), TimeUnit.MILLISECONDS);
+    }
+    if (maxTime(request) > 0) {
+      fields.completeOnTimeout(new Document("writeConcernError", Replies.describe(Code.MaxTimeMSExpired.error("operation exceeded time limit"))),
+          maxTime(request) - (System.nanoTime() - startNanos) / 1_000_000, TimeUnit.MILLISECONDS);
+    }
+    boolean retryable = request.body().containsKey("txnNumber");
+    CompletableFuture<Boolean> replicated = services.replication().await(standbys, version);
+    replicated.thenAccept(done -> fields.complete(done ? new Document() : steppedDown(services, retryable)));
+    fields.whenComplete((result, canceled) -> replicated.cancel(false));
+    return fields;
+  }
+
+  /** Without the version, a driver would not use this instance until its next heartbeat. Drivers look for it in different places. */
+  private static Document steppedDown(Services services, boolean retryable) {
+    Document version = services.hello().topologyVersion(services.monitor().status());
+    Document error = Replies.describe(Code.InterruptedDueToReplStateChange.error("the primary changed while waiting for replication"));
+    Document fields = new Document("writeConcernError", error.append("topologyVersion", version)).append("topologyVersion", version);
+    return retryable ? fields.append("errorLabels", List.of("RetryableWriteError")) : fields;
   }
 
   /** In milliseconds; 0 for no limit. */

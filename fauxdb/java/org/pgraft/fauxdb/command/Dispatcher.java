@@ -24,6 +24,12 @@ public final class Dispatcher {
   /** Which threads run a command. Those that wait for a connection must not hold up the commands that free one. */
   public enum Lane { IMMEDIATE, NEEDS_CONNECTION, HAS_CONNECTION }
 
+  /**
+   * @param reply also for an error; null if a fail point closes the connection
+   * @param concern if not null, the reply must wait for these additional fields; canceling it ends the wait
+   */
+  public record Result(Document reply, CompletableFuture<Document> concern) {}
+
   private static final int MAX_ATTEMPTS = 10;
   private static final Set<String> BATCH_WRITES = Set.of("insert", "update", "delete");
   private static final Histogram DURATION = Histogram.build("fauxdb_command_duration_seconds", "Time to execute a command.")
@@ -55,9 +61,9 @@ public final class Dispatcher {
         && services.transactions().isIdle(new WriteId(WriteId.session(client.user, session.get("id")), number));
   }
 
-  /** Returns the reply, also for an error; null if a fail point closes the connection. */
-  public Document execute(Client client, Request request) {
+  public Result execute(Client client, Request request) {
     long start = System.nanoTime();
+    long version = services.monitor().status().version();
     String label = Commands.names().contains(request.name()) ? request.name() : "other";
     Instant now = Instant.now();
     boolean watching = Watches.continues(services, client, request);
@@ -78,7 +84,15 @@ public final class Dispatcher {
     if (reply != null && BATCH_WRITES.contains(label)) {
       client.lastWrite = LastWrite.of(label, reply);
     }
-    return reply == null ? null : Replies.complete(request, reply, now);
+    boolean waits = reply != null && request.body().containsKey("writeConcern") && reply.get("ok").equals(1.0)
+        && !reply.containsKey("writeConcernError")
+        && (request.name().equals("commitTransaction") || !request.inTransaction() && writes(Commands.of(request), request));
+    return new Result(reply == null ? null : Replies.complete(request, reply, now),
+        waits ? Concerns.awaitWriteConcern(services, request, version, start) : null);
+  }
+
+  private static boolean writes(Command command, Request request) {
+    return command.kind() == Kind.WRITE || command.kind() == Kind.SCHEMA || Reads.hasOutput(request);
   }
 
   /** If a unique index refuses its first array, makes it a multikey index and runs the command again. */
@@ -104,7 +118,7 @@ public final class Dispatcher {
     if (command.kind() != Kind.OPEN && services.settings().authentication() && !client.isLoggedIn()) {
       throw Code.Unauthorized.error("command " + request.name() + " requires authentication");
     }
-    boolean writes = command.kind() == Kind.WRITE || command.kind() == Kind.SCHEMA || Reads.hasOutput(request);
+    boolean writes = writes(command, request);
     if (writes || request.inTransaction() || command.kind() == Kind.READ) {
       Concerns.checkRole(request, writes || request.inTransaction(), services.monitor().status().role());
     }

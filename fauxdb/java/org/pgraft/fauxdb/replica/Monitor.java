@@ -6,6 +6,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -30,7 +31,7 @@ public final class Monitor {
              CASE WHEN NOT pg_is_in_recovery() THEN now()
                   WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
                   ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
-             to_regclass('fauxdb.sessions') IS NOT NULL""";
+             to_regproc('fauxdb.standbys') IS NOT NULL""";
 
   private final Postgres postgres;
   private final Set<CompletableFuture<Void>> waiting = ConcurrentHashMap.newKeySet();
@@ -89,9 +90,27 @@ public final class Monitor {
         }
       }
     } catch (SQLException e) {
-      disconnect();
-      publish(Role.UNAVAILABLE, 0, Instant.EPOCH, String.valueOf(e.getMessage()));
+      fail(e);
     }
+  }
+
+  /** Null unless the server is the primary. The session is that of the last check, so the server has not restarted since then. */
+  synchronized Standbys standbys() {
+    if (status.role() != Role.PRIMARY || connection == null) {
+      return null;
+    }
+    try (PreparedStatement statement = connection.prepareStatement("SELECT * FROM fauxdb.standbys()"); ResultSet row = statement.executeQuery()) {
+      row.next();
+      return new Standbys(status.version(), row.getLong(1), List.of((Long[]) row.getArray(2).getArray()), row.getInt(3));
+    } catch (SQLException e) {
+      fail(e);
+      return null;
+    }
+  }
+
+  private void fail(SQLException cause) {
+    disconnect();
+    publish(Role.UNAVAILABLE, 0, Instant.EPOCH, String.valueOf(cause.getMessage()));
   }
 
   private void disconnect() {

@@ -31,6 +31,10 @@ public final class Postgres {
   private static final String OPTIONS = "-c plan_cache_mode=force_generic_plan -c enable_seqscan=off -c jit=off -c search_path=pg_catalog,pg_temp"
       + " -c default_transaction_isolation=read\\ committed";
 
+  /** A write concern relies on commits that wait for the disk and for the synchronous standbys. pgraft enforces the same. */
+  private static final String DURABLE_COMMITS = "SELECT set_config('synchronous_commit',"
+      + " CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false)";
+
   private final Settings settings;
   private final Map<PGConnection, String> roles = Collections.synchronizedMap(new WeakHashMap<>());
   private volatile HikariDataSource pool;
@@ -60,6 +64,7 @@ public final class Postgres {
       config.setPoolName("fauxdb");
       config.setJdbcUrl(settings.postgresUrl());
       config.setDataSourceProperties(properties());
+      config.setConnectionInitSql(DURABLE_COMMITS);
       config.setMaximumPoolSize(settings.maxPostgresConnections());
       config.setMinimumIdle(1);
       config.setConnectionTimeout(250);

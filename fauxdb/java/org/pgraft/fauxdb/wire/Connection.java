@@ -8,11 +8,13 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher.Lane;
+import org.pgraft.fauxdb.command.Dispatcher.Result;
 import org.pgraft.fauxdb.command.Replies;
 import org.pgraft.fauxdb.command.Request;
 import org.slf4j.Logger;
@@ -40,6 +42,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private boolean busy;
   private boolean closed;
   private Future<?> timeout;
+  /** The wait for the write concern of the current command; otherwise null. */
+  private Future<?> replication;
   private int lastId;
 
   Connection(Server server, Client client) {
@@ -141,9 +145,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void execute(Message complete, Request request, int responseTo) {
     byte[] encoded = null;
     Request next = null;
+    CompletableFuture<Document> concern = null;
     try {
       // Skip the command if its client has disconnected. A late write could undo a newer one.
-      Document reply = complete.expectsReply() && !context.channel().isActive() ? null : server.dispatcher.execute(client, request);
+      Result result = complete.expectsReply() && !context.channel().isActive() ? new Result(null, null) : server.dispatcher.execute(client, request);
+      Document reply = result.reply();
+      concern = result.concern();
       encoded = reply == null ? null : Bson.encode(reply);
       if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply()
           && request.body().get("maxAwaitTimeMS") instanceof Number && reply.containsKey("topologyVersion")) {
@@ -154,8 +161,28 @@ final class Connection extends ChannelInboundHandlerAdapter {
     } finally {
       byte[] reply = encoded;
       Request following = next;
-      context.executor().execute(() -> send(complete, responseTo, reply, following));
+      CompletableFuture<Document> pending = concern;
+      context.executor().execute(pending == null ? () -> send(complete, responseTo, reply, following)
+          : () -> hold(complete.withoutSections(), reply, pending));
     }
+  }
+
+  /** Sends a reply when the wait for its write concern has ended. That can take forever, so it must not keep memory that other commands need. */
+  private void hold(Message head, byte[] reply, CompletableFuture<Document> concern) {
+    server.requests.release(this);
+    if (!server.heldReplies.reserve(this, reply.length)) {
+      close("too many large replies are waiting for standbys");
+    }
+    replication = concern;
+    if (closed || !head.expectsReply()) {
+      concern.cancel(false);
+    }
+    concern.thenApplyAsync(fields -> fields.isEmpty() ? reply : Bson.encode(Bson.decode(reply).appendAll(fields)), context.executor())
+        .whenCompleteAsync((complete, failure) -> {
+          replication = null;
+          server.heldReplies.release(this);
+          send(head, head.id(), head.expectsReply() ? complete : reply, null);
+        }, context.executor());
   }
 
   /**
@@ -215,6 +242,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext ignored) {
     closed = true;
+    if (replication != null) {
+      replication.cancel(false);
+    }
     cancelTimeout();
     discardInput();
   }

@@ -69,6 +69,11 @@ record Message(byte[] bytes) {
     return has(EXHAUST_ALLOWED);
   }
 
+  /** The part of an OP_MSG that its reply needs. */
+  Message withoutSections() {
+    return new Message(Arrays.copyOf(bytes, HEADER + 4));
+  }
+
   /** Fails with an error for the client. */
   Request parse() {
     ByteBuffer buffer = buffer().position(HEADER + 4);

@@ -33,6 +33,7 @@ public final class Server {
   final Dispatcher dispatcher;
   final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
   final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
+  final Budget heldReplies = new Budget(2L * Hello.MAX_MESSAGE_SIZE);
 
   /** The commands that are waiting or running. */
   final AtomicInteger commands = new AtomicInteger();

@@ -70,13 +70,24 @@ final class Cluster implements AutoCloseable {
     return sql("primary", "SHOW cluster_name");
   }
 
+  String standby() {
+    String primary = primary();
+    return NODES.stream().filter(node -> !node.equals(primary)).findFirst().orElseThrow();
+  }
+
   long epoch() {
     return Long.parseLong(sql("primary", "SELECT max(epoch) FROM pgraft.failover_history"));
   }
 
   void startInstance(String node) {
     instances.put(node, new TestFauxdb(ports.get(node), "jdbc:postgresql://127.0.0.1:" + postgresPorts.get(node) + "/fauxdb",
-        "postgres_password=" + password(), "authentication=on", "members=" + members(), "member=" + address(node)));
+        "postgres_password=" + password(), "authentication=on", "members=" + members(), "member=" + address(node),
+        "metrics_port=" + (ports.get(node) + 100)));
+  }
+
+  /** The number of writes that wait for their write concern. */
+  long waitingWrites(String node) {
+    return TestFauxdb.metric(ports.get(node) + 100, "fauxdb_write_concern_waits");
   }
 
   private String password() {

@@ -1,13 +1,17 @@
 package org.pgraft.fauxdb.failover;
 
 import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Updates.inc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.MongoNotPrimaryException;
+import com.mongodb.MongoWriteConcernException;
 import com.mongodb.ReadPreference;
+import com.mongodb.WriteConcern;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
@@ -16,6 +20,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterAll;
@@ -65,6 +71,42 @@ final class FailoverTest {
   }
 
   @Test
+  void while_a_standby_is_stopped_a_write_for_three_members_waits_even_across_a_switchover() {
+    cluster.awaitStandbys();
+    try (MongoClient client = MongoClients.create(cluster.uri())) {
+      MongoCollection<Document> stock = client.getDatabase("catalog").getCollection("stock");
+      stock.withWriteConcern(WriteConcern.W3).insertOne(new Document("_id", 1).append("count", 0));
+      String primary = cluster.primary();
+      String standby = cluster.standby();
+      CompletableFuture<?> write;
+      cluster.control("stop", standby);
+      try {
+        assertEquals(64, assertThrows(MongoWriteConcernException.class,
+            () -> stock.withWriteConcern(WriteConcern.W3.withWTimeout(200, TimeUnit.MILLISECONDS)).insertOne(new Document("_id", 2))).getCode());
+        stock.withWriteConcern(WriteConcern.W2).insertOne(new Document("_id", 3));
+        stock.withWriteConcern(WriteConcern.MAJORITY).insertOne(new Document("_id", 4));
+        // A negative timeout has expired before any wait can end.
+        Document impatient = Document.parse("{insert: 'notes', documents: [{}], writeConcern: {w: 'majority', wtimeout: -1}}");
+        Programs.await("20 writes for a majority need no wait",
+            () -> IntStream.range(0, 20).noneMatch(i -> client.getDatabase("catalog").runCommand(impatient).containsKey("writeConcernError")));
+
+        write = CompletableFuture.runAsync(() -> stock.withWriteConcern(WriteConcern.W3).updateOne(eq(1), inc("count", 1)));
+        Programs.await("the write waits", () -> cluster.waitingWrites(primary) == 1);
+        cluster.control("switchover");
+        String next = cluster.primary();
+        Programs.await("the retry waits on the new primary", () -> cluster.waitingWrites(next) == 1 && cluster.waitingWrites(primary) == 0);
+        assertFalse(write.isDone());
+      } finally {
+        cluster.control("start", standby);
+      }
+      Programs.await("the write is acknowledged", write::isDone);
+      write.join();
+      assertEquals(1, stock.find(eq(1)).first().getInteger("count"));
+      assertEquals(4, stock.countDocuments());
+    }
+  }
+
+  @Test
   void when_a_client_prefers_secondaries_then_a_standby_serves_its_reads_and_refuses_writes() {
     try (MongoClient client = MongoClients.create(cluster.uri())) {
       MongoCollection<Document> items = client.getDatabase("catalog").getCollection("items");
@@ -77,8 +119,7 @@ final class FailoverTest {
         }
       });
 
-      String standby = Cluster.NODES.stream().filter(node -> !node.equals(primary)).findFirst().orElseThrow();
-      try (MongoClient direct = MongoClients.create(cluster.directUri(standby))) {
+      try (MongoClient direct = MongoClients.create(cluster.directUri(cluster.standby()))) {
         assertEquals("NotWritablePrimary", assertThrows(MongoNotPrimaryException.class,
             () -> direct.getDatabase("catalog").getCollection("items").insertOne(new Document("_id", 2))).getErrorCodeName());
       }

@@ -3,7 +3,10 @@ package org.pgraft.fauxdb.harness;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -55,6 +58,15 @@ public final class TestFauxdb implements AutoCloseable {
 
   public long residentMegabytes() {
     return Long.parseLong(read(Path.of("/proc/" + pid() + "/status")).replaceAll("(?s).*VmRSS:\\s*(\\d+).*", "$1")) / 1024;
+  }
+
+  /** The value of a metric without labels. */
+  public static long metric(int metricsPort, String name) {
+    try (InputStream page = URI.create("http://127.0.0.1:" + metricsPort + "/metrics").toURL().openStream()) {
+      return Long.parseLong(new String(page.readAllBytes(), StandardCharsets.UTF_8).replaceAll("(?s).*\\n" + name + " (\\d+).*", "$1"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public String log() {

@@ -14,7 +14,7 @@ import java.util.List;
 
 /** A temporary PostgreSQL server without pgraft, with the database and the role "fauxdb". */
 public final class TestPostgres implements AutoCloseable {
-  private static final String BIN = Programs.run(List.of(System.getenv().getOrDefault("PG_CONFIG", "pg_config"), "--bindir"));
+  public static final String BIN = Programs.run(List.of(System.getenv().getOrDefault("PG_CONFIG", "pg_config"), "--bindir"));
   private static final boolean ROOT = System.getProperty("user.name").equals("root");
 
   private final Path directory;
@@ -50,6 +50,19 @@ public final class TestPostgres implements AutoCloseable {
 
   public void start() {
     program("pg_ctl", "start", "-D", directory + "/data", "-l", directory + "/log", "-o", "-p " + port + " -k " + directory + " " + options);
+  }
+
+  /** Starts a standby with this application name. Running the result stops it. */
+  public Runnable startStandby(String name) {
+    String data = directory + "/" + name;
+    program("pg_basebackup", "-D", data, "-d", "host=127.0.0.1 user=postgres port=" + port,
+        "--write-recovery-conf", "--checkpoint=fast", "--no-sync");
+    program("pg_ctl", "start", "-D", data, "-l", data + ".log", "-o", "-p " + Programs.freePort() + " -k " + directory + " -c cluster_name=" + name);
+    return () -> program("pg_ctl", "stop", "-D", data, "-m", "immediate");
+  }
+
+  public int port() {
+    return port;
   }
 
   /** Stops the server as in a crash. */
