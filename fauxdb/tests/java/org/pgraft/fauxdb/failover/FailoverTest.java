@@ -32,7 +32,7 @@ import org.pgraft.fauxdb.harness.Programs;
 
 /** What applications see when the primary of a pgraft cluster changes. */
 final class FailoverTest {
-  private enum Fault { KILL_POSTGRES, KILL_BOTH, SWITCHOVER, FREEZE_POSTGRES }
+  private enum Fault { KILL_POSTGRES, KILL_BOTH, SWITCHOVER, FREEZE_POSTGRES, FREEZE_BOTH }
 
   private static Cluster cluster;
 
@@ -68,6 +68,12 @@ final class FailoverTest {
   @Tag("long")
   void when_postgres_freezes_then_applications_continue_on_the_new_one() throws IOException {
     survive(List.of(Fault.FREEZE_POSTGRES));
+  }
+
+  @Test
+  @Tag("long")
+  void when_the_machine_of_the_primary_is_silent_then_applications_continue_after_their_timeout_and_each_write_happens_once() throws IOException {
+    survive(Collections.nCopies(10, Fault.FREEZE_BOTH));
   }
 
   @Test
@@ -139,7 +145,9 @@ final class FailoverTest {
   }
 
   private static void survive(List<Fault> faults) throws IOException {
-    try (Load load = new Load(cluster.uri(), faults.contains(Fault.KILL_BOTH)); MongoClient observer = MongoClients.create(cluster.uri())) {
+    boolean silent = faults.contains(Fault.FREEZE_BOTH);
+    String uri = cluster.uri() + (silent ? "&socketTimeoutMS=5000" : "");
+    try (Load load = new Load(uri, faults.contains(Fault.KILL_BOTH)); MongoClient observer = MongoClients.create(cluster.uri())) {
       cluster.awaitStandbys();
       load.awaitProgress();
       for (Fault fault : faults) {
@@ -159,7 +167,7 @@ final class FailoverTest {
   /** Causes the fault, waits until the applications continue, and repairs the node. Returns the longest time of an operation. */
   private static long inject(Fault fault, String node, Load load) {
     List<Long> processes = cluster.serverProcesses(node);
-    if (fault == Fault.KILL_BOTH) {
+    if (fault == Fault.KILL_BOTH || fault == Fault.FREEZE_BOTH) {
       processes.add(cluster.instanceProcess(node));
     }
     switch (fault) {
