@@ -35,8 +35,8 @@ final class Cluster implements AutoCloseable {
     Programs.run(List.of("env", "PGHOST=127.0.0.1", "PGPORT=" + postgresPorts.get(primary), "PGUSER=postgres",
         "PGPASSWORD=" + Files.readString(directory.resolve("cluster/password")).strip(),
         "bin/fauxdb", "setup", settings.toString(), "authentication=on", "members=" + members(), "member=" + address(primary)));
-    sql(primary, "CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT shop TO fauxdb; GRANT CREATE ON DATABASE fauxdb TO shop;"
-        + " SELECT fauxdb.enable_change_streams()");
+    sql(primary, "CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT shop TO fauxdb; GRANT CREATE ON DATABASE fauxdb TO shop");
+    control("psql", primary, "-d", "fauxdb", "-XAtqc", "SELECT fauxdb.enable_change_streams()");
     NODES.forEach(this::startInstance);
     awaitStandbys();
   }
