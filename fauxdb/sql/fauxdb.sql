@@ -208,10 +208,10 @@ COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS 'key by which a d
 CREATE OR REPLACE FUNCTION fauxdb.entries(root jsonb, paths jsonb[], sparse boolean, known jsonb[] DEFAULT '{}') RETURNS SETOF jsonb
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE ROWS 2 AS $$
 DECLARE
-    value jsonb;
-    walked text[];
-    list jsonb;
-    list_path text[];
+    value pg_catalog.jsonb;
+    walked pg_catalog.text[];
+    list pg_catalog.jsonb;
+    list_path pg_catalog.text[];
 BEGIN
     -- Follow each path to its end or to an array. The value at the end moves to "known", and the path becomes null.
     FOR i IN 1 .. cardinality(paths) LOOP

@@ -31,7 +31,7 @@ public final class Monitor {
              CASE WHEN NOT pg_is_in_recovery() THEN now()
                   WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
                   ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
-             to_regproc('fauxdb.standbys') IS NOT NULL""";
+             to_regproc('fauxdb.read_changes') IS NOT NULL""";
 
   private final Postgres postgres;
   private final Set<CompletableFuture<Void>> waiting = ConcurrentHashMap.newKeySet();
@@ -86,7 +86,7 @@ public final class Monitor {
         if (row.getBoolean(3)) {
           publish(timeline == null ? Role.SECONDARY : Role.PRIMARY, timeline == null ? 0 : Long.parseLong(timeline, 16), row.getTimestamp(2).toInstant(), "");
         } else {
-          publish(Role.UNAVAILABLE, 0, Instant.EPOCH, "the database has no schema \"fauxdb\"; run \"fauxdb setup\"");
+          publish(Role.UNAVAILABLE, 0, Instant.EPOCH, "the schema \"fauxdb\" is missing or outdated; run \"fauxdb setup\"");
         }
       }
     } catch (SQLException e) {

@@ -142,4 +142,13 @@ final class UsersTest extends WithServer {
       assertEquals(59, code(() -> alice.getDatabase("admin").runCommand(json("{configureFailPoint: 'failCommand', mode: 'off'}"))));
     }
   }
+
+  /** The first comment in sql/fauxdb.sql has the reason. */
+  @Test
+  void no_function_takes_the_type_of_a_variable_from_the_search_path_of_its_caller() {
+    assertEquals(List.of(), POSTGRES.sql("""
+        SELECT proname || ': ' || variable[1]
+          FROM pg_proc, regexp_matches(substring(prosrc FROM 'DECLARE(.*?)BEGIN'), '^ +(\\w+ (?!pg_catalog\\.|boolean|int\\M|bigint)\\w+)', 'gn') variable
+         WHERE pronamespace = 'fauxdb'::regnamespace AND coalesce(proconfig::text, '') NOT LIKE '%search_path%'"""));
+  }
 }
