@@ -1,8 +1,8 @@
 package org.pgraft.fauxdb.storage;
 
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.query.Path;
 
@@ -21,7 +21,9 @@ record FieldSql(Path path) {
   }
 
   private String value(String document) {
-    return document + path.steps().stream().map(step -> "->" + Sql.literal(Json.name(step))).collect(Collectors.joining());
+    StringBuilder value = new StringBuilder(document);
+    path.steps().forEach(step -> value.append("->").append(Sql.literal(Json.name(step))));
+    return value.toString();
   }
 
   /** The key of the value. Valid for the shape PLAIN. */
@@ -41,9 +43,11 @@ record FieldSql(Path path) {
   }
 
   String isArray(String document) {
-    return IntStream.rangeClosed(1, path.steps().size())
-        .mapToObj(length -> "jsonb_typeof(" + new FieldSql(path.prefix(length)).value(document) + ") = 'array'")
-        .collect(Collectors.joining(" OR ", "(", ")"));
+    StringJoiner conditions = new StringJoiner(" OR ", "(", ")");
+    for (int length = 1; length <= path.steps().size(); length++) {
+      conditions.add("jsonb_typeof(" + new FieldSql(path.prefix(length)).value(document) + ") = 'array'");
+    }
+    return conditions.toString();
   }
 
   String isPlain() {
@@ -65,7 +69,7 @@ record FieldSql(Path path) {
   }
 
   String sortKey(Shape shape, boolean descending) {
-    String ofArray = "fauxdb.sort_key(" + arguments() + ", " + descending + ") COLLATE \"C\"";
-    return isId() || shape == Shape.PLAIN ? key() : "CASE WHEN " + isArray() + " THEN " + ofArray + " ELSE " + key() + " END";
+    return isId() || shape == Shape.PLAIN ? key()
+        : "CASE WHEN " + isArray() + " THEN fauxdb.sort_key(" + arguments() + ", " + descending + ") COLLATE \"C\" ELSE " + key() + " END";
   }
 }

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.bson.Values.Rank;
@@ -33,8 +34,8 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
       // An index has missing fields under the key of null.
       FieldSql field = new FieldSql(exists.path());
-      return new Condition(byShape(field, Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND " + field.value() + " IS NULL)"),
-          Sql.of(field.countInArrays() + " = 0")), true);
+      return new Condition(byShape(field, () -> Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND " + field.value() + " IS NULL)"),
+          () -> Sql.of(field.countInArrays() + " = 0")), true);
     } else if (filter instanceof Filter.Not not) {
       Condition part = translate(not.part());
       return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
@@ -44,7 +45,7 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
       return range(range);
     } else if (filter instanceof Filter.Exists exists) {
       FieldSql field = new FieldSql(exists.path());
-      return new Condition(byShape(field, Sql.of(field.value() + " IS NOT NULL"), Sql.of(field.countInArrays() + " > 0")), true);
+      return new Condition(byShape(field, () -> Sql.of(field.value() + " IS NOT NULL"), () -> Sql.of(field.countInArrays() + " > 0")), true);
     } else if (filter instanceof Filter.Matches matches) {
       return prefix(matches);
     } else if (filter instanceof Filter.ElemMatch match) {
@@ -70,11 +71,11 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     return new Condition(parts.isEmpty() ? Sql.TRUE : Sql.concat("(", Sql.join(operator, parts), ")"), exact);
   }
 
-  private Sql byShape(FieldSql field, Sql plain, Sql array) {
+  private Sql byShape(FieldSql field, Supplier<Sql> plain, Supplier<Sql> array) {
     return switch (field.isId() ? Shape.PLAIN : shapes.getOrDefault(field.path(), Shape.ANY)) {
-      case PLAIN -> plain;
-      case ARRAY -> array;
-      case ANY -> Sql.concat("(", field.isPlain(), " AND ", plain, " OR ", field.isArray(), " AND ", array, ")");
+      case PLAIN -> plain.get();
+      case ARRAY -> array.get();
+      case ANY -> Sql.concat("(", field.isPlain(), " AND ", plain.get(), " OR ", field.isArray(), " AND ", array.get(), ")");
     };
   }
 
@@ -86,11 +87,12 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     List<String> keys = values.stream().map(Keys::of).toList();
     Sql list = literals.test(field.path()) ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
         : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
-    Sql plain = keys.size() == 1 ? Sql.concat(field.key(), " = ", key(field, keys.get(0))) : Sql.concat(field.key(), " = ANY (", list, ")");
+    Supplier<Sql> plain = () -> keys.size() == 1 ? Sql.concat(field.key(), " = ", key(field, keys.get(0)))
+        : Sql.concat(field.key(), " = ANY (", list, ")");
     // No key stands for a whole array, and jsonb does not keep the order of fields.
     boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
     boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
-    return new Condition(byShape(field, plain, wholeArray ? Sql.TRUE : Sql.concat(field.keys(), " && ", list)), exact);
+    return new Condition(byShape(field, plain, () -> wholeArray ? Sql.TRUE : Sql.concat(field.keys(), " && ", list)), exact);
   }
 
   private Condition range(Filter.Range range) {
@@ -107,8 +109,8 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
   }
 
   private Sql between(FieldSql field, String low, String high) {
-    return byShape(field, Sql.concat("(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"),
-        Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")"));
+    return byShape(field, () -> Sql.concat("(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"),
+        () -> Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")"));
   }
 
   private Condition prefix(Filter.Matches matches) {

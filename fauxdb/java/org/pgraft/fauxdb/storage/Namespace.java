@@ -2,11 +2,13 @@ package org.pgraft.fauxdb.storage;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.pgraft.fauxdb.bson.Code;
 
 /** The name of a collection. A database is a schema in PostgreSQL, and a collection is a table. */
 public record Namespace(String database, String collection) {
   private static final Set<String> RESERVED = Set.of("fauxdb", "pgraft", "information_schema");
+  private static final Pattern FORBIDDEN = Pattern.compile("[/\\\\. \"$\0]");
   private static final int MAX_IDENTIFIER = 63;
   private static final int MAX_LENGTH = 255;
 
@@ -19,7 +21,7 @@ public record Namespace(String database, String collection) {
   }
 
   public static String checkDatabase(String name) {
-    if (name.isEmpty() || bytes(name) > MAX_IDENTIFIER || name.chars().anyMatch(c -> "/\\. \"$\0".indexOf(c) >= 0)) {
+    if (name.isEmpty() || bytes(name) > MAX_IDENTIFIER || FORBIDDEN.matcher(name).find()) {
       throw Code.InvalidNamespace.error("Invalid database name: '" + name + "'");
     }
     if (RESERVED.contains(name) || name.startsWith("pg_")) {

@@ -18,13 +18,26 @@ public record Sql(String text, List<Object> parameters) {
 
   /** Concatenates strings, which are SQL text, and other instances. */
   static Sql concat(Object... parts) {
-    return join("", Arrays.stream(parts).map(part -> part instanceof Sql sql ? sql : of(part.toString())).toList());
+    StringBuilder text = new StringBuilder(256);
+    List<Object> parameters = new ArrayList<>();
+    for (Object part : parts) {
+      if (part instanceof Sql sql) {
+        text.append(sql.text);
+        sql.parameters.forEach(parameters::add);
+      } else {
+        text.append(part);
+      }
+    }
+    return new Sql(text.toString(), parameters);
   }
 
   static Sql join(String separator, List<Sql> parts) {
-    List<Object> parameters = new ArrayList<>();
-    parts.forEach(part -> parameters.addAll(part.parameters));
-    return new Sql(String.join(separator, parts.stream().map(Sql::text).toList()), parameters);
+    Object[] separated = new Object[2 * parts.size()];
+    for (int i = 0; i < parts.size(); i++) {
+      separated[2 * i] = i == 0 ? "" : separator;
+      separated[2 * i + 1] = parts.get(i);
+    }
+    return parts.size() == 1 ? parts.get(0) : concat(separated);
   }
 
   /** The result does not depend on {@code standard_conforming_strings}. */

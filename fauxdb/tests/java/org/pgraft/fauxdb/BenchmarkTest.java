@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -48,7 +49,7 @@ final class BenchmarkTest {
   private static final long ROUND_NANOS = 2_000_000_000L;
 
   /** Operations per second, and microseconds of CPU time per operation. */
-  private record Result(double rate, double postgres, double fauxdb) {}
+  private record Result(double rate, double postgres, double fauxdb, double client) {}
 
   private final TestPostgres postgres = new TestPostgres("-c shared_buffers=2GB -c max_wal_size=8GB");
   private final TestFauxdb fauxdb = new TestFauxdb(postgres);
@@ -98,6 +99,7 @@ final class BenchmarkTest {
     List<ProcessHandle> proxy = ProcessHandle.of(fauxdb.pid()).stream().toList();
     double postgresBefore = micros(postmaster.children());
     double fauxdbBefore = micros(proxy.stream());
+    double clientBefore = micros(Stream.of(ProcessHandle.current()));
     LongAdder count = new LongAdder();
     long start = System.nanoTime();
     Programs.inParallel(clients, number -> {
@@ -107,24 +109,25 @@ final class BenchmarkTest {
       }
     });
     return new Result(count.sum() * 1e9 / (System.nanoTime() - start), (micros(postmaster.children()) - postgresBefore) / count.sum(),
-        (micros(proxy.stream()) - fauxdbBefore) / count.sum());
+        (micros(proxy.stream()) - fauxdbBefore) / count.sum(), (micros(Stream.of(ProcessHandle.current())) - clientBefore) / count.sum());
   }
 
   /** The rounds with the median rate of two operations, after a warm-up. */
-  private List<Result> inTurns(int clients, IntConsumer first, IntConsumer second) {
+  private List<Result> inTurns(int clients, int warmUpRounds, IntConsumer first, IntConsumer second) {
     run(first, clients, ROUND_NANOS);
-    run(second, clients, (clients == 1 ? 1 : 12) * ROUND_NANOS);
+    run(second, clients, warmUpRounds * ROUND_NANOS);
     List<List<Result>> rounds = Stream.generate(() -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS))).limit(ROUNDS).toList();
     return IntStream.of(0, 1).mapToObj(side -> rounds.stream().map(round -> round.get(side)).sorted(Comparator.comparingDouble(Result::rate))
         .toList().get(ROUNDS / 2)).toList();
   }
 
   private void compare(String name, IntConsumer plain, IntConsumer driver) {
-    List<Result> results = inTurns(CLIENTS, plain, driver);
+    List<Result> results = inTurns(CLIENTS, 12, plain, driver);
     Result sql = results.get(0);
     Result faux = results.get(1);
-    System.out.printf("%s: %.0f per second, SQL %.0f (%.2f); CPU %.0f us in PostgreSQL and %.0f us in FauxDB, SQL %.0f us (%.2f)%n", name, faux.rate, sql.rate,
-        faux.rate / sql.rate, faux.postgres, faux.fauxdb, sql.postgres, (faux.postgres + faux.fauxdb) / sql.postgres);
+    System.out.printf("%s: %.0f per second, SQL %.0f (%.2f); CPU %.0f us in PostgreSQL and %.0f us in FauxDB, SQL %.0f us (%.2f); client %.0f us, SQL %.0f us%n",
+        name, faux.rate, sql.rate, faux.rate / sql.rate, faux.postgres, faux.fauxdb, sql.postgres, (faux.postgres + faux.fauxdb) / sql.postgres,
+        faux.client, sql.client);
   }
 
   private double copy(String table, int count) throws SQLException, IOException {
@@ -159,6 +162,8 @@ final class BenchmarkTest {
       compare("insert", c -> sql(c, "INSERT INTO items VALUES (?::jsonb)", document(next.getAndIncrement()).toJson()), c ->
           items.insertOne(document(next.getAndIncrement())));
       measureMemory();
+      measureRecording();
+      measureProjection();
       measureSizes();
     }
   }
@@ -167,6 +172,34 @@ final class BenchmarkTest {
     try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
       run(c -> many.getDatabase("bench").getCollection("items").find(Filters.eq("n", any(SMALL))).first(), 100, ROUND_NANOS);
       System.out.printf("memory with 100 busy connections: %d MB%n", fauxdb.residentMegabytes());
+    }
+  }
+
+  /** The same writes to two collections, of which only the second has the triggers for change streams. */
+  private void measureRecording() {
+    List<MongoCollection<Document>> both = List.of(collection("silent"), collection("recorded"));
+    both.forEach(collection -> insert(collection, 0, SMALL));
+    postgres.sql("SELECT fauxdb.enable_change_streams(); ALTER TABLE bench.silent DISABLE TRIGGER \"$changes\"; ANALYZE");
+    Function<Integer, IntConsumer> update = side -> c -> both.get(side).updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1));
+    Function<Integer, IntConsumer> insert = side -> c -> both.get(side).insertOne(document(next.getAndIncrement()));
+    for (Function<Integer, IntConsumer> operation : List.of(update, insert)) {
+      List<Result> results = inTurns(CLIENTS, 2, operation.apply(0), operation.apply(1));
+      System.out.printf("%s with change streams: %.0f per second, without %.0f (%.2f)%n", operation == update ? "update" : "insert",
+          results.get(1).rate, results.get(0).rate, results.get(1).rate / results.get(0).rate);
+    }
+    postgres.sql("SELECT fauxdb.disable_change_streams()");
+  }
+
+  /** A page of 20 documents with one large field that is not needed. With an expression, the projection runs in FauxDB alone. */
+  private void measureProjection() {
+    for (int bytes : new int[] {10_000, 100_000}) {
+      MongoCollection<Document> articles = collection("articles" + bytes);
+      articles.insertMany(IntStream.range(0, 20).mapToObj(id -> document(id)
+          .append("body", ThreadLocalRandom.current().ints(bytes, 'a', 'z').mapToObj(Character::toString).collect(Collectors.joining()))).toList());
+      Function<Object, IntConsumer> page = name -> c -> articles.find().projection(new Document("name", name)).into(new ArrayList<>());
+      List<Result> results = inTurns(1, 1, page.apply("$name"), page.apply(1));
+      System.out.printf("projection of 20 documents with %d bytes: %.0f us, in FauxDB alone %.0f us%n", bytes, 1e6 / results.get(1).rate,
+          1e6 / results.get(0).rate);
     }
   }
 
@@ -183,7 +216,7 @@ final class BenchmarkTest {
     postgres.sql("VACUUM ANALYZE");
     postgres.sql("CHECKPOINT");
     for (int limit : new int[] {1, 20}) {
-      List<Result> results = inTurns(1, c -> read(small, any(SMALL - limit), limit), c -> read(large, any(LARGE - limit), limit));
+      List<Result> results = inTurns(1, 1, c -> read(small, any(SMALL - limit), limit), c -> read(large, any(LARGE - limit), limit));
       System.out.printf("%s: %.0f us in %d documents, %.0f us in %d (%.2f)%n", limit == 1 ? "find" : "sorted page", 1e6 / results.get(1).rate, LARGE,
           1e6 / results.get(0).rate, SMALL, results.get(0).rate / results.get(1).rate);
     }
