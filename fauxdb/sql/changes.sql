@@ -102,53 +102,63 @@ COMMENT ON VIEW fauxdb.collections IS 'the tables that are collections, and whet
 
 /* ---------- recording ---------- */
 
-CREATE OR REPLACE FUNCTION fauxdb.record_change() RETURNS trigger
-LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION fauxdb.add_change(source oid, schema_name text, table_name text, command text,
+    old_doc anyelement, new_doc anyelement, old_bson anycompatible, new_bson anycompatible) RETURNS record
+LANGUAGE plpgsql AS $$
 DECLARE
-    name text := TG_TABLE_NAME;
+    name pg_catalog.text := table_name;
     same_id boolean;
-    described text;
-    changed_fields bytea;
+    described pg_catalog.text;
+    changed_fields pg_catalog.bytea;
 BEGIN
     IF strpos(name, '$') > 0 THEN
-        name := fauxdb.collection_name(TG_RELID, name);
+        name := fauxdb.collection_name(source, name);
     END IF;
-    IF TG_OP = 'TRUNCATE' THEN
-        INSERT INTO fauxdb.changes (relation, operation, database, collection) VALUES (TG_RELID, 'drop', TG_TABLE_SCHEMA, name);
+    IF command = 'TRUNCATE' THEN
+        INSERT INTO fauxdb.changes (relation, operation, database, collection) VALUES (source, 'drop', schema_name, name);
         RETURN NULL;
     END IF;
-    -- The owner of the table could replace a column, and the casts of its type would run as the superuser.
-    IF pg_typeof(NEW.doc) <> 'jsonb'::regtype OR pg_typeof(NEW.bson) <> 'bytea'::regtype THEN
-        RAISE 'columns "doc" and "bson" of % have the wrong type', TG_RELID::regclass USING ERRCODE = 'datatype_mismatch';
+    -- The owner could replace a column, and the casts of its type would run as the superuser. Polymorphic arguments need no cast.
+    IF pg_typeof(new_doc) <> 'jsonb'::regtype OR pg_typeof(new_bson) <> 'bytea'::regtype THEN
+        RAISE 'columns "doc" and "bson" of % have the wrong type', source::regclass USING ERRCODE = 'datatype_mismatch';
     END IF;
-    IF TG_OP = 'UPDATE' THEN
-        same_id := NEW.doc -> '_id' = OLD.doc -> '_id';
+    IF command = 'UPDATE' THEN
+        same_id := new_doc -> '_id' = old_doc -> '_id';
         -- FauxDB sets this in the same statement. Without it, or if a trigger has discarded the BSON, the change is a replacement.
         described := nullif(current_setting('fauxdb.update', true), '');
         PERFORM set_config('fauxdb.update', '', true);
-        IF NEW.bson IS NOT NULL AND NEW.bson IS DISTINCT FROM OLD.bson THEN
+        IF new_bson IS NOT NULL AND new_bson IS DISTINCT FROM old_bson THEN
             changed_fields := decode(described, 'base64');
-        ELSIF NEW.doc = OLD.doc THEN
+        ELSIF new_doc = old_doc THEN
             RETURN NULL;
         END IF;
     END IF;
-    IF TG_OP = 'DELETE' OR NOT same_id THEN
+    IF command = 'DELETE' OR NOT same_id THEN
         INSERT INTO fauxdb.changes (relation, operation, database, collection, bson, doc)
-        VALUES (TG_RELID, 'delete', TG_TABLE_SCHEMA, name, fauxdb.project(OLD.bson, '{_id}', true),
-                CASE WHEN OLD.bson IS NULL THEN jsonb_build_object('_id', OLD.doc -> '_id') END);
+        VALUES (source, 'delete', schema_name, name, fauxdb.project(old_bson, '{_id}', true),
+                CASE WHEN old_bson IS NULL THEN jsonb_build_object('_id', old_doc -> '_id') END);
     END IF;
     IF same_id AND changed_fields IS NOT NULL THEN
         INSERT INTO fauxdb.changes (relation, operation, database, collection, bson, description)
-        VALUES (TG_RELID, 'update', TG_TABLE_SCHEMA, name, fauxdb.project(NEW.bson, '{_id}', true), changed_fields);
-    ELSIF TG_OP <> 'DELETE' THEN
+        VALUES (source, 'update', schema_name, name, fauxdb.project(new_bson, '{_id}', true), changed_fields);
+    ELSIF command <> 'DELETE' THEN
         INSERT INTO fauxdb.changes (relation, operation, database, collection, bson, doc)
-        VALUES (TG_RELID, CASE WHEN same_id THEN 'replace' ELSE 'insert' END, TG_TABLE_SCHEMA, name, NEW.bson,
-                CASE WHEN NEW.bson IS NULL THEN NEW.doc END);
+        VALUES (source, CASE WHEN same_id THEN 'replace' ELSE 'insert' END, schema_name, name, new_bson,
+                CASE WHEN new_bson IS NULL THEN new_doc END);
     END IF;
     RETURN NULL;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.record_change() IS 'trigger: add the change of a row to the history';
+COMMENT ON FUNCTION fauxdb.add_change IS 'add the change of a row to the history; returns null';
+
+-- A session keeps a copy of a trigger function and of its plans for each table, also after DROP TABLE. So this has only one expression.
+CREATE OR REPLACE FUNCTION fauxdb.record_change() RETURNS trigger
+LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    RETURN fauxdb.add_change(TG_RELID, TG_TABLE_SCHEMA, TG_TABLE_NAME, TG_OP, OLD.doc, NEW.doc, OLD.bson, NEW.bson);
+END
+$$;
+COMMENT ON FUNCTION fauxdb.record_change() IS 'trigger for change streams';
 
 CREATE OR REPLACE FUNCTION fauxdb.start_recording(collection regclass) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -401,7 +411,7 @@ $$;
 COMMENT ON FUNCTION fauxdb.read_changes(bigint, boolean, text, text, bigint) IS
     'changes after a position that the caller may read; a null name stands for all, and a null position for the last one. The last row has the position reached, and the operation "more" or "end"';
 
-REVOKE ALL ON FUNCTION fauxdb.record_change(), fauxdb.enable_change_streams(interval, text), fauxdb.disable_change_streams(),
+REVOKE ALL ON FUNCTION fauxdb.add_change, fauxdb.record_change(), fauxdb.enable_change_streams(interval, text), fauxdb.disable_change_streams(),
     fauxdb.restart_history(), fauxdb.order_changes(bigint, xid8), fauxdb.poll_changes(bigint, bigint, xid8), fauxdb.trim_changes(bigint) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.poll_changes(bigint, bigint, xid8), fauxdb.trim_changes(bigint) TO fauxdb;
 GRANT SELECT ON fauxdb.collections TO PUBLIC;

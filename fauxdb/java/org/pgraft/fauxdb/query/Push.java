@@ -20,8 +20,13 @@ final class Push {
       list.add(operand);
       return list;
     }
-    if (!(clauses.get("$each") instanceof List<?> added) || !CLAUSES.containsAll(clauses.keySet())) {
-      throw Code.BadValue.error("$push needs an array in $each, and has no other clauses than $position, $sort and $slice");
+    for (String name : clauses.keySet()) {
+      if (!CLAUSES.contains(name)) {
+        throw Code.BadValue.error("Unrecognized clause in $push: " + name);
+      }
+    }
+    if (!(clauses.get("$each") instanceof List<?> added)) {
+      throw Code.BadValue.error("The argument to $each in $push must be an array but it was of type: " + Values.type(clauses.get("$each")));
     }
     int position = bounded(clauses, "$position", list.size());
     list.addAll(position < 0 ? list.size() + position : position, added);
@@ -36,7 +41,7 @@ final class Push {
   /** The number in a clause, limited to the range from -size to size. The default is size. */
   private static int bounded(Document clauses, String name, int size) {
     if (!(clauses.getOrDefault(name, size) instanceof Number number) || !Values.equal(number, number.longValue())) {
-      throw Code.BadValue.error("The value for " + name + " must be an integer value");
+      throw Code.BadValue.error("The value for " + name + " must be an integer value but was given type: " + Values.type(clauses.get(name)));
     }
     return (int) Math.max(-size, Math.min(number.longValue(), size));
   }

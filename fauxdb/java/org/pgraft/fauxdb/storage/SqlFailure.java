@@ -21,10 +21,8 @@ public final class SqlFailure extends RuntimeException {
 
   public SqlFailure(SQLException cause) {
     super(cause);
-    // A batch reports its real error as the next exception.
-    SQLException error = cause.getNextException() != null ? cause.getNextException() : cause;
-    state = error.getSQLState() == null ? "08000" : error.getSQLState();
-    details = error instanceof PSQLException server ? server.getServerErrorMessage() : null;
+    state = cause.getSQLState() == null ? "08000" : cause.getSQLState();
+    details = cause instanceof PSQLException server ? server.getServerErrorMessage() : null;
   }
 
   /** Whether the connection is gone, or its server is handing over. The outcome of a commit is then unknown. */
@@ -92,6 +90,9 @@ public final class SqlFailure extends RuntimeException {
       case "53100" -> Code.OutOfDiskSpace;
       default -> Code.OperationFailed;
     };
-    return code.error((code == Code.DuplicateKey ? "E11000 duplicate key error: " : "") + message + " (SQLSTATE " + state + ")");
+    // Applications look for these words.
+    String prefix = code == Code.DuplicateKey ? "E11000 duplicate key error: "
+        : code == Code.MaxTimeMSExpired ? "operation exceeded time limit or was canceled: " : "";
+    return code.error(prefix + message + " (SQLSTATE " + state + ")");
   }
 }

@@ -16,6 +16,7 @@ import com.mongodb.client.MongoCursor;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.changestream.FullDocument;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
@@ -397,6 +398,21 @@ final class ChangeStreamsTest extends WithServer {
       assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 100).forEach(i -> assertEquals(1, items.countDocuments())));
       holder.commit();
       streams.join();
+    }
+  }
+
+  /** Each change of the schema visits all plans of a session, and PostgreSQL never frees those of a trigger function. */
+  @Test
+  void a_session_keeps_only_one_plan_for_each_collection_that_it_has_written() throws SQLException {
+    int collections = 30;
+    IntStream.range(0, collections).forEach(i -> database.createCollection("c" + i));
+    try (Connection session = POSTGRES.connect()) {
+      for (int i = 0; i < collections; i++) {
+        session.createStatement().execute("INSERT INTO " + database.getName() + ".c" + i + " VALUES ('{\"_id\": 1}')");
+      }
+      ResultSet plans = session.createStatement().executeQuery("SELECT count(*) FROM pg_backend_memory_contexts WHERE name = 'CachedPlanSource'");
+      plans.next();
+      assertTrue(plans.getInt(1) < 3 * collections, plans.getInt(1) + " plans");
     }
   }
 }
