@@ -19,6 +19,7 @@ sharedir := $(DESTDIR)$(prefix)/share/fauxdb
 all: target/fauxdb.jar ## build FauxDB (default)
 
 target/fauxdb.jar: pom.xml $(shell find java -type f)
+	@echo "building FauxDB"
 	@rm -rf target/lib
 	@$(MAVEN) -q -Dmaven.test.skip=true package
 	@touch $@

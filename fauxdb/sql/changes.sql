@@ -401,7 +401,7 @@ BEGIN
         RAISE 'change streams are not enabled' USING ERRCODE = 'FX010', HINT = 'A superuser can run SELECT fauxdb.enable_change_streams() in PostgreSQL.';
     ELSIF after < log.horizon OR log.origin <> fauxdb.origin() THEN
         RAISE 'the history of changes no longer reaches back to the resume point' USING ERRCODE = 'FX011',
-            HINT = 'Start a new stream. fauxdb.enable_change_streams() sets how much is kept.';
+            HINT = 'Start a new stream. The limits of fauxdb.enable_change_streams() were exceeded, or the database was restored from a dump.';
     ELSIF must_exist AND (after <= head OR NOT pg_is_in_recovery())
           AND NOT EXISTS (SELECT FROM fauxdb.changes WHERE position = after UNION ALL SELECT FROM fauxdb.change_log WHERE horizon = after) THEN
         RAISE 'the resume token is not from the history of this server' USING ERRCODE = 'FX011', HINT = 'Start a new stream.';

@@ -7,6 +7,9 @@
  *
  * PL/pgSQL resolves the types of variables once per session, with the search_path of the first caller. A later caller can have
  * more privileges. So each function either sets search_path or qualifies these types.
+ *
+ * pg_restore builds an index as the owner of its table, before it has restored the grant for this schema. So a function in an
+ * index either calls no other one, or has SECURITY DEFINER. The latter is too slow for fauxdb.key(), which has a stack instead.
  */
 BEGIN;
 SET LOCAL search_path = pg_catalog;
@@ -30,80 +33,112 @@ GRANT USAGE ON SCHEMA fauxdb TO PUBLIC;
 
 /* ---------- keys ---------- */
 
-CREATE OR REPLACE FUNCTION fauxdb.number_key(n numeric) RETURNS text
-LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
-DECLARE
-    digits pg_catalog.text := ltrim(replace(n::text, '.', ''), '-0');
-BEGIN
-    -- The exponent, shifted to five digits, and the significant digits.
-    digits := (length(digits) - scale(n) + 50000)::text || rtrim(digits, '0');
-    IF n > 0 THEN
-        RETURN 'D3' || digits;
-    ELSIF n = 0 THEN
-        RETURN 'D3';
-    END IF;
-    RETURN 'D2' || translate(digits, '0123456789', '9876543210') || '~';
-END
-$$;
-COMMENT ON FUNCTION fauxdb.number_key(numeric) IS 'key of a finite number';
-
 CREATE OR REPLACE FUNCTION fauxdb.key(value jsonb, nested boolean DEFAULT false) RETURNS text
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
 DECLARE
-    kind pg_catalog.text := jsonb_typeof(value);
+    kind pg_catalog.text;
     result pg_catalog.text;
+    digits pg_catalog.text;
+    -- The open arrays and documents: their letter, their children, and the number of finished parts before their first child.
+    depth int;
+    letters pg_catalog.text[];
+    children pg_catalog.jsonb[];
+    starts int[];
+    parts pg_catalog.text[];
+    part_count int;
 BEGIN
-    IF kind = 'string' THEN
-        result := 'E' || (value #>> '{}');
-    ELSIF kind = 'number' THEN
-        RETURN fauxdb.number_key(value::numeric);
-    ELSIF value ? '$oid' AND kind = 'object' THEN
-        RETURN 'I' || lower(value ->> '$oid');
-    ELSIF kind IS NULL OR kind = 'null' THEN
-        RETURN 'C';
-    ELSIF kind = 'boolean' THEN
-        RETURN 'J' || value::text;
-    ELSIF kind = 'array' THEN
-        -- Queries look into arrays with fauxdb.keys().
-        IF NOT nested THEN
-            RETURN 'G';
+    LOOP
+        kind := jsonb_typeof(value);
+        IF kind = 'string' THEN
+            result := 'E' || (value #>> '{}');
+        ELSIF kind = 'number' THEN
+            result := '';
+        ELSIF value ? '$oid' AND kind = 'object' THEN
+            result := 'I' || lower(value ->> '$oid');
+        ELSIF kind IS NULL OR kind = 'null' THEN
+            result := 'C';
+        ELSIF kind = 'boolean' THEN
+            result := 'J' || value::text;
+        ELSIF kind = 'array' THEN
+            -- Queries look into arrays with fauxdb.keys().
+            IF NOT nested AND depth IS NULL THEN
+                RETURN 'G';
+            END IF;
+        ELSIF value ? '$date' THEN
+            result := value ->> '$date';
+            IF length(result) = 24 AND result LIKE '%.___Z' THEN
+                result := 'K1' || result;
+            ELSIF result ~ '^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$' THEN
+                result := 'K1' || to_char(result::timestamptz AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
+            ELSIF value -> '$date' ->> '$numberLong' IS NULL THEN
+                result := 'F';
+            ELSE
+                -- before the year 1 or after 9999
+                value := to_jsonb((value -> '$date' ->> '$numberLong')::numeric);
+                result := CASE WHEN value::numeric < 0 THEN 'K0' ELSE 'K2' END;
+                kind := 'number';
+            END IF;
+        ELSIF value ? '$binary' THEN
+            result := encode(decode(value -> '$binary' ->> 'base64', 'base64'), 'hex');
+            result := 'H' || lpad((length(result) / 2)::text, 8, '0') || (value -> '$binary' ->> 'subType') || result;
+        ELSIF value ? '$numberDouble' THEN
+            result := CASE value ->> '$numberDouble' WHEN 'NaN' THEN 'D0' WHEN '-Infinity' THEN 'D1' ELSE 'D4' END;
+        ELSIF value ? '$timestamp' THEN
+            result := 'L' || lpad(value -> '$timestamp' ->> 't', 10, '0') || lpad(value -> '$timestamp' ->> 'i', 10, '0');
+        ELSIF value ? '$regularExpression' THEN
+            result := 'M' || (value -> '$regularExpression' ->> 'pattern') || E'\001' || (value -> '$regularExpression' ->> 'options');
+        ELSIF value ? '$code' THEN
+            result := 'N' || (value ->> '$code');
+        ELSIF value ? '$minKey' THEN
+            result := 'A';
+        ELSIF value ? '$maxKey' THEN
+            result := 'O';
+        ELSE
+            kind := 'document';
         END IF;
-        result := 'G' || (SELECT coalesce(string_agg(fauxdb.key(e, true) || E'\001~', '' ORDER BY n), '')
-                            FROM jsonb_array_elements(value) WITH ORDINALITY a(e, n)) || '!';
-    ELSIF value ? '$date' THEN
-        result := value ->> '$date';
-        IF length(result) = 24 AND result LIKE '%.___Z' THEN
-            RETURN 'K1' || result;
-        ELSIF result ~ '^\d{4}-\d\d-\d\dT.*(Z|[+-]\d\d:\d\d)$' THEN
-            RETURN 'K1' || to_char(result::timestamptz AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
+
+        IF kind = 'number' THEN
+            -- The exponent, shifted to five digits, and the significant digits.
+            digits := ltrim(replace(value::numeric::text, '.', ''), '-0');
+            digits := (length(digits) - scale(value::numeric) + 50000)::text || rtrim(digits, '0');
+            result := result || CASE sign(value::numeric) WHEN 1 THEN 'D3' || digits WHEN 0 THEN 'D3'
+                                     ELSE 'D2' || translate(digits, '0123456789', '9876543210') || '~' END;
         END IF;
-        -- before the year 1 or after 9999
-        result := value -> '$date' ->> '$numberLong';
-        RETURN coalesce(CASE WHEN result LIKE '-%' THEN 'K0' ELSE 'K2' END || fauxdb.number_key(result::numeric), 'F');
-    ELSIF value ? '$binary' THEN
-        result := encode(decode(value -> '$binary' ->> 'base64', 'base64'), 'hex');
-        result := 'H' || lpad((length(result) / 2)::text, 8, '0') || (value -> '$binary' ->> 'subType') || result;
-    ELSIF value ? '$numberDouble' THEN
-        RETURN CASE value ->> '$numberDouble' WHEN 'NaN' THEN 'D0' WHEN '-Infinity' THEN 'D1' ELSE 'D4' END;
-    ELSIF value ? '$timestamp' THEN
-        RETURN 'L' || lpad(value -> '$timestamp' ->> 't', 10, '0') || lpad(value -> '$timestamp' ->> 'i', 10, '0');
-    ELSIF value ? '$regularExpression' THEN
-        result := 'M' || (value -> '$regularExpression' ->> 'pattern') || E'\001' || (value -> '$regularExpression' ->> 'options');
-    ELSIF value ? '$code' THEN
-        result := 'N' || (value ->> '$code');
-    ELSIF value ? '$minKey' THEN
-        RETURN 'A';
-    ELSIF value ? '$maxKey' THEN
-        RETURN 'O';
-    ELSE
-        result := 'F' || (SELECT coalesce(string_agg(left(k, 1) || name || E'\001' || k || E'\001~', '' ORDER BY n), '')
-                            FROM jsonb_each(value) WITH ORDINALITY f(name, v, n), fauxdb.key(v, true) k) || '!';
-    END IF;
-    -- An entry of a B-tree has at most 2,700 bytes.
-    IF length(result) > 257 THEN
-        RETURN left(result, 257) || encode(sha256(convert_to(result, 'UTF8')), 'hex');
-    END IF;
-    RETURN result;
+        IF depth IS NULL AND length(result) <= 257 THEN
+            RETURN result;
+        ELSIF kind IN ('array', 'document') THEN
+            depth := coalesce(depth, 0) + 1;
+            part_count := coalesce(part_count, 0);
+            letters[depth] := CASE kind WHEN 'array' THEN 'G' ELSE 'F' END;
+            children[depth] := CASE kind WHEN 'array' THEN value ELSE jsonb_path_query_array(value, 'strict $.keyvalue()') END;
+            starts[depth] := part_count;
+        END IF;
+
+        -- Add the key to its parent, and close each parent that is complete.
+        LOOP
+            IF kind IS NULL OR kind NOT IN ('array', 'document') THEN
+                -- An entry of a B-tree has at most 2,700 bytes. Numbers must keep their order.
+                IF length(result) > 257 AND left(result, 1) NOT IN ('D', 'I', 'K') THEN
+                    result := left(result, 257) || encode(sha256(convert_to(result, 'UTF8')), 'hex');
+                END IF;
+                IF coalesce(depth, 0) = 0 THEN
+                    RETURN result;
+                END IF;
+                parts[part_count + 1] := CASE letters[depth] WHEN 'G' THEN ''
+                    ELSE left(result, 1) || (children[depth] -> (part_count - starts[depth]) ->> 'key') || E'\001' END || result || E'\001~';
+                part_count := part_count + 1;
+            END IF;
+            value := children[depth] -> (part_count - starts[depth]);
+            EXIT WHEN value IS NOT NULL;
+            result := letters[depth] || coalesce(array_to_string(parts[starts[depth] + 1 : part_count], ''), '') || '!';
+            part_count := starts[depth];
+            depth := depth - 1;
+            kind := 'closed';
+        END LOOP;
+        IF letters[depth] = 'F' THEN
+            value := value -> 'value';
+        END IF;
+    END LOOP;
 END
 $$;
 COMMENT ON FUNCTION fauxdb.key(jsonb, boolean) IS
@@ -123,8 +158,16 @@ COMMENT ON FUNCTION fauxdb.id(jsonb) IS 'key of the _id of a document; an error 
 
 /* ---------- arrays ---------- */
 
+-- PL/pgSQL plans a function again whenever search_path differs from its last call. So fauxdb.keys() calls a copy.
+DO $$
+BEGIN
+    EXECUTE replace(pg_get_functiondef('fauxdb.key'::regproc), 'FUNCTION fauxdb.key(', 'FUNCTION fauxdb.element_key(');
+END
+$$;
+COMMENT ON FUNCTION fauxdb.element_key(jsonb, boolean) IS 'the same as fauxdb.key()';
+
 CREATE OR REPLACE FUNCTION fauxdb.resolve(value jsonb, path text[], sorting boolean DEFAULT false) RETURNS jsonb[]
-LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
+LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     result pg_catalog.jsonb[] := '{}';
     element pg_catalog.jsonb;
@@ -157,19 +200,19 @@ $$;
 COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[], boolean) IS 'values at a path that may lead through arrays; NULL for each missing field';
 
 CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], sorting boolean DEFAULT false) RETURNS text[]
-LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE AS $$
+LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     result pg_catalog.text[] := CASE WHEN sorting THEN '{}'::text[] ELSE '{""}' END;
     value pg_catalog.jsonb;
 BEGIN
     FOREACH value IN ARRAY fauxdb.resolve(doc, path, sorting) LOOP
         IF jsonb_typeof(value) IS DISTINCT FROM 'array' THEN
-            result := result || fauxdb.key(value);
+            result := result || fauxdb.element_key(value);
         ELSIF jsonb_array_length(value) = 0 AND sorting THEN
             result := result || 'B'::text;
         ELSE
             FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
-                result := result || fauxdb.key(value -> i, true);
+                result := result || fauxdb.element_key(value -> i, true);
             END LOOP;
         END IF;
     END LOOP;

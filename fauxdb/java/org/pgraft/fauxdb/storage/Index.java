@@ -160,6 +160,11 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         + Sql.literal(collation().languageTag()) + ")";
   }
 
+  /** The number of its indexes in PostgreSQL. */
+  long partCount(Namespace namespace) {
+    return create(namespace, "").stream().filter(statement -> statement.startsWith("COMMENT")).count();
+  }
+
   /** The statements that create the indexes in PostgreSQL. */
   List<String> create(Namespace namespace, String suffix) {
     boolean sparse = specification.containsKey("sparse");

@@ -152,6 +152,11 @@ public final class Schema {
             .anyMatch(index.specification()::containsKey)) {
           throw Code.InvalidIndexSpecificationOption.error("an index on _id cannot have options");
         }
+        if (other != Index.ID && require().parts().values().stream().filter(owner -> owner.name().equals(other.name())).count() < index.partCount(namespace)) {
+          // SQL has dropped a part, or a restore has failed to build it.
+          dropIndex(other);
+          createIndex(other);
+        }
         return;
       }
       if (sameName) {

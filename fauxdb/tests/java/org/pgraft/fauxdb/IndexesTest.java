@@ -182,6 +182,16 @@ final class IndexesTest extends WithServer {
   }
 
   @Test
+  void creating_an_index_again_repairs_it_if_a_part_is_missing() {
+    unique("{a: 1}", new IndexOptions());
+    POSTGRES.sql("DROP INDEX " + POSTGRES.sql("SELECT indexrelid::regclass FROM pg_index WHERE indisunique AND NOT indisprimary AND indrelid = '"
+        + table + "'::regclass").get(0));
+    unique("{a: 1}", new IndexOptions());
+    items.insertOne(json("{a: 1}"));
+    assertRefused(11000, "{a: 1}");
+  }
+
+  @Test
   void row_security_does_not_hide_documents_from_a_unique_index() {
     unique("{a: 1}", new IndexOptions());
     items.insertOne(json("{a: 1, b: [1], hidden: true}"));

@@ -77,6 +77,13 @@ public final class TestPostgres implements AutoCloseable {
         "-f", directory + "/dump", "fauxdb");
   }
 
+  /** Replaces the database with a dump of that of another server. */
+  public void restoreFrom(TestPostgres source) {
+    program("pg_dump", "-h", "127.0.0.1", "-p", "" + source.port, "-U", "postgres", "-Fc", "-f", directory + "/dump", "fauxdb");
+    program("pg_restore", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres", "--clean", "--create", "--exit-on-error", "-d", "postgres",
+        directory + "/dump");
+  }
+
   public String url() {
     return "jdbc:postgresql://127.0.0.1:" + port + "/fauxdb";
   }
