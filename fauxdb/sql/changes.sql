@@ -314,7 +314,8 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.poll_changes(bigint, bigint, xid8) IS
-    'order new changes on a primary. Returns the last position and least_xid for the next call, and both again with each collection that has changed after "seen". No rows if not enabled';
+    'order new changes on a primary. Returns the last position and least_xid for the next call,'
+    ' and both again with each collection that has changed after "seen". No rows if not enabled';
 
 CREATE OR REPLACE FUNCTION fauxdb.trim_changes(now_nanos bigint) RETURNS boolean
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -409,7 +410,8 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.read_changes(bigint, boolean, text, text, bigint) IS
-    'changes after a position that the caller may read; a null name stands for all, and a null position for the last one. The last row has the position reached, and the operation "more" or "end"';
+    'changes after a position that the caller may read; a null name stands for all, and a null position for the last one.'
+    ' The last row has the position reached, and the operation "more" or "end"';
 
 REVOKE ALL ON FUNCTION fauxdb.add_change, fauxdb.record_change(), fauxdb.enable_change_streams(interval, text), fauxdb.disable_change_streams(),
     fauxdb.restart_history(), fauxdb.order_changes(bigint, xid8), fauxdb.poll_changes(bigint, bigint, xid8), fauxdb.trim_changes(bigint) FROM PUBLIC;

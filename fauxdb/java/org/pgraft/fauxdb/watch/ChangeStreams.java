@@ -24,7 +24,7 @@ import org.pgraft.fauxdb.storage.Work;
  * The open change streams. One query per instance looks for new changes, and wakes the streams that they concern. On the primary,
  * the same query gives the changes their positions.
  *
- * <p>Thread-safe. Only one thread calls {@link #pollWhenDue}. The others never wait for it, because a large transaction can keep it busy.
+ * <p>Thread-safe. Only one thread calls {@link #pollWhenDue}. No other thread waits for it, because a large transaction can keep it busy.
  */
 public final class ChangeStreams {
   /** This is the usual delay of an event. */
