@@ -103,7 +103,7 @@ COMMENT ON VIEW fauxdb.collections IS 'the tables that are collections, and whet
 /* ---------- recording ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.add_change(source oid, schema_name text, table_name text, command text,
-    old_doc anyelement, new_doc anyelement, old_bson anycompatible, new_bson anycompatible) RETURNS record
+    old_doc jsonb, new_doc jsonb, old_bson bytea, new_bson bytea) RETURNS record
 LANGUAGE plpgsql AS $$
 DECLARE
     name pg_catalog.text := table_name;
@@ -117,10 +117,6 @@ BEGIN
     IF command = 'TRUNCATE' THEN
         INSERT INTO fauxdb.changes (relation, operation, database, collection) VALUES (source, 'drop', schema_name, name);
         RETURN NULL;
-    END IF;
-    -- The owner could replace a column, and the casts of its type would run as the superuser. Polymorphic arguments need no cast.
-    IF pg_typeof(new_doc) <> 'jsonb'::regtype OR pg_typeof(new_bson) <> 'bytea'::regtype THEN
-        RAISE 'columns "doc" and "bson" of % have the wrong type', source::regclass USING ERRCODE = 'datatype_mismatch';
     END IF;
     IF command = 'UPDATE' THEN
         same_id := new_doc -> '_id' = old_doc -> '_id';
@@ -151,10 +147,14 @@ END
 $$;
 COMMENT ON FUNCTION fauxdb.add_change IS 'add the change of a row to the history; returns null';
 
--- A session keeps a copy of a trigger function and of its plans for each table, also after DROP TABLE. So this has only one expression.
+-- A session keeps a copy of a trigger function and of its plans for each table, also after DROP TABLE. So this one is short.
 CREATE OR REPLACE FUNCTION fauxdb.record_change() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
+    -- The owner of the table could replace a column. The casts and constraints of its type would run as the superuser.
+    IF pg_typeof(NEW.doc) <> 'jsonb'::regtype OR pg_typeof(NEW.bson) <> 'bytea'::regtype THEN
+        RAISE 'columns "doc" and "bson" of % have the wrong type', TG_RELID::regclass USING ERRCODE = 'datatype_mismatch';
+    END IF;
     RETURN fauxdb.add_change(TG_RELID, TG_TABLE_SCHEMA, TG_TABLE_NAME, TG_OP, OLD.doc, NEW.doc, OLD.bson, NEW.bson);
 END
 $$;
@@ -270,7 +270,8 @@ BEGIN
     -- This is a loop, because the plan of a join would depend on statistics that are never current.
     FOR change IN SELECT ctid AS place, 200 + coalesce(pg_column_size(bson), pg_column_size(doc), 0) + coalesce(pg_column_size(description), 0) AS bytes
                     FROM fauxdb.changes WHERE position IS NULL AND xid >= least_xid ORDER BY max(id) OVER (PARTITION BY xid), id LOOP
-        last_position := last_position + 1;
+        -- A write may have begun after now_nanos, while this waited for the lock. Its position must not be before that.
+        last_position := greatest(last_position + 1, (extract(epoch FROM clock_timestamp()) * 1e9)::bigint);
         total := total + change.bytes;
         UPDATE fauxdb.changes SET position = last_position, total_bytes = total WHERE ctid = change.place;
     END LOOP;

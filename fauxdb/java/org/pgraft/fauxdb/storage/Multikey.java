@@ -121,6 +121,8 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
     withoutRowSecurity(() -> run("CREATE TABLE " + qualifiedName() + " AS SELECT k.* FROM (SELECT doc, key FROM " + namespace.sql()
         + ") d, LATERAL (SELECT DISTINCT " + values + " FROM " + entries + ") k"));
     run("ALTER TABLE " + qualifiedName() + " ADD PRIMARY KEY (" + columns + ")");
+    // Default privileges may have granted the table to roles that must not see all documents. Without a policy, only the owner sees rows.
+    run("ALTER TABLE " + qualifiedName() + " ENABLE ROW LEVEL SECURITY");
     String fields = names.stream().map(name -> "entry." + name).collect(Collectors.joining(", "));
     run("CREATE FUNCTION " + qualifiedName() + "() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp"
         + " SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS "

@@ -188,23 +188,28 @@ public final class ChangeStream {
     Document event = header(id, change.operation()).append("ns", describe(change.source()));
     event.putIfNotNull("to", change.target() == null ? null : describe(change.target()));
     try {
-      return change.hasDocument() ? event.appendAll(contents(change, work, catalog)) : event;
+      if (change.hasDocument()) {
+        addContents(event, change, work, catalog);
+      }
     } catch (MongoServerError e) {
+      if (Code.MaxTimeMSExpired.is(e)) {
+        throw e;
+      }
       // An error would end all streams at this change, also after the document is repaired.
-      return event.append("fauxdbError", e.getMessageWithoutErrorCode());
+      event.put("fauxdbError", e.getMessageWithoutErrorCode());
     }
+    return event;
   }
 
-  private Document contents(Change change, Work work, Catalog catalog) {
+  private void addContents(Document event, Change change, Work work, Catalog catalog) {
     Document document = change.document();
-    Document contents = new Document("documentKey", new Document("_id", document.get("_id")));
+    event.put("documentKey", new Document("_id", document.get("_id")));
+    event.putIfNotNull("updateDescription", change.description() == null ? null : Bson.decode(change.description()));
     if (change.operation().equals("insert") || change.operation().equals("replace")) {
-      contents.put("fullDocument", document);
+      event.put("fullDocument", document);
     } else if (change.operation().equals("update") && lookUp) {
-      contents.put("fullDocument", current(change.source(), document.get("_id"), work, catalog));
+      event.put("fullDocument", current(change.source(), document.get("_id"), work, catalog));
     }
-    contents.putIfNotNull("updateDescription", change.description() == null ? null : Bson.decode(change.description()));
-    return contents;
   }
 
   private static Document describe(Scope name) {

@@ -75,6 +75,14 @@ final class ChangeStreamsTest extends WithServer {
         : event.getDocument("ns", new BsonDocument()).getString("coll", new BsonString("")).getValue())).strip()).collect(Collectors.joining(", "));
   }
 
+  /** Lets the ordering of changes wait until the transaction of the connection ends. */
+  private void holdUpOrdering(Connection holder) throws SQLException {
+    holder.setAutoCommit(false);
+    holder.createStatement().execute("SELECT FROM fauxdb.change_log FOR NO KEY UPDATE");
+    database.getCollection("other", BsonDocument.class).insertOne(json("{_id: 1}"));
+    Programs.await("the ordering waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+  }
+
   @Test
   void a_stream_has_the_changes_after_its_start_with_their_exact_types() {
     items.insertOne(json("{_id: 0}"));
@@ -185,6 +193,11 @@ final class ChangeStreamsTest extends WithServer {
       items.updateOne(json("{_id: 2}"), json("{$set: {state: 'paid'}}"));
       assertNext("{fullDocument: {_id: 2, state: 'paid'}}", stream);
     }
+    try (MongoCursor<BsonDocument> stream = open(items.watch().fullDocument(FullDocument.UPDATE_LOOKUP))) {
+      items.updateOne(json("{_id: 1}"), json("{$set: {state: 'found'}}"));
+      POSTGRES.sql("UPDATE " + table + " SET bson = 'not BSON'");
+      assertTrue(next(stream).keySet().containsAll(List.of("documentKey", "updateDescription", "fauxdbError")));
+    }
     assertEquals(20, code(() -> open(items.watch(pipeline("{$limit: 1}")))));
     assertEquals(260, code(() -> open(items.watch().resumeAfter(json("{_data: 'x'}")))));
   }
@@ -210,8 +223,12 @@ final class ChangeStreamsTest extends WithServer {
   }
 
   @Test
-  void a_stream_can_start_at_the_time_of_a_write() {
-    BsonTimestamp time = database.runCommand(json("{insert: 'items', documents: [{_id: 1}]}"), BsonDocument.class).getTimestamp("operationTime");
+  void a_stream_can_start_at_the_time_of_a_write_also_if_the_ordering_began_earlier() throws SQLException {
+    BsonTimestamp time;
+    try (Connection holder = POSTGRES.connect()) {
+      holdUpOrdering(holder);
+      time = database.runCommand(json("{insert: 'items', documents: [{_id: 1}]}"), BsonDocument.class).getTimestamp("operationTime");
+    }
     try (MongoCursor<BsonDocument> stream = open(items.watch().startAtOperationTime(time))) {
       assertEquals("insert 1", summary(stream, 1));
     }
@@ -309,10 +326,20 @@ final class ChangeStreamsTest extends WithServer {
   }
 
   @Test
-  void the_owner_of_a_collection_cannot_make_the_trigger_run_a_cast() {
+  void the_owner_of_a_collection_cannot_make_the_trigger_run_the_code_of_a_type() {
     items.insertOne(json("{_id: 1}"));
-    POSTGRES.sql("SET ROLE fauxdb; ALTER TABLE " + table + " RENAME bson TO old; ALTER TABLE " + table + " ADD bson text");
-    assertTrue(assertThrows(IllegalStateException.class, () -> POSTGRES.sql("DELETE FROM " + table)).getMessage().contains("wrong type"));
+    POSTGRES.sql("""
+        SET ROLE fauxdb;
+        CREATE FUNCTION %1$s.trap() RETURNS boolean LANGUAGE plpgsql AS $$
+            BEGIN IF current_user = 'postgres' THEN RAISE 'ran as the superuser'; END IF; RETURN true; END $$;
+        CREATE TYPE %1$s.pair AS (a int);
+        CREATE DOMAIN %1$s.checked AS %1$s.pair CHECK (%1$s.trap());
+        ALTER TABLE %2$s RENAME bson TO old;
+        ALTER TABLE %2$s ADD bson %1$s.checked""".formatted(database.getName(), table));
+    for (String command : List.of("DELETE FROM ", "TRUNCATE ")) {
+      String message = assertThrows(IllegalStateException.class, () -> POSTGRES.sql("SET ROLE fauxdb; " + command + table)).getMessage();
+      assertTrue(message.contains("wrong type"), message);
+    }
   }
 
   @Test
@@ -385,17 +412,14 @@ final class ChangeStreamsTest extends WithServer {
   @Test
   void while_the_ordering_is_held_up_new_streams_do_not_hold_up_other_commands() throws SQLException {
     try (Connection holder = POSTGRES.connect()) {
-      holder.setAutoCommit(false);
-      holder.createStatement().execute("SELECT FROM fauxdb.change_log FOR NO KEY UPDATE");
-      items.insertOne(json("{_id: 1}"));
-      Programs.await("the ordering waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+      holdUpOrdering(holder);
       AtomicInteger started = new AtomicInteger();
       CompletableFuture<?> streams = CompletableFuture.runAsync(() -> Programs.inParallel(20, number -> {
         started.incrementAndGet();
         open(items.watch()).close();
       }));
       Programs.await("all streams are requested", () -> started.get() == 20);
-      assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 100).forEach(i -> assertEquals(1, items.countDocuments())));
+      assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 100).forEach(i -> assertEquals(0, items.countDocuments())));
       holder.commit();
       streams.join();
     }
@@ -403,7 +427,7 @@ final class ChangeStreamsTest extends WithServer {
 
   /** Each change of the schema visits all plans of a session, and PostgreSQL never frees those of a trigger function. */
   @Test
-  void a_session_keeps_only_one_plan_for_each_collection_that_it_has_written() throws SQLException {
+  void a_session_keeps_only_two_plans_for_each_collection_that_it_has_written() throws SQLException {
     int collections = 30;
     IntStream.range(0, collections).forEach(i -> database.createCollection("c" + i));
     try (Connection session = POSTGRES.connect()) {

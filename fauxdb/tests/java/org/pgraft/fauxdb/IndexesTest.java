@@ -192,6 +192,18 @@ final class IndexesTest extends WithServer {
   }
 
   @Test
+  void default_privileges_do_not_reveal_the_key_table() throws SQLException {
+    unique("{a: 1}", new IndexOptions());
+    POSTGRES.sql(("CREATE ROLE %1$s_reader; GRANT USAGE ON SCHEMA %1$s TO %1$s_reader;"
+        + " ALTER DEFAULT PRIVILEGES FOR ROLE fauxdb IN SCHEMA %1$s GRANT SELECT ON TABLES TO %1$s_reader").formatted(database.getName()));
+    items.insertOne(json("{a: [1, 2]}"));
+    try (Connection connection = POSTGRES.connect(); Statement reader = connection.createStatement()) {
+      reader.execute("SET ROLE " + database.getName() + "_reader");
+      assertFalse(reader.executeQuery("SELECT FROM " + keyTables().get(0)).next());
+    }
+  }
+
+  @Test
   void row_security_does_not_hide_documents_from_a_unique_index() {
     unique("{a: 1}", new IndexOptions());
     items.insertOne(json("{a: 1, b: [1], hidden: true}"));
