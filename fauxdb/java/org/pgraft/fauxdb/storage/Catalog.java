@@ -81,8 +81,7 @@ public final class Catalog {
         + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass"
         + " WHERE i.indrelid = ?::oid AND starts_with(d.description, '" + MARK + "{') ORDER BY c.oid", tables.get(0).oid),
         row -> parts.put(row.getString(1), Index.parse(comment(row.getString(2)))));
-    boolean recorded = !work.query(Sql.of("SELECT FROM pg_trigger WHERE tgrelid = ?::oid AND tgname = '$changes' AND tgenabled <> 'D'", tables.get(0).oid),
-        row -> true).isEmpty();
+    boolean recorded = work.exists("SELECT FROM pg_trigger WHERE tgrelid = ?::oid AND tgname = '$changes' AND tgenabled <> 'D'", tables.get(0).oid);
     return new Definition(namespace, tables.get(0).options, parts, recorded);
   }
 

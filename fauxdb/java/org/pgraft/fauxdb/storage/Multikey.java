@@ -72,25 +72,17 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
     return Sql.identifier(name() + "$truncate");
   }
 
-  private void run(String statement) {
-    work.execute(Sql.of(statement));
-  }
-
-  private boolean exists(String query, Object... parameters) {
-    return !work.query(Sql.of(query, parameters), row -> true).isEmpty();
-  }
-
   /** Completes a new index. The caller has locked the collection against writes. */
   void create() {
-    run("CREATE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE ON " + namespace.sql() + " FOR EACH ROW WHEN ("
+    work.run("CREATE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE ON " + namespace.sql() + " FOR EACH ROW WHEN ("
         + index.hasArray("NEW.doc") + ") EXECUTE FUNCTION fauxdb.require_multikey(" + Sql.literal(part) + ")");
-    if (exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
+    if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
       withoutRowSecurity(() -> {
-        if (exists("SELECT FROM " + namespace.sql() + " WHERE " + index.hasArray("doc") + " LIMIT 1")) {
+        if (work.exists("SELECT FROM " + namespace.sql() + " WHERE " + index.hasArray("doc") + " LIMIT 1")) {
           enable();
         }
       });
-    } else if (exists("SELECT FROM pg_type WHERE typrelid = ?::regclass AND xmin = pg_current_xact_id()::xid", namespace.sql())) {
+    } else if (work.exists("SELECT FROM pg_type WHERE typrelid = ?::regclass AND xmin = pg_current_xact_id()::xid", namespace.sql())) {
       // Later, this would need another session, which cannot see the collection.
       enable();
     } else {
@@ -102,10 +94,10 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
 
   /** Makes the index a multikey index, unless it is one. Writes to the collection wait meanwhile; reads do not. */
   void enable() {
-    if (exists("SELECT FROM pg_trigger WHERE tgrelid = ?::regclass AND tgname = ?::name", namespace.sql(), name() + "$truncate")) {
+    if (work.exists("SELECT FROM pg_trigger WHERE tgrelid = ?::regclass AND tgname = ?::name", namespace.sql(), name() + "$truncate")) {
       return;
     }
-    run("LOCK " + namespace.sql() + " IN SHARE ROW EXCLUSIVE MODE");
+    work.run("LOCK " + namespace.sql() + " IN SHARE ROW EXCLUSIVE MODE");
     List<String> keys = IntStream.range(0, index.keys().size()).boxed().flatMap(i -> keyColumns("(e->" + i + ")").stream()).toList();
     List<String> names = IntStream.range(0, keys.size()).mapToObj(i -> "k" + i).toList();
     String columns = String.join(", ", names);
@@ -116,26 +108,26 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
     String entries = "LATERAL (SELECT fauxdb.entries(doc, " + paths + ", " + index.specification().containsKey("sparse") + ") AS e WHERE "
         + index.where() + ") entries";
     if (!index.collation().isSimple()) {
-      run(index.createCollation(namespace));
+      work.run(index.createCollation(namespace));
     }
-    withoutRowSecurity(() -> run("CREATE TABLE " + qualifiedName() + " AS SELECT k.* FROM (SELECT doc, key FROM " + namespace.sql()
+    withoutRowSecurity(() -> work.run("CREATE TABLE " + qualifiedName() + " AS SELECT k.* FROM (SELECT doc, key FROM " + namespace.sql()
         + ") d, LATERAL (SELECT DISTINCT " + values + " FROM " + entries + ") k"));
-    run("ALTER TABLE " + qualifiedName() + " ADD PRIMARY KEY (" + columns + ")");
+    work.run("ALTER TABLE " + qualifiedName() + " ADD PRIMARY KEY (" + columns + ")");
     // Default privileges may have granted the table to roles that must not see all documents. Without a policy, only the owner sees rows.
-    run("ALTER TABLE " + qualifiedName() + " ENABLE ROW LEVEL SECURITY");
+    work.run("ALTER TABLE " + qualifiedName() + " ENABLE ROW LEVEL SECURITY");
     String fields = names.stream().map(name -> "entry." + name).collect(Collectors.joining(", "));
-    run("CREATE FUNCTION " + qualifiedName() + "() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp"
+    work.run("CREATE FUNCTION " + qualifiedName() + "() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp"
         + " SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS "
         + Sql.literal(TRIGGER.formatted(qualifiedName(), entries, values, columns, fields)));
-    run("REVOKE ALL ON FUNCTION " + qualifiedName() + " FROM PUBLIC");
+    work.run("REVOKE ALL ON FUNCTION " + qualifiedName() + " FROM PUBLIC");
     String execute = " EXECUTE FUNCTION " + qualifiedName() + "(" + Sql.literal(part) + ")";
-    run("CREATE OR REPLACE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE OR DELETE ON " + namespace.sql()
+    work.run("CREATE OR REPLACE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE OR DELETE ON " + namespace.sql()
         + " FOR EACH ROW" + execute);
-    run("CREATE TRIGGER " + truncateTrigger() + " AFTER TRUNCATE ON " + namespace.sql() + execute);
+    work.run("CREATE TRIGGER " + truncateTrigger() + " AFTER TRUNCATE ON " + namespace.sql() + execute);
     String owner = Sql.identifier(work.query(Sql.of("SELECT pg_get_userbyid(relowner) FROM pg_class WHERE oid = ?::regclass", namespace.sql()),
         row -> row.getString(1)).get(0));
-    run("ALTER TABLE " + qualifiedName() + " OWNER TO " + owner);
-    run("ALTER FUNCTION " + qualifiedName() + " OWNER TO " + owner);
+    work.run("ALTER TABLE " + qualifiedName() + " OWNER TO " + owner);
+    work.run("ALTER FUNCTION " + qualifiedName() + " OWNER TO " + owner);
   }
 
   private List<String> keyColumns(String value) {
@@ -145,20 +137,20 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
 
   /** Lets the owner read all documents, even with FORCE ROW LEVEL SECURITY. */
   private void withoutRowSecurity(Runnable body) {
-    boolean forced = exists("SELECT WHERE row_security_active(?::regclass)", namespace.sql());
+    boolean forced = work.exists("SELECT WHERE row_security_active(?::regclass)", namespace.sql());
     if (forced) {
-      run("ALTER TABLE " + namespace.sql() + " NO FORCE ROW LEVEL SECURITY");
+      work.run("ALTER TABLE " + namespace.sql() + " NO FORCE ROW LEVEL SECURITY");
     }
     body.run();
     if (forced) {
-      run("ALTER TABLE " + namespace.sql() + " FORCE ROW LEVEL SECURITY");
+      work.run("ALTER TABLE " + namespace.sql() + " FORCE ROW LEVEL SECURITY");
     }
   }
 
   void drop() {
-    run("DROP TRIGGER IF EXISTS " + Sql.identifier(name()) + " ON " + namespace.sql());
-    run("DROP TRIGGER IF EXISTS " + truncateTrigger() + " ON " + namespace.sql());
-    run("DROP FUNCTION IF EXISTS " + qualifiedName());
-    run("DROP TABLE IF EXISTS " + qualifiedName());
+    work.run("DROP TRIGGER IF EXISTS " + Sql.identifier(name()) + " ON " + namespace.sql());
+    work.run("DROP TRIGGER IF EXISTS " + truncateTrigger() + " ON " + namespace.sql());
+    work.run("DROP FUNCTION IF EXISTS " + qualifiedName());
+    work.run("DROP TABLE IF EXISTS " + qualifiedName());
   }
 }

@@ -51,22 +51,14 @@ public final class Schema {
     return definition != null ? definition.requireCollection() : create(new Document());
   }
 
-  private void run(String statement) {
-    work.execute(Sql.of(statement));
-  }
-
-  private boolean exists(String query, Object... parameters) {
-    return !work.query(Sql.of(query, parameters), row -> true).isEmpty();
-  }
-
   private void prepareName() {
-    if (exists("SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ?::name AND c.relname = ?::name",
+    if (work.exists("SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = ?::name AND c.relname = ?::name",
         namespace.database(), namespace.table())) {
       throw Code.NamespaceExists.error("PostgreSQL has a relation " + namespace.sql() + " that is not a collection");
     }
     // CREATE SCHEMA IF NOT EXISTS would need the privilege to create one.
-    if (!exists("SELECT FROM pg_namespace WHERE nspname = ?::name", namespace.database())) {
-      run("CREATE SCHEMA " + Sql.identifier(namespace.database()));
+    if (!work.exists("SELECT FROM pg_namespace WHERE nspname = ?::name", namespace.database())) {
+      work.run("CREATE SCHEMA " + Sql.identifier(namespace.database()));
     }
   }
 
@@ -77,23 +69,23 @@ public final class Schema {
   public Definition create(Document options) {
     prepareName();
     if (options.containsKey("viewOn")) {
-      run("CREATE TABLE " + namespace.sql() + " ()");
+      work.run("CREATE TABLE " + namespace.sql() + " ()");
       setOptions(options);
       return new Definition(namespace, options, Map.of(), false);
     }
     // The key is a column, so that an update that changes no indexed field can stay in its page without a new index entry.
-    run("CREATE TABLE " + namespace.sql() + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
+    work.run("CREATE TABLE " + namespace.sql() + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
         + " CONSTRAINT " + Sql.identifier(Namespace.truncate(namespace.table(), 44) + "$_id_$" + suffix()) + " PRIMARY KEY)");
-    run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
+    work.run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
         + " FOR EACH ROW WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION fauxdb.discard_bson()");
     setOptions(options);
-    return new Definition(namespace, options, Map.of(), exists("SELECT WHERE fauxdb.start_recording(?::regclass)", namespace.sql()));
+    return new Definition(namespace, options, Map.of(), work.exists("SELECT WHERE fauxdb.start_recording(?::regclass)", namespace.sql()));
   }
 
   public void setOptions(Document options) {
     Document comment = new Document("options", options);
     comment.putIfNotNull("name", namespace.table().equals(namespace.collection()) ? null : namespace.collection());
-    run("COMMENT ON TABLE " + namespace.sql() + " IS " + Sql.literal(Catalog.MARK + Json.write(comment)));
+    work.run("COMMENT ON TABLE " + namespace.sql() + " IS " + Sql.literal(Catalog.MARK + Json.write(comment)));
   }
 
   /** Drops the collection, and returns what it was. */
@@ -101,7 +93,7 @@ public final class Schema {
     Definition definition = require();
     recordRemoval(namespace, null, null);
     uniqueIndexes(definition).forEach(Multikey::drop);
-    run("DROP TABLE " + namespace.sql());
+    work.run("DROP TABLE " + namespace.sql());
     return definition;
   }
 
@@ -122,9 +114,9 @@ public final class Schema {
     }
     // The name in between is free in both schemas.
     String between = Sql.identifier("$" + suffix());
-    run("ALTER TABLE " + source.sql() + " RENAME TO " + between);
-    run("ALTER TABLE " + Sql.identifier(source.database()) + "." + between + " SET SCHEMA " + Sql.identifier(namespace.database()));
-    run("ALTER TABLE " + Sql.identifier(namespace.database()) + "." + between + " RENAME TO " + Sql.identifier(namespace.table()));
+    work.run("ALTER TABLE " + source.sql() + " RENAME TO " + between);
+    work.run("ALTER TABLE " + Sql.identifier(source.database()) + "." + between + " SET SCHEMA " + Sql.identifier(namespace.database()));
+    work.run("ALTER TABLE " + Sql.identifier(namespace.database()) + "." + between + " RENAME TO " + Sql.identifier(namespace.table()));
     setOptions(definition.options());
     if (moves) {
       uniqueIndexes(require()).forEach(Multikey::create);
@@ -171,13 +163,13 @@ public final class Schema {
     if (existing.size() >= MAX_INDEXES) {
       throw Code.CannotCreateIndex.error("a collection can have at most " + MAX_INDEXES + " indexes");
     }
-    index.create(namespace, suffix()).forEach(this::run);
+    index.create(namespace, suffix()).forEach(work::run);
     if (index.isUnique()) {
       new Multikey(work, namespace, index, require().anyPart(index)).create();
     }
     // The planner has no statistics for the expressions of a new index. Those of an empty table would mislead it.
-    if (exists("SELECT WHERE pg_relation_size(?::regclass) > 100000", namespace.sql())) {
-      run("ANALYZE " + namespace.sql());
+    if (work.exists("SELECT WHERE pg_relation_size(?::regclass) > 100000", namespace.sql())) {
+      work.run("ANALYZE " + namespace.sql());
     }
   }
 
@@ -186,7 +178,7 @@ public final class Schema {
     Index changed = Index.parse(new Document(index.specification()).append("expireAfterSeconds", seconds));
     require().parts().forEach((name, owner) -> {
       if (owner.name().equals(index.name())) {
-        run("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name) + " IS "
+        work.run("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name) + " IS "
             + Sql.literal(Catalog.MARK + Json.write(changed.specification())));
       }
     });
@@ -196,7 +188,7 @@ public final class Schema {
     uniqueIndexes(require()).filter(unique -> unique.index().name().equals(index.name())).forEach(Multikey::drop);
     require().parts().forEach((name, owner) -> {
       if (owner.name().equals(index.name())) {
-        run("DROP INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name));
+        work.run("DROP INDEX " + Sql.identifier(namespace.database()) + "." + Sql.identifier(name));
       }
     });
   }
@@ -210,8 +202,8 @@ public final class Schema {
         + " AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_collation'::regclass AND refobjid = c.oid)",
         database, Index.COLLATION_PREFIX), row -> row.getString(1))
         .forEach(unused -> work.execute(Sql.of("DROP COLLATION " + Sql.identifier(database) + "." + Sql.identifier(unused))));
-    if (!database.equals("public") && !work.query(Sql.of("SELECT FROM pg_namespace n WHERE nspname = ?::name AND pg_has_role(nspowner, 'USAGE') AND nspacl IS NULL"
-        + " AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid)", database), row -> true).isEmpty()) {
+    if (!database.equals("public") && work.exists("SELECT FROM pg_namespace n WHERE nspname = ?::name AND pg_has_role(nspowner, 'USAGE') AND nspacl IS NULL"
+        + " AND NOT EXISTS (SELECT FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid)", database)) {
       work.execute(Sql.of("DROP SCHEMA " + Sql.identifier(database)));
     }
   }

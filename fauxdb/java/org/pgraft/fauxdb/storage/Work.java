@@ -98,6 +98,16 @@ public final class Work implements AutoCloseable {
     });
   }
 
+  /** Executes a statement without parameters. */
+  void run(String statement) {
+    execute(Sql.of(statement));
+  }
+
+  /** Whether a query returns a row. */
+  boolean exists(String query, Object... parameters) {
+    return !query(Sql.of(query, parameters), row -> true).isEmpty();
+  }
+
   public <T> List<T> query(Sql sql, Reader<T> reader) {
     return call(() -> {
       try (PreparedStatement statement = prepare(sql); ResultSet rows = statement.executeQuery()) {

@@ -14,6 +14,7 @@ import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoCursor;
 import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.RenameCollectionOptions;
 import com.mongodb.client.model.changestream.FullDocument;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -130,6 +131,33 @@ final class ChangeStreamsTest extends WithServer {
       slow.createStatement().execute("DELETE FROM " + table + " WHERE doc->'_id' = '3'");
       slow.commit();
       assertEquals("insert 3, insert 1, delete 3", summary(stream, 3));
+    }
+  }
+
+  @Test
+  void the_changes_of_a_transaction_are_next_to_each_other() throws SQLException {
+    database.createCollection("items");
+    try (MongoCursor<BsonDocument> stream = open(items.watch()); Connection holder = POSTGRES.connect(); ClientSession session = CLIENT.startSession()) {
+      holdUpOrdering(holder);
+      session.startTransaction();
+      items.insertOne(session, json("{_id: 1}"));
+      items.insertOne(json("{_id: 2}"));
+      items.insertOne(session, json("{_id: 3}"));
+      session.commitTransaction();
+      holder.commit();
+      assertEquals("insert 2, insert 1, insert 3", summary(stream, 3));
+    }
+  }
+
+  @Test
+  void a_rename_that_replaces_a_collection_drops_it_first() {
+    MongoCollection<BsonDocument> old = database.getCollection("old", BsonDocument.class);
+    old.insertOne(json("{_id: 1}"));
+    items.insertOne(json("{_id: 2}"));
+    try (MongoCursor<BsonDocument> stream = open(database.watch())) {
+      items.renameCollection(old.getNamespace(), new RenameCollectionOptions().dropTarget(true));
+      assertEquals("drop old", summary(stream, 1));
+      assertNext("{operationType: 'rename', to: {db: '" + database.getName() + "', coll: 'old'}}", stream);
     }
   }
 

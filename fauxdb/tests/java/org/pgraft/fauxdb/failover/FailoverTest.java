@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.failover;
 
+import static com.mongodb.client.model.Aggregates.match;
 import static com.mongodb.client.model.Filters.eq;
 import static com.mongodb.client.model.Updates.inc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -113,7 +114,7 @@ final class FailoverTest {
   }
 
   @Test
-  void when_a_client_prefers_secondaries_then_a_standby_serves_its_reads_and_refuses_writes() {
+  void when_a_client_prefers_secondaries_then_a_standby_serves_its_reads_and_streams_and_refuses_writes() {
     try (MongoClient client = MongoClients.create(cluster.uri())) {
       MongoCollection<Document> items = client.getDatabase("catalog").getCollection("items");
       items.insertOne(new Document("_id", 1));
@@ -130,6 +131,12 @@ final class FailoverTest {
             () -> direct.getDatabase("catalog").getCollection("items").insertOne(new Document("_id", 2))).getErrorCodeName());
       }
       assertEquals(1, items.countDocuments());
+
+      try (MongoCursor<?> stream = items.withReadPreference(ReadPreference.secondary()).watch(List.of(match(eq("documentKey._id", 3)))).cursor()) {
+        assertNotEquals(cluster.address(primary), stream.getServerAddress().toString());
+        items.insertOne(new Document("_id", 3));
+        Programs.await("the stream on a secondary has the insert", () -> stream.tryNext() != null);
+      }
     }
   }
 
