@@ -161,7 +161,9 @@ panels: all ## create the dashboard pictures for docs/reference/metrics.md
 	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} scripts/cluster_tests $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
 
-check: ## run unit, regress, it, guard and the tests of FauxDB
+# Each step is another call of make, which finds the server and the JDK that were just installed.
+check: ## install what is missing; run unit, regress, it, guard and the tests of FauxDB
+	@scripts/packages --tests
 	@$(MAKE) --no-print-directory all
 	@$(MAKE) --no-print-directory unit FORKS=$(or $(FORKS),2)
 	@$(MAKE) --no-print-directory regress
