@@ -1,18 +1,21 @@
 package org.pgraft.harness;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /**
- * Keeps many connections to the peer ports open without sending anything. Connections that a node closes are opened
+ * Keeps many connections to some ports open without sending a request. Connections that a node closes are opened
  * again immediately, by a background thread. All methods must be called from one thread.
  */
 public final class IdleConnections implements AutoCloseable {
-  private final List<TestNode> nodes;
+  private final List<InetSocketAddress> addresses;
+  private final byte[] start;
   private final List<SocketChannel> connections = new ArrayList<>();
   private final int size;
   private final Thread thread;
@@ -20,9 +23,27 @@ public final class IdleConnections implements AutoCloseable {
   private volatile boolean stopped;
   private volatile IOException failure;
 
-  /** Distributes the connections evenly over the nodes. */
+  /** Distributes the connections evenly over the peer ports of the nodes. */
   public IdleConnections(List<TestNode> nodes, int size) {
-    this.nodes = nodes;
+    this(nodes, NodeHost::raftPort, size);
+  }
+
+  /** As above, for another port, for example {@code NodeHost::serverPort}. */
+  public IdleConnections(List<TestNode> nodes, ToIntFunction<NodeHost> port, int size) {
+    this(
+        nodes.stream().map(TestNode::host).map(host -> new InetSocketAddress(host.address(), port.applyAsInt(host)))
+            .toList(),
+        size, new byte[0]);
+  }
+
+  /**
+   * Distributes the connections evenly over some addresses.
+   *
+   * @param start each connection sends these bytes, for example an incomplete request
+   */
+  public IdleConnections(List<InetSocketAddress> addresses, int size, byte[] start) {
+    this.addresses = addresses;
+    this.start = start.clone();
     this.size = size;
     this.thread = new Thread(this::run, "idle connections");
     thread.start();
@@ -52,17 +73,24 @@ public final class IdleConnections implements AutoCloseable {
   }
 
   private SocketChannel open(int number) throws IOException {
-    TestNode node = nodes.get(number % nodes.size());
     SocketChannel channel = SocketChannel.open();
     channel.configureBlocking(false);
-    channel.connect(new InetSocketAddress(node.host().address(), node.host().raftPort()));
+    try {
+      channel.connect(addresses.get(number % addresses.size()));
+    } catch (ConnectException e) {
+      // The node is down. The channel is closed now, so the next round tries again.
+      channel.close();
+    }
     return channel;
   }
 
-  private static boolean isClosed(SocketChannel channel, ByteBuffer buffer) {
+  private boolean isClosed(SocketChannel channel, ByteBuffer buffer) {
     try {
       buffer.clear();
-      return channel.finishConnect() && channel.read(buffer) < 0;
+      if (channel.isConnectionPending() && channel.finishConnect()) {
+        channel.write(ByteBuffer.wrap(start));
+      }
+      return !channel.isConnectionPending() && channel.read(buffer) < 0;
     } catch (IOException e) {
       return true;
     }
