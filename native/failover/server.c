@@ -168,11 +168,28 @@ find_problem(bool standby)
 	return standby && pgraft_replay_needs_restart() ? PGRAFT_PROBLEM_LIMITS : PGRAFT_PROBLEM_NONE;
 }
 
+/*
+ * Returns the end of a record that a crash cannot remove, or InvalidXLogRecPtr.
+ * PostgreSQL flushes and sends WAL up to the end of a record or of a page.  In
+ * the second case, the record can be incomplete.
+ */
+static XLogRecPtr
+flushed_record(bool standby, TimeLineID timeline, XLogRecPtr replayed)
+{
+	TimeLineID	flushed_timeline;
+	XLogRecPtr	flushed = standby ? GetWalRcvFlushRecPtr(NULL, &flushed_timeline) : GetFlushRecPtr(&flushed_timeline);
+
+	if (flushed_timeline != timeline || flushed % XLOG_BLCKSZ == 0)
+		flushed = InvalidXLogRecPtr;
+	return standby ? Max(flushed, replayed) : flushed;
+}
+
 static void
 report(PgraftFailover *failover, bool standby, bool complete)
 {
 	TimeLineID	timeline;
 	XLogRecPtr	end;
+	int64		flushed;
 	int64		waited = PGRAFT_READ(failover->waited_epoch);
 	bool		failed = pgraft_recovery_has_failed();
 
@@ -204,6 +221,8 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	failover->timeline = timeline;
 	failover->wal_end = (int64) end;
 	failover->received_wal = (int64) Max(end, GetWalRcvFlushRecPtr(NULL, NULL));
+	flushed = (int64) flushed_record(standby, timeline, end);
+	failover->flushed_wal = Max(failover->flushed_wal, flushed);
 	failover->kept_promise = waited;
 	failover->oldest_wal = oldest_wal();
 	failover->receiving = standby && pgraft_receiver_hears();

@@ -347,6 +347,7 @@ typedef struct PgraftFailover
 	int64		wal_end;
 	int64		received_wal;	/* standby: end of the WAL on its disk; it may not
 								 * have replayed all of it */
+	int64		flushed_wal;	/* end of a record on its disk; never decreases */
 	int64		first_record;	/* primary: end of the first record of its
 								 * timeline, or later */
 	int64		oldest_wal;		/* start of the oldest WAL file */

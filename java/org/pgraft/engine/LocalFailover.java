@@ -19,6 +19,7 @@ import org.pgraft.failover.service.ArchivedTimelines;
 import org.pgraft.failover.service.ClusterAccess;
 import org.pgraft.failover.service.FailoverService;
 import org.pgraft.failover.service.NodeNames;
+import org.pgraft.failover.service.RestoreWatch;
 import org.pgraft.peer.ConnectionFailure;
 import org.pgraft.peer.KnownPeers;
 import org.pgraft.raft.RaftGroup;
@@ -30,7 +31,8 @@ import org.pgraft.store.Store;
  * @param names the names of the nodes
  * @param rebuild copies the data of the primary
  */
-record LocalFailover(FailoverService service, NodeNames names, ServerRebuild rebuild, ArchivedTimelines archive)
+record LocalFailover(
+    FailoverService service, NodeNames names, ServerRebuild rebuild, ArchivedTimelines archive, RestoreWatch restores)
     implements AutoCloseable {
   /** Sends a request that the leader answers, which may be this node. */
   @FunctionalInterface
@@ -53,6 +55,7 @@ record LocalFailover(FailoverService service, NodeNames names, ServerRebuild reb
     final ServerRebuild rebuild =
         new ServerRebuild(settings.pgdata(), Path.of(failover.programs()), failover.tablespaceMapping());
     final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
+    final RestoreWatch restores = new RestoreWatch(settings.pgdata(), settings.dataDir());
     final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
     final FailoverService service =
         new FailoverService(
@@ -63,6 +66,7 @@ record LocalFailover(FailoverService service, NodeNames names, ServerRebuild reb
             parts.host().server(),
             rebuild,
             archive,
+            restores,
             store,
             access.lease(),
             new Group(raft, access, knownPeers, members, leader),
@@ -71,7 +75,7 @@ record LocalFailover(FailoverService service, NodeNames names, ServerRebuild reb
             settings.leaseMillis(),
             settings.electionTimeoutMillis(),
             parts.host().eventSink());
-    return new LocalFailover(service, names, rebuild, archive);
+    return new LocalFailover(service, names, rebuild, archive, restores);
   }
 
   private record Group(RaftGroup raft, LeaderAccess access, KnownPeers knownPeers, MemberView memberView, Leader leaderNode)
@@ -130,5 +134,6 @@ record LocalFailover(FailoverService service, NodeNames names, ServerRebuild reb
   public void close() {
     rebuild.close();
     archive.close();
+    restores.close();
   }
 }

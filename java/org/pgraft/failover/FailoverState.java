@@ -184,9 +184,7 @@ public record FailoverState(
 
   /** Records how long there was no primary before the last promotion. */
   public FailoverState withOutage(long millis) {
-    final List<Promotion> all = new ArrayList<>(promotions);
-    all.set(all.size() - 1, all.get(all.size() - 1).withOutage(millis));
-    return changed(quorums, all, orders, version + 1);
+    return with(promotions.get(promotions.size() - 1).withOutage(millis));
   }
 
   /**
@@ -206,8 +204,12 @@ public record FailoverState(
 
   /** Records how many commits an election has lost. */
   public FailoverState withLostCommits(long lossy, long commits) {
-    final List<Promotion> all =
-        promotions.stream().map(promotion -> promotion.epoch() == lossy ? promotion.withLostCommits(commits) : promotion).toList();
+    return with(promotion(lossy).orElseThrow().withLostCommits(commits));
+  }
+
+  /** Replaces the promotion of the same epoch. */
+  FailoverState with(Promotion changed) {
+    final List<Promotion> all = promotions.stream().map(known -> known.epoch() == changed.epoch() ? changed : known).toList();
     return changed(quorums, all, orders, version + 1);
   }
 
@@ -313,13 +315,13 @@ public record FailoverState(
 
   /**
    * Whether a server with this end can have commits that must be kept: a later primary was chosen by an operator who accepted their loss,
-   * or is the first one, or is no longer known.
+   * was outdated, is the first one, or is no longer known.
    */
   boolean mayLackCommitsOf(WalEnd end) {
     return !knowsElectionsAfter(end.epoch()) || promotion(end.epoch()).isEmpty()
         || promotions.stream()
             .filter(promotion -> promotion.epoch() > end.epoch())
-            .anyMatch(promotion -> promotion.reason() == Reason.FORCED || promotion.reason() == Reason.UNKNOWN);
+            .anyMatch(Promotion::mayLackCommits);
   }
 
   /** Whether all later elections are still in the list. See {@link #grant}. */
@@ -327,7 +329,8 @@ public record FailoverState(
     return timeline >= promotions.get(promotions.size() < PROMOTIONS_MAX ? 0 : 2).epoch();
   }
 
-  private Optional<Promotion> promotion(long timeline) {
+  /** The promotion that has started a timeline, if it is known. */
+  Optional<Promotion> promotion(long timeline) {
     return promotions.stream().filter(promotion -> promotion.epoch() == timeline).findFirst();
   }
 

@@ -19,18 +19,20 @@ import org.pgraft.command.WireWriter;
  * @param mayRestart whether the server may restart to use its new data
  * @param servers the servers that respond
  * @param states what each server does, see {@link ServerStatus}
+ * @param flushed how much WAL the servers have flushed, also those that do not respond
  */
 public record LeaderView(
     long leaseNanos, long version, boolean served, long oldest, long unarchived, Obstacle obstacle, boolean mayRestart,
-    Map<Integer, Server> servers, Map<Integer, LastingState> states) {
+    Map<Integer, Server> servers, Map<Integer, LastingState> states, FlushedWal flushed) {
   /** The leader has not answered. */
-  public static final LeaderView NONE = new LeaderView(0, Long.MAX_VALUE, false, 0, 0, Obstacle.NONE, false, Map.of(), Map.of());
+  public static final LeaderView NONE =
+      new LeaderView(0, Long.MAX_VALUE, false, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(), FlushedWal.NONE);
 
   /**
    * A server.
    *
    * @param end the position of the end of its WAL
-   * @param promotable see {@link ServerReport}
+   * @param promotable see {@link ServerReport}; false while it is outdated
    * @param diverged whether it needs other files before it can follow the primary
    * @param faulty whether it has a {@link ServerReport.Fault}, so that its promotion could fail
    */
@@ -56,13 +58,13 @@ public record LeaderView(
   public ByteBuffer encode() {
     final WireWriter out = new WireWriter().i64(leaseNanos).i64(version).flag(served).i64(oldest).i64(unarchived);
     obstacle.encode(out);
-    return out.flag(mayRestart)
+    out.flag(mayRestart)
         .byNode(
             servers,
             (all, server) ->
                 all.i64(server.end()).flag(server.promotable()).flag(server.diverged()).flag(server.faulty()).i32(server.priority()))
-        .byNode(states, (all, lasting) -> all.text(lasting.state().word()).i64(lasting.sinceMillis()).text(lasting.before().word()))
-        .done();
+        .byNode(states, (all, lasting) -> all.text(lasting.state().word()).i64(lasting.sinceMillis()).text(lasting.before().word()));
+    return flushed.encode(out).done();
   }
 
   /**
@@ -76,7 +78,8 @@ public record LeaderView(
         new LeaderView(
             in.i64(), in.i64(), in.flag(), in.i64(), in.i64(), Obstacle.decode(in), in.flag(),
             in.byNode(server -> new Server(server.i64(), server.flag(), server.flag(), server.flag(), server.i32())),
-            in.byNode(state -> new LastingState(ServerState.of(state.text()), state.i64(), ServerState.of(state.text()))));
+            in.byNode(state -> new LastingState(ServerState.of(state.text()), state.i64(), ServerState.of(state.text()))),
+            FlushedWal.decode(in));
     in.end();
     return view;
   }

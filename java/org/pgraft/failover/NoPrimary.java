@@ -19,6 +19,11 @@ import org.pgraft.failover.ServerReport.UserData;
 public final class NoPrimary {
   private static final Obstacle REPLACED = new Obstacle("has no data of this cluster", "{server} copies the next primary.");
   private static final Obstacle PROMOTED = new Obstacle("was promoted without pgraft", "{server} follows the next primary.");
+  private static final Obstacle OUTDATED =
+      new Obstacle(
+          "its files are older than the WAL that it had confirmed",
+          "The files of {server} were restored from a backup or a snapshot. If its newer files still exist, stop it, put them back,"
+              + " and start it.");
 
   private final FailoverState state;
   private final Cluster cluster;
@@ -64,7 +69,7 @@ public final class NoPrimary {
   }
 
   private boolean canWin(ServerReport server) {
-    return server.promotable() && state.isComparable(server);
+    return server.promotable() && !server.outdated() && state.isComparable(server);
   }
 
   /** @param ready the servers that take part in an election */
@@ -143,9 +148,12 @@ public final class NoPrimary {
   }
 
   private String acceptLoss(List<Integer> missing, String candidate) {
+    final String order = "SELECT pgraft_failover('" + candidate + "', accept_data_loss => true).";
+    if (missing.stream().map(cluster.reports()::get).anyMatch(server -> server != null && server.outdated())) {
+      return "Otherwise, acknowledged commits may be lost. To continue without them: " + order;
+    }
     return (missing.size() == 1 ? "It" : "They") + " may have commits that no other server has. If "
-        + (missing.size() == 1 ? "it is" : "they are") + " lost for good, continue without these commits: SELECT pgraft_failover('" + candidate
-        + "', accept_data_loss => true).";
+        + (missing.size() == 1 ? "it is" : "they are") + " lost for good, continue without these commits: " + order;
   }
 
   private String withoutCandidate() {
@@ -182,7 +190,8 @@ public final class NoPrimary {
   /** The server that would lose the fewest commits if an operator makes it the primary. See {@link OperatorRequests}. */
   private Optional<String> candidate() {
     return cluster.reports().values().stream()
-        .filter(server -> server.node() != state.lastPrimary() && server.role() == Role.STANDBY && server.promotable())
+        .filter(server -> server.node() != state.lastPrimary() || server.outdated())
+        .filter(server -> server.role() == Role.STANDBY && server.promotable())
         .filter(server -> server.member().priority() > 0 && state.isComparable(server))
         .max(Comparator.comparing(ServerReport::end).thenComparing(server -> -server.node()))
         .map(server -> names.apply(server.node()));
@@ -233,6 +242,9 @@ public final class NoPrimary {
     }
     if (server.role() == Role.FAILED || !server.condition().isNormal() && !server.promotable()) {
       return server.condition().obstacle();
+    }
+    if (server.promotable() && server.outdated()) {
+      return OUTDATED;
     }
     return server.promotable()
         ? Activity.REPLAYING.condition().obstacle()

@@ -134,7 +134,7 @@ public final class OperatorRequests {
       return Optional.of(server.member().isWitness() ? "is a witness" : "has pgraft.failover_priority 0");
     }
     final long lag = primary.end().position() - server.end().position();
-    if (!server.promotable() || !primary.serving().standbys().containsKey(node)) {
+    if (!server.promotable() || server.outdated() || !primary.serving().standbys().containsKey(node)) {
       return Optional.of("does not stream from the primary");
     }
     if (state.lossMax() == FailoverSettings.NO_LOSS && state.quorums().stream().noneMatch(quorum -> quorum.servers().contains(node))) {
@@ -181,10 +181,15 @@ public final class OperatorRequests {
     final String name = names.apply(target.node());
     final String accept =
         "If the others are lost, run SELECT pgraft_failover('" + name + "', accept_data_loss => true).";
+    if (target.outdated()) {
+      throw refused(
+          "server \"" + name + "\" may lack acknowledged commits", "Its files are older than the WAL that it had confirmed.",
+          "Choose another server. " + accept);
+    }
     final Map<Integer, ServerReport> counted =
         cluster.reports().entrySet().stream()
             .filter(server -> state.quorums().stream().anyMatch(quorum -> quorum.servers().contains(server.getKey())))
-            .filter(server -> state.isComparable(server.getValue()))
+            .filter(server -> state.isComparable(server.getValue()) && !server.getValue().outdated())
             .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     if (!rules.mayGrant(state.quorums(), counted.keySet())) {
       final String missing =
@@ -197,7 +202,9 @@ public final class OperatorRequests {
               .collect(Collectors.joining(", "));
       throw refused(
           "server \"" + name + "\" may lack acknowledged commits",
-          "These servers may have more, but do not respond: " + missing + ".",
+          "These servers may have more, but do not respond"
+              + (cluster.reports().values().stream().anyMatch(ServerReport::outdated) ? ", or have older files than before: " : ": ")
+              + missing + ".",
           "Start enough of them. A primary is then elected automatically. " + accept);
     }
     final Optional<ServerReport> ahead =

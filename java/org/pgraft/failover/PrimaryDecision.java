@@ -63,6 +63,11 @@ public final class PrimaryDecision {
     this.afterShutdown = afterShutdown;
   }
 
+  /** Returns a report as elections must see it; see {@link FlushedWal#check}. */
+  public ServerReport check(ServerReport server, FailoverState state, FlushedWal flushed) {
+    return flushed.check(server, state, rules);
+  }
+
   /** Returns the next change, or nothing if the state can stay as it is or servers are missing. */
   public Optional<FailoverState> next(FailoverState state, Cluster cluster) {
     if (state.epoch() == 0) {
@@ -168,7 +173,7 @@ public final class PrimaryDecision {
     final List<ServerReport> candidates =
         copies(state, cluster)
             .filter(server -> server.role() == Role.STANDBY)
-            .filter(ServerReport::promotable)
+            .filter(server -> server.promotable() && !server.outdated())
             .toList();
     final boolean winnable =
         state.lossMax() == FailoverSettings.NO_LOSS
@@ -189,10 +194,11 @@ public final class PrimaryDecision {
             .anyMatch(server -> compared.stream().allMatch(other -> rules.isAsAdvanced(server.end(), other.end())));
   }
 
-  /** The standbys whose end of the WAL is final. */
+  /** The standbys whose end of the WAL is final. An operator who accepts a loss can also choose an outdated one. */
   private static List<ServerReport> ready(FailoverState state, Cluster cluster) {
     return copies(state, cluster)
         .filter(server -> isReady(server, state) && server.promotable() && server.role() == Role.STANDBY)
+        .filter(server -> !server.outdated() || state.orders().acceptLoss())
         .toList();
   }
 
@@ -259,7 +265,9 @@ public final class PrimaryDecision {
   private Optional<FailoverState> electWithLoss(FailoverState state, Cluster cluster, List<ServerReport> ready, int preferred) {
     final boolean paused = state.orders().paused();
     final Stream<ServerReport> standbys =
-        copies(state, cluster).filter(server -> server.role() == Role.STANDBY && (server.promotable() || !isReady(server, state)));
+        copies(state, cluster)
+            .filter(server -> server.role() == Role.STANDBY)
+            .filter(server -> server.promotable() && !server.outdated() || !isReady(server, state));
     final boolean allReady = ready.size() == electable(standbys.toList()).size();
     final int restarts = ready.stream().mapToInt(server -> restarts(server, state, cluster)).max().orElse(0);
     final List<ServerReport> reliable =

@@ -46,6 +46,8 @@ public record Promotion(
     FORCED,
     /** The primary could not be used by clients, although it responded to the other members. */
     UNUSABLE,
+    /** After the election, a member has shown that the files of the winner had gone back in time. */
+    OUTDATED,
     /** A member with a later version has recorded another reason. */
     UNKNOWN;
 
@@ -63,6 +65,15 @@ public record Promotion(
   /** Whether the server has become the primary, and has admitted clients. */
   boolean hasServed() {
     return outageMillis != UNKNOWN;
+  }
+
+  /** Whether the winner can lack commits that must be kept. With asynchronous replication, their loss is accepted. */
+  boolean mayLackCommits() {
+    return reason == Reason.FORCED || reason == Reason.OUTDATED || reason == Reason.UNKNOWN;
+  }
+
+  Promotion asOutdated() {
+    return new Promotion(epoch, node, start, atMillis, Reason.OUTDATED, outageMillis, UNKNOWN);
   }
 
   Promotion withOutage(long millis) {

@@ -31,6 +31,17 @@ public class Rules {
     return recorded.stream().allMatch(quorum -> quorum.isCoveredBy(reporters));
   }
 
+  /**
+   * Whether a server may take part in an election. Its report stands for all commits that it has confirmed, so it must still
+   * have them.
+   *
+   * @param end the end of its log now
+   * @param flushed the end that it is known to have flushed earlier
+   */
+  public boolean mayReport(WalEnd end, WalEnd flushed) {
+    return end.compareTo(flushed) >= 0;
+  }
+
   /** Whether a server may become the primary. Only then does its copy count for durability. */
   public boolean mayLead(int priority) {
     return priority > 0;

@@ -82,10 +82,12 @@ public final class ServerDecision {
 
   /**
    * The server needs a new election if it has restarted since its promotion, or if its data was replaced or its priority was set to 0
-   * since the election.
+   * since the election. After a restore, it can have the same data as before its promotion.
    */
   private Desired granted(FailoverState state, ServerReport server) {
-    return server.ready() && state.isElected(server) && rules.mayLead(server.member().priority())
+    final Promotion promotion = state.promotion(state.epoch()).orElseThrow();
+    final boolean current = !server.outdated() || promotion.reason() == Promotion.Reason.FORCED && !promotion.hasServed();
+    return server.ready() && current && state.isElected(server) && rules.mayLead(server.member().priority())
             && rules.mayPromote(state.epoch(), server.promised(), server.end())
         ? new Desired(state.epoch(), Action.PROMOTE, Activity.PROMOTING)
         : new Desired(state.epoch(), Action.NONE, Activity.AWAITING_PROMOTION);

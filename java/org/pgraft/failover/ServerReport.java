@@ -24,6 +24,7 @@ import org.pgraft.config.FailoverSettings;
  * @param condition what the server does or waits for, and what operators can do
  * @param promoting the epoch for which the server ends its recovery; 0 if it does not. It then no longer confirms WAL, and becomes the
  *     primary of that epoch unless it restarts
+ * @param flushed the WAL on its disk
  */
 public record ServerReport(
     Member member,
@@ -38,7 +39,8 @@ public record ServerReport(
     Upstream upstream,
     Serving serving,
     Condition condition,
-    long promoting) {
+    long promoting,
+    Flushed flushed) {
   /** What a server does. */
   public enum Role {
     /** It accepts writes, or would without fencing. */
@@ -157,6 +159,14 @@ public record ServerReport(
    */
   public record Standby(long flushed, long heardNanos) {}
 
+  /**
+   * The WAL on the disk of a server.
+   *
+   * @param position the end of a record that it has flushed. A standby may not have replayed it yet
+   * @param outdated whether the server lacks WAL that it had flushed, or may lack it; see {@link FlushedWal}
+   */
+  public record Flushed(long position, boolean outdated) {}
+
   private static final int FORMAT = 1;
 
   /** A server that works normally. */
@@ -165,12 +175,23 @@ public record ServerReport(
       WalEnd end, Upstream upstream, Serving serving) {
     this(
         member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving,
-        (role == Role.PRIMARY ? Activity.RUNNING : Activity.STREAMING).condition(), 0);
+        (role == Role.PRIMARY ? Activity.RUNNING : Activity.STREAMING).condition(), 0,
+        new Flushed(end.position(), false));
   }
 
   /** Id of the server's node. */
   public int node() {
     return member.node();
+  }
+
+  /** Whether its files went back in time. It then neither wins an election nor counts in one. */
+  public boolean outdated() {
+    return flushed.outdated();
+  }
+
+  /** The end of a record that it has flushed. */
+  public WalEnd flushedEnd() {
+    return new WalEnd(end.epoch(), flushed.position());
   }
 
   /** Whether the server is the primary of an epoch. */
@@ -186,20 +207,29 @@ public record ServerReport(
   /** Returns the same report with another condition. */
   public ServerReport withCondition(Condition found) {
     return new ServerReport(
-        member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving, found, promoting);
+        member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving, found, promoting,
+        flushed);
   }
 
   /** Returns the same report of a server that is being promoted. */
   public ServerReport withPromoting(long epoch) {
     return new ServerReport(
-        member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving, condition, epoch);
+        member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving, condition, epoch,
+        flushed);
   }
 
   /** Returns the same report with another fault. */
   public ServerReport withFault(Fault fault) {
     return new ServerReport(
         member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving.with(fault), condition,
-        promoting);
+        promoting, flushed);
+  }
+
+  /** Returns the same report of a server whose files went back in time. */
+  public ServerReport asOutdated() {
+    return new ServerReport(
+        member, systemId, ownWal, userData, role, promised, ready, promotable, end, upstream, serving, condition, promoting,
+        new Flushed(flushed.position(), true));
   }
 
   /** The binary format of the report. */
@@ -211,7 +241,7 @@ public record ServerReport(
             .i64(serving.oldest()).i64(serving.unarchived()).flag(serving.admitted())
             .byNode(serving.standbys(), (all, standby) -> all.i64(standby.flushed()).i64(standby.heardNanos()));
     condition.encode(out.u8(serving.fault().ordinal()));
-    return out.i64(promoting).done();
+    return out.i64(promoting).i64(flushed.position()).flag(flushed.outdated()).done();
   }
 
   /**
@@ -230,7 +260,7 @@ public record ServerReport(
             new Serving(
                 in.i64(), in.i64(), in.i64(), in.flag(), in.byNode(standby -> new Standby(standby.i64(), standby.i64())),
                 in.constant(Fault.values(), Fault.UNKNOWN)),
-            Condition.decode(in), in.i64());
+            Condition.decode(in), in.i64(), new Flushed(in.i64(), in.flag()));
     in.end();
     return report;
   }

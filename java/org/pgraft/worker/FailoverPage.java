@@ -60,7 +60,8 @@ final class FailoverPage implements PostgresServer {
     static final int TIMELINE = SYSTEM_ID + 8;
     static final int WAL_END = TIMELINE + 8;
     static final int RECEIVED_WAL = WAL_END + 8;
-    static final int FIRST_RECORD = RECEIVED_WAL + 8;
+    static final int FLUSHED_WAL = RECEIVED_WAL + 8;
+    static final int FIRST_RECORD = FLUSHED_WAL + 8;
     static final int OLDEST_WAL = FIRST_RECORD + 8;
     static final int UNARCHIVED_WAL = OLDEST_WAL + 8;
     static final int ARCHIVING_FAILED = UNARCHIVED_WAL + 8;
@@ -146,7 +147,8 @@ final class FailoverPage implements PostgresServer {
                 : ServerReport.Upstream.NONE,
             role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE,
             Activity.STARTING.condition(),
-            role == Role.STANDBY ? read(Offsets.PROMOTING) : 0);
+            role == Role.STANDBY ? read(Offsets.PROMOTING) : 0,
+            new ServerReport.Flushed(read(Offsets.FLUSHED_WAL), false));
     return read(Offsets.REPORT_SEQUENCE) == sequence ? Optional.of(report) : Optional.empty();
   }
 

@@ -17,6 +17,7 @@ import org.pgraft.command.WireReader;
 import org.pgraft.common.BootClock;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.NoPrimary;
 import org.pgraft.failover.Obstacle;
@@ -124,6 +125,9 @@ final class FailoverLeader {
   /** The end of the last primary's WAL, as far as this node knows. Any node can become the leader that replaces the primary. */
   private WalEnd written = WalEnd.EMPTY;
 
+  /** What all members that have reported know about the WAL of the servers. */
+  private FlushedWal flushed = FlushedWal.NONE;
+
   /** The latest timeline that any server has found in the WAL archive; 0 if unknown. */
   private long archived;
 
@@ -182,6 +186,11 @@ final class FailoverLeader {
     archived = Math.max(archived, latest);
   }
 
+  /** Learns what a member knows about the WAL of the servers. */
+  synchronized void flushed(FlushedWal known) {
+    flushed = flushed.with(known);
+  }
+
   /** The part of a report for which an election waits. */
   private record Progress(Role role, long timeline, long promised, boolean ready, boolean promotable, long ended) {
     static Progress of(ServerReport server) {
@@ -201,6 +210,7 @@ final class FailoverLeader {
     final ServerReport report = ServerReport.decode(in.bytes());
     final boolean restart = in.flag();
     archived(in.i64());
+    flushed(FlushedWal.decode(in));
     final Progress now = Progress.of(report);
     if (!now.equals(progress.put(report.node(), now))) {
       requestRound.run();
@@ -219,6 +229,7 @@ final class FailoverLeader {
       ServerReport report, boolean restart, FailoverState state, Set<Integer> members, long leaderNanos) {
     final long now = clock.nanos();
     reports.put(report.node(), new Received(report, now));
+    flushed = flushed.with(report, state);
     see(state, now);
     long granted = 0;
     if (state.primary() == report.node() && report.leads(state.epoch()) && closedVersion <= state.version()
@@ -234,8 +245,8 @@ final class FailoverLeader {
             servers.put(
                 node,
                 new LeaderView.Server(
-                    server.end().position(), server.promotable(), state.hasDiverged(server), server.serving().fault() != Fault.NONE,
-                    server.member().priority())));
+                    server.end().position(), server.promotable() && !server.outdated(), state.hasDiverged(server),
+                    server.serving().fault() != Fault.NONE, server.member().priority())));
     final ServerReport primary = fresh.get(state.primary());
     final boolean served =
         primary != null && primary.serving().admitted() && renewedEpoch == state.epoch() && now - renewedNanos < leaseNanos;
@@ -243,7 +254,7 @@ final class FailoverLeader {
         granted, state.version(), served, primary == null ? 0 : primary.serving().oldest(),
         primary == null ? 0 : primary.serving().unarchived(),
         NoPrimary.explain(state, cluster(state, members, now), names),
-        restarts.mayRestart(report.node(), restart, running(fresh.keySet()), members, now), servers, states.all());
+        restarts.mayRestart(report.node(), restart, running(fresh.keySet()), members, now), servers, states.all(), flushed);
   }
 
   /**
@@ -303,6 +314,7 @@ final class FailoverLeader {
   /**
    * If commits do not wait for standbys, the most advanced server that responds must win. So a new leader first waits for the reports of
    * all. Otherwise an election needs enough reports anyway, and only that of the server that shall take over can be missing.
+   * A majority must report in any case, because any member can know that a server is outdated.
    */
   private boolean knowsStandbys(FailoverState state, Set<Integer> members, long now) {
     final Set<Integer> silent = new HashSet<>(members);
@@ -310,7 +322,7 @@ final class FailoverLeader {
     silent.remove(state.lastPrimary());
     final boolean known =
         state.lossMax() == FailoverSettings.NO_LOSS ? !silent.contains(state.orders().successor()) : silent.isEmpty();
-    return known || now - termNanos > reportNanos;
+    return known && fresh(now).size() > members.size() / 2 || now - termNanos > reportNanos;
   }
 
   /** Whether an election still waits for the server that shall take over. The others can be ready before it, and be enough. */
@@ -364,8 +376,10 @@ final class FailoverLeader {
   }
 
   private PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members, long now) {
+    final Map<Integer, ServerReport> checked = fresh(now);
+    checked.replaceAll((node, server) -> decision.check(server, state, flushed));
     return new PrimaryDecision.Cluster(
-        members, fresh(now), isExpired(state, now), System.currentTimeMillis(), elections.ages(now), written, archived);
+        members, checked, isExpired(state, now), System.currentTimeMillis(), elections.ages(now), written, archived);
   }
 
   /** The servers that have reported since the last election. The last primary may be restarting after its last report. */

@@ -51,7 +51,12 @@ final class FailoverReporter {
     now.promotions().stream()
         .filter(promotion -> promotion.lostCommits() > 0)
         .filter(promotion -> before.promotions().stream().anyMatch(known -> known.epoch() == promotion.epoch() && known.lostCommits() < 0))
-        .forEach(this::reportLoss);
+        .forEach(promotion -> reportLoss(promotion, "has lost " + promotion.lostCommits() + " commits"));
+    now.promotions().stream()
+        .filter(promotion -> promotion.reason() == Reason.OUTDATED)
+        .filter(promotion -> before.promotions().stream()
+            .noneMatch(known -> known.epoch() == promotion.epoch() && known.reason() == Reason.OUTDATED))
+        .forEach(promotion -> reportLoss(promotion, "may have lost commits, because the files of this server were outdated"));
     if (now.orders().paused() != before.orders().paused()) {
       events.report(
           now.orders().paused() ? EventKind.FAILOVER_PAUSED : EventKind.FAILOVER_RESUMED,
@@ -67,9 +72,8 @@ final class FailoverReporter {
     }
   }
 
-  private void reportLoss(Promotion promotion) {
-    final String loss = "the election of " + names.apply(promotion.node()) + " in epoch " + promotion.epoch() + " has lost "
-        + promotion.lostCommits() + " commits";
+  private void reportLoss(Promotion promotion, String result) {
+    final String loss = "the election of " + names.apply(promotion.node()) + " in epoch " + promotion.epoch() + " " + result;
     events.report(EventKind.COMMITS_LOST, loss);
     LOG.warn("{}", loss);
   }
@@ -97,6 +101,7 @@ final class FailoverReporter {
       case SWITCHOVER -> "has handed over";
       case FORCED -> "is replaced by order of an operator";
       case UNUSABLE -> "cannot be used by clients";
+      case OUTDATED -> "is replaced by a server with old files";
       case UNKNOWN -> "is replaced for a reason that only a later version of pgraft knows";
     };
   }

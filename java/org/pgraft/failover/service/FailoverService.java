@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -78,6 +79,7 @@ public final class FailoverService {
   private final PostgresServer server;
   private final ServerRebuild rebuild;
   private final ArchivedTimelines archive;
+  private final RestoreWatch restores;
   private final Supplier<Optional<Store>> store;
   private final LeaderLease lease;
   private final ClusterAccess group;
@@ -115,6 +117,7 @@ public final class FailoverService {
    * @param self the server of this node
    * @param rebuild replaces or rewinds the data of the server
    * @param archive finds the timelines in the WAL archive
+   * @param restores finds out whether the files of the server went back in time
    * @param transferLeadership transfers the Raft leadership to a node
    * @param leaseMillis duration of the primary lease
    * @param electionMillis the election timeout
@@ -127,6 +130,7 @@ public final class FailoverService {
       PostgresServer server,
       ServerRebuild rebuild,
       ArchivedTimelines archive,
+      RestoreWatch restores,
       Supplier<Optional<Store>> store,
       LeaderLease lease,
       ClusterAccess group,
@@ -142,6 +146,7 @@ public final class FailoverService {
     this.server = server;
     this.rebuild = rebuild;
     this.archive = archive;
+    this.restores = restores;
     this.store = store;
     this.lease = lease;
     this.group = group;
@@ -200,8 +205,9 @@ public final class FailoverService {
     return Rounds.MILLIS;
   }
 
-  private void round(ServerReport own) throws PgraftException {
+  private void round(ServerReport found) throws PgraftException {
     readState();
+    final ServerReport own = restores.check(found, state);
     final LeaderView seen = view;
     observed = new Observed(own, server.isReplaying() && server.isReadable(), state);
     reportChange(seen);
@@ -267,7 +273,8 @@ public final class FailoverService {
       reporter.next(next);
       desired = next;
     }
-    final Action action = !awaitsFiles(next) && isLossCounted(current, own) ? action(next, current, own) : Action.FENCE;
+    final boolean proceeds = isHistoryCorrect(own, seen) && !awaitsFiles(next) && isLossCounted(current, own);
+    final Action action = proceeds ? action(next, current, own) : Action.FENCE;
     final boolean restart = server.problem() == Problem.LOW_LIMITS && restartInTurn(true);
     final String upstream = primaryHost.connection(current.address(), own.upstream().receiving());
     final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
@@ -297,12 +304,21 @@ public final class FailoverService {
     return replaced && !server.missingFile().isEmpty() && !state.orders().copies().contains(self.node());
   }
 
-  /** The commits that a failover has lost are counted before they are removed from the former primary. */
+  /** If an outdated server has won an election, this is recorded before other servers remove what it lacks. */
+  private boolean isHistoryCorrect(ServerReport own, LeaderView seen) {
+    final Optional<FailoverState> correction = restores.learn(own, state, seen);
+    correction.ifPresent(this::propose);
+    return correction.isEmpty() || state.primary() == self.node();
+  }
+
+  /** The commits that a failover has lost are counted before they are removed. An outdated server no longer has all of them. */
   private boolean isLossCounted(FailoverState current, ServerReport own) {
     final Optional<Promotion> lossy = current.uncounted(own);
     lossy.ifPresent(
         next ->
-            rebuild.lostCommits(own.end().epoch(), next.start().position(), own.end().position())
+            (own.outdated()
+                    ? OptionalLong.of(Promotion.UNCOUNTABLE)
+                    : rebuild.lostCommits(own.end().epoch(), next.start().position(), own.end().position()))
                 .ifPresent(commits -> propose(current.withLostCommits(next.epoch(), commits))));
     return lossy.isEmpty();
   }
@@ -328,7 +344,7 @@ public final class FailoverService {
         yield Action.FOLLOW;
       }
       // Otherwise a later start would replace the data of the primary.
-      case PROMOTE -> rebuild.cancel() ? Action.PROMOTE : Action.NONE;
+      case PROMOTE -> rebuild.cancel() && restores.preparePromotion() ? Action.PROMOTE : Action.NONE;
       case DEMOTE -> Action.RESTART;
       // The restart that ends a switchover would never begin.
       case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
@@ -379,8 +395,8 @@ public final class FailoverService {
   /** Sends the report. For the primary, the answer renews its lease from the time of sending. */
   private void report(ServerReport own) {
     final long sent = clock.nanos();
-    final ByteBuffer report = new WireWriter().bytes(own.encode()).flag(needsRestart).i64(archive.latest()).done();
-    reports.send(report, servers -> answered(own, servers, sent));
+    final WireWriter report = new WireWriter().bytes(own.encode()).flag(needsRestart).i64(archive.latest());
+    reports.send(restores.known().encode(report).done(), servers -> answered(own, servers, sent));
   }
 
   /** Without failover, the leader still needs the status of the node. Returns the milliseconds until the next report. */

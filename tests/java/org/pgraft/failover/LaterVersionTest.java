@@ -54,8 +54,8 @@ final class LaterVersionTest {
 
     final int userData = later.position() + 1 + 4 + 4 + ADDRESS.length() + 4 + 8 + 8;
     later.put(userData, (byte) 100).put(userData + 1, (byte) 100);
-    // before the state, the two lengths of an empty explanation, and the epoch of a promotion
-    later.put(later.limit() - 8 - 4 - 4 - "listening".length() - 4 - 1, (byte) 100);
+    // before the state, the two lengths of an empty explanation, the epoch of a promotion, and the flushed WAL
+    later.put(later.limit() - 9 - 8 - 4 - 4 - "listening".length() - 4 - 1, (byte) 100);
     final ServerReport decoded = ServerReport.decode(later);
     assertEquals(UserData.UNKNOWN, decoded.userData());
     assertEquals(Role.FAILED, decoded.role());
@@ -65,7 +65,8 @@ final class LaterVersionTest {
   @Test
   void when_theLeaderKnowsAnotherState_then_itIsUnknown() throws PgraftException {
     final LeaderView view =
-        new LeaderView(0, 5, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(1, new LastingState(ServerState.COPYING, 1000, ServerState.STREAMING)));
+        new LeaderView(0, 5, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(1, new LastingState(ServerState.COPYING, 1000, ServerState.STREAMING)),
+            FlushedWal.NONE);
     assertEquals(view, LeaderView.decode(view.encode()));
     assertEquals(
         Map.of(1, new LastingState(ServerState.UNKNOWN, 1000, ServerState.STREAMING)), LeaderView.decode(replace(view.encode(), "copying", "cloning")).states());

@@ -273,7 +273,8 @@ final class OperatorRequestsTest {
   }
 
   private FailoverOverview overview(long version, ByteBuffer answer) {
-    final LeaderView view = new LeaderView(0, version, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of());
+    final LeaderView view = new LeaderView(0, version, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(),
+        FlushedWal.NONE);
     return FailoverOverview.of(state, view, ServerStatus.decodeAll(answer), new Obstacle("no leader", ""), node -> "n" + node);
   }
 

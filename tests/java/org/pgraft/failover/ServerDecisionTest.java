@@ -117,7 +117,7 @@ final class ServerDecisionTest {
     final ServerReport promoting =
         new ServerReport(
             new Member(STANDBY, "10.0.0.2:5432", 100), CLUSTER, 0, UserData.PRESENT, Role.STANDBY, 3, true, true, new WalEnd(1, 400),
-            Upstream.NONE, Serving.NONE, Activity.PROMOTING.condition(), 2);
+            Upstream.NONE, Serving.NONE, Activity.PROMOTING.condition(), 2, new ServerReport.Flushed(0, false));
     final ServerDecision decision = new ServerDecision(new Rules());
 
     assertEquals(Action.DEMOTE, decision.next(STATE, promoting, false).action());

@@ -8,9 +8,11 @@ import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.pgraft.chaos.Options;
 import org.pgraft.faults.FaultyDisk;
+import org.pgraft.faults.OldFiles;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
@@ -160,6 +162,8 @@ enum DatabaseFault {
     ahead.forEach(cluster::resume);
     return primary + " killed while " + behind + " lacked WAL and " + ahead + " did not replay it";
   }),
+  RESTORE_BACKUP((cluster, random) -> restore(cluster, random, OldFiles::baseBackup)),
+  RESTORE_SNAPSHOT((cluster, random) -> restore(cluster, random, OldFiles::snapshotOfData)),
   /** An old primary is killed while it is rewound or replaced. */
   KILL_DURING_REJOIN((cluster, random) -> {
     TestNode old = cluster.primary();
@@ -292,7 +296,7 @@ enum DatabaseFault {
   boolean cutsNetwork() {
     return switch (this) {
       case KILL_RESTARTED_PRIMARY, DELAY_REPLAY, ISOLATE_PRIMARY, REFUSE_PRIMARY, ISOLATE_STANDBY, CUT_RAFT, CUT_RAFT_OF_PRIMARY,
-          CUT_REPLICATION, ONE_WAY_CUT, PAUSE_BACKENDS -> true;
+          CUT_REPLICATION, ONE_WAY_CUT, PAUSE_BACKENDS, RESTORE_BACKUP, RESTORE_SNAPSHOT -> true;
       default -> false;
     };
   }
@@ -379,6 +383,30 @@ enum DatabaseFault {
     });
     List<Integer> lost = TestCluster.inParallel(servers, server -> FaultyDisk.of(server).loseUnsynced());
     return "power failure of " + servers + ", " + lost + " files lost data";
+  }
+
+  /**
+   * All servers with the latest commits are killed, and one of them returns with old files. Together with the other servers, it is a
+   * majority, which must not elect a primary.
+   */
+  private static String restore(FailoverCluster cluster, Random random, Function<TestNode, OldFiles> copy) throws Exception {
+    TestNode restored = random.nextBoolean() ? cluster.primary() : standby(cluster, random);
+    OldFiles files = copy.apply(restored);
+    cluster.awaitRecordedQuorum();
+    TestNode primary = cluster.primary();
+    List<TestNode> others = cluster.cluster().others(primary, restored);
+    List<TestNode> behind = others.subList(0, cluster.nodes().size() / 2);
+    behind.forEach(standby -> cut(standby, List.of(primary.host()), NodeHost::serverPort));
+    Thread.sleep(random.nextInt(100, 500));
+    OldFiles.awaitRecorded(restored, primary);
+    TestCluster.inParallel(cluster.nodes().stream().filter(node -> !behind.contains(node)).toList(), server -> {
+      cluster.kill(server);
+      return null;
+    });
+    files.restore();
+    cluster.start(restored);
+    awaitTakeover(cluster);
+    return restored + " started with old files while " + behind + " lacked WAL of " + primary;
   }
 
   private static void checkpoint(TestNode server) throws SQLException {

@@ -39,6 +39,7 @@ final class Cluster {
   private int acknowledged = Wal.EMPTY;
   private int quorumChanges;
   private int priorityChanges;
+  private int restores;
 
   /** For checking only: the last epoch whose primary did not wait for standbys. */
   private int lossEpoch;
@@ -72,6 +73,7 @@ final class Cluster {
     acknowledged = from.acknowledged;
     quorumChanges = from.quorumChanges;
     priorityChanges = from.priorityChanges;
+    restores = from.restores;
     servers = new Server[from.servers.length];
     for (int node = 0; node < servers.length; node++) {
       servers[node] = from.servers[node].copy();
@@ -106,6 +108,10 @@ final class Cluster {
       }
       if (priorityChanges < bounds.priorityChanges()) {
         add(steps, Step.Action.CHANGE_PRIORITY, node, NONE, next -> next.changePriority(self));
+      }
+      for (int length = 0; restores < bounds.restores() && length < Wal.length(servers[node].wal); length++) {
+        int kept = length;
+        add(steps, Step.Action.RESTORE, node, NONE, next -> next.restore(self, kept));
       }
     }
     return steps;
@@ -167,18 +173,18 @@ final class Cluster {
     if (electing && standby.promised < epoch) {
       add(steps, Step.Action.PROMISE_AND_REPORT, self, NONE, next -> next.promise(self));
     }
-    if (electing && standby.report != NONE && mayGrant(self)) {
+    if (electing && standby.report != NONE && !isOutdated(self) && mayGrant(self)) {
       add(steps, Step.Action.GRANT, self, NONE, next -> next.grant(self));
     }
     if (electing && standby.promised == epoch && standby.isConsistent() && rules.mayLead(standby.priority)
-        && rules.mayLose(loss(lossAllowed), 0)) {
+        && !isOutdated(self) && rules.mayLose(loss(lossAllowed), 0)) {
       add(steps, Step.Action.GRANT_WITH_LOSS, self, NONE, next -> next.grantAlone(self));
     }
     for (int grantedEpoch = 1; grantedEpoch <= epoch; grantedEpoch++) {
       int promoted = grantedEpoch;
       if (granted[promoted] == self && rules.mayLead(standby.priority)
           && rules.mayPromote(promoted, standby.promised, Wal.end(standby.wal)) && standby.isConsistent()
-          && Wal.length(standby.wal) < bounds.records()) {
+          && !isOutdated(self) && Wal.length(standby.wal) < bounds.records()) {
         add(steps, Step.Action.PROMOTE, self, NONE, next -> next.promote(self, promoted));
       }
     }
@@ -233,7 +239,7 @@ final class Cluster {
   private void promise(int self) {
     Server standby = servers[self];
     standby.promised = epoch;
-    if (recorded.stream().anyMatch(quorum -> quorum.servers().contains(self))) {
+    if (!isOutdated(self) && recorded.stream().anyMatch(quorum -> quorum.servers().contains(self))) {
       standby.report = standby.isConsistent() ? standby.wal : Wal.EMPTY;
     }
   }
@@ -305,6 +311,21 @@ final class Cluster {
     priorityChanges++;
   }
 
+  /** An operator puts a backup or a snapshot in place, which has only the first records. */
+  private void restore(int self, int length) {
+    Server server = servers[self];
+    restart(self);
+    if (server.isConsistent() && Wal.end(server.wal).compareTo(Wal.end(server.beforeRestore)) > 0) {
+      server.beforeRestore = server.wal;
+    }
+    server.wal = Wal.truncate(server.wal, length);
+    restores++;
+  }
+
+  private boolean isOutdated(int node) {
+    return !rules.mayReport(Wal.end(servers[node].wal), Wal.end(servers[node].beforeRestore));
+  }
+
   /** True if the standby has WAL, or an unfinished copy needs WAL, that is not in the primary's history. */
   boolean isForked(int standby, int primary) {
     return !Wal.startsWith(servers[primary].wal, servers[standby].wal)
@@ -366,7 +387,8 @@ final class Cluster {
   /** The guarantee: what clients know to be committed is a prefix of the WAL of every later primary. */
   private void acknowledge(int byEpoch, int wal) {
     requirePrefix(acknowledged, wal);
-    if (!electing && byEpoch < epoch) {
+    // A winner that has lost WAL since the election is not promoted.
+    if (!electing && byEpoch < epoch && !isOutdated(granted[epoch])) {
       requirePrefix(wal, servers[granted[epoch]].wal);
     }
     acknowledged = wal;
@@ -399,6 +421,13 @@ final class Cluster {
     return servers[node].leads > 0 && servers[node].leads < epoch;
   }
 
+  /** Whether no operator is needed, although the files of some servers went back in time. */
+  boolean canLoseRestored(int lost) {
+    Set<Integer> others = nodes((1 << servers.length) - 1);
+    others.removeIf(node -> node == lost || servers[node].beforeRestore != Wal.EMPTY || !servers[node].isConsistent());
+    return restores == 0 || recorded.stream().allMatch(quorum -> quorum.isCoveredBy(others));
+  }
+
   /** Can the cluster go on without this server? */
   boolean canLose(int node) {
     Set<Integer> others = nodes((1 << servers.length) - 1 & ~(1 << node));
@@ -408,7 +437,7 @@ final class Cluster {
 
   /** A hash of this state if server {@code i} were called {@code names[i]}. */
   long fingerprint(int[] names) {
-    long changes = quorumChanges * 16L + ((long) priorityChanges << 40) + ((long) lossEpoch << 56);
+    long changes = quorumChanges * 16L + ((long) priorityChanges << 40) + ((long) restores << 48) + ((long) lossEpoch << 56);
     long hash = mix(acknowledged, epoch + (electing ? 8 : 0) + changes);
     long quorums = remaining == null ? 0 : mix(2, rename(remaining, names));
     for (CommitQuorum quorum : recorded) {
@@ -417,7 +446,7 @@ final class Cluster {
     long[] byName = new long[servers.length];
     for (int node = 0; node < servers.length; node++) {
       Server server = servers[node];
-      long own = mix(server.wal, server.report);
+      long own = mix(server.wal | (long) server.beforeRestore << 32, server.report);
       for (int e = 1; e <= epoch; e++) {
         own = own * 2 + (granted[e] == node ? 1 : 0);
       }

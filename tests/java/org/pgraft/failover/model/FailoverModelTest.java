@@ -24,23 +24,37 @@ final class FailoverModelTest {
 
   @Test
   void when_everyOrderOfEventsIsTried_then_noCommitIsLost() {
-    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 0, false)).run() > 10_000);
+    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 0, false, 0)).run() > 10_000);
   }
 
   @Test
   void when_anOperatorExcludesAServerAtAnyTime_then_noCommitIsLost() {
-    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 1, false)).run() > 50_000);
+    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 1, false, 0)).run() > 50_000);
   }
 
   @Test
   void when_theFirstPrimaryDoesNotWaitForStandbys_then_theCommitsOfTheNextOnesAreKept() {
-    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 0, true)).run() > 50_000);
+    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 0, true, 0)).run() > 50_000);
   }
 
   /** A witness takes no step here. It only lets the other servers change the replicated state without each other. */
   @Test
   void when_oneOfTwoServersFailsAndReturns_then_noCommitIsLost() {
-    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(2, 1, false, 3, 3, 2, 0, false)).run() > 50_000);
+    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(2, 1, false, 3, 3, 2, 0, false, 0)).run() > 50_000);
+  }
+
+  @Test
+  void when_theFilesOfAnyServerGoBackInTime_then_noCommitIsLost() {
+    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 2, 3, 0, 0, false, 1)).run() > 10_000);
+    assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(2, 1, false, 3, 3, 1, 0, false, 1)).run() > 10_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 5})
+  void when_severalServersAreRestored_then_noCommitIsLostAndEnoughOthersElectAPrimary(int nodes) {
+    for (int seed = 0; seed < RUNS / 2; seed++) {
+      new RandomRun(seed, new Mechanisms(), nodes, nodes / 2, 0, false).withRestores(1 + seed % nodes).run();
+    }
   }
 
   @ParameterizedTest
@@ -78,11 +92,12 @@ final class FailoverModelTest {
     final int first = RARE.getOrDefault(broken, 0);
     final int priorityChanges = Mutations.OF_PRIORITIES.contains(broken) ? PRIORITY_CHANGES : 0;
     final boolean asynchronous = broken.equals(Mutations.UNKNOWN_LOSS);
+    final int restores = broken.equals(Mutations.OUTDATED_COUNTS) ? 1 : 0;
     assertThrows(
         Violation.class,
         () -> {
           for (int seed = first; seed < first + 20 * RUNS; seed++) {
-            new RandomRun(seed, rules, 3, 1, priorityChanges, asynchronous).run();
+            new RandomRun(seed, rules, 3, 1, priorityChanges, asynchronous).withRestores(restores).run();
           }
         });
   }

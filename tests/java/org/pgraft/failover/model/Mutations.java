@@ -15,6 +15,9 @@ final class Mutations {
   /** Needs a primary that does not wait for standbys. */
   static final String UNKNOWN_LOSS = "a primary serves clients while elections may lose its commits";
 
+  /** Needs a server whose files go back in time. */
+  static final String OUTDATED_COUNTS = "a server that has lost WAL takes part in elections";
+
   /** Errors that need servers whose priority changes. */
   static final Set<String> OF_PRIORITIES = Set.of(EXCLUDED_WINS, EXCLUDED_IS_IGNORED);
 
@@ -146,6 +149,12 @@ final class Mutations {
     all.put(UNKNOWN_LOSS, new Mechanisms() {
       @Override
       public boolean mayServe(long recorded, long wanted) {
+        return true;
+      }
+    });
+    all.put(OUTDATED_COUNTS, new Mechanisms() {
+      @Override
+      public boolean mayReport(WalEnd end, WalEnd flushed) {
         return true;
       }
     });

@@ -10,6 +10,9 @@ import java.util.Random;
 final class RandomRun {
   private static final int STEPS_TO_RECOVER = 3_000;
 
+  /** A restore is possible in one of so many steps. */
+  private static final int RESTORE_STEPS = 10;
+
   private final Random random;
   private final Mechanisms rules;
   private final int nodes;
@@ -17,6 +20,7 @@ final class RandomRun {
   private final int priorityChanges;
   private final boolean asynchronous;
   private final boolean strict;
+  private int restores;
 
   RandomRun(long seed, Mechanisms rules, int nodes, int copies, int priorityChanges, boolean asynchronous) {
     this.random = new Random(seed);
@@ -28,20 +32,32 @@ final class RandomRun {
     this.strict = random.nextBoolean();
   }
 
+  /** The files of servers go back in time this often. */
+  RandomRun withRestores(int count) {
+    restores = count;
+    return this;
+  }
+
   void run() {
     Cluster cluster = new Cluster(rules, bounds(Wal.MAX_EPOCH - 2, Wal.MAX_LENGTH - 3, priorityChanges));
     List<Step> steps = cluster.steps();
     for (int left = nodes * 30; left > 0 && !steps.isEmpty(); left--) {
-      cluster = any(steps);
+      // Otherwise most restores would happen before there is something to lose.
+      boolean rare = restores > 0 && random.nextInt(RESTORE_STEPS) > 0;
+      List<Step> usual = steps.stream().filter(step -> !rare || step.action() != Step.Action.RESTORE).toList();
+      cluster = any(usual.isEmpty() ? steps : usual);
       steps = cluster.steps();
     }
     int lost = random.nextInt(nodes);
     int changes = priorityChanges == 0 ? 0 : Integer.MAX_VALUE;
-    recover(cluster.withBounds(bounds(Wal.MAX_EPOCH, Wal.MAX_LENGTH, changes)), cluster.canLose(lost) ? lost : Cluster.NONE);
+    lost = cluster.canLose(lost) ? lost : Cluster.NONE;
+    if (cluster.canLoseRestored(lost)) {
+      recover(cluster.withBounds(bounds(Wal.MAX_EPOCH, Wal.MAX_LENGTH, changes)), lost);
+    }
   }
 
   private Bounds bounds(int epochs, int records, int changes) {
-    return new Bounds(nodes, copies, strict, epochs, records, Integer.MAX_VALUE, changes, asynchronous);
+    return new Bounds(nodes, copies, strict, epochs, records, Integer.MAX_VALUE, changes, asynchronous, restores);
   }
 
   private void recover(Cluster start, int lost) {
@@ -66,7 +82,7 @@ final class RandomRun {
 
   private static boolean isRepair(Step step, Cluster now) {
     return switch (step.action()) {
-      case OPEN_ELECTION, WRITE -> false;
+      case OPEN_ELECTION, WRITE, RESTORE -> false;
       case BASE_BACKUP -> now.isForked(step.node(), step.other());
       case RESTART -> now.isOutdatedPrimary(step.node());
       // If only excluded servers have some commits, an operator must admit one of them again.

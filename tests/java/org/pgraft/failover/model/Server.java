@@ -27,6 +27,9 @@ final class Server implements Cloneable {
   /** WAL of the source when this copy was rewound or replaced. The copy is consistent when it has all of it. */
   int copied;
 
+  /** The latest WAL that this server had before a restore. Its pgraft directory or another member remembers the end. */
+  int beforeRestore;
+
   /** WAL reported to the current election, or {@link Cluster#NONE}. */
   int report = Cluster.NONE;
 
@@ -74,6 +77,7 @@ final class Server implements Cloneable {
   public String toString() {
     return (leads > 0 ? "primary of " + leads : follows > 0 ? "follows " + follows : "standby") + " wal " + Wal.toString(wal)
         + " promised " + promised + (priority > 0 ? "" : " priority 0") + (isConsistent() ? "" : " inconsistent")
+        + (beforeRestore == Wal.EMPTY ? "" : " once had " + Wal.toString(beforeRestore))
         + (report == Cluster.NONE ? "" : " reported " + Wal.toString(report));
   }
 }

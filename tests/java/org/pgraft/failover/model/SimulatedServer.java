@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.pgraft.failover.Activity;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.PrimaryQuorum;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Member;
@@ -57,6 +58,9 @@ final class SimulatedServer {
   /** The replicated state as this node has applied it. */
   FailoverState seen = FailoverState.INITIAL;
 
+  /** The content of its pgraft directory at the last restore. */
+  FlushedWal flushed = FlushedWal.NONE;
+
   SimulatedServer(int node, int priority) {
     this.node = node;
     this.priority = priority;
@@ -105,7 +109,8 @@ final class SimulatedServer {
     return new ServerReport(
         new Member(node, "10.0.0." + node + ":5432", priority), systemId, ownWal, userData, role, promised,
         role == Role.STANDBY && (follows == 0 || follows == promised), consistent(), end(), new Upstream(false, ended),
-        new Serving(firstRecord, 0, 0, false, standbys), Activity.STARTING.condition(), promoting);
+        new Serving(firstRecord, 0, 0, false, standbys), Activity.STARTING.condition(), promoting,
+        new ServerReport.Flushed(wal.size(), false));
   }
 
   /** Every start is a start as a standby, which has forgotten its promise. It must read the replicated state before it acts. */
@@ -122,6 +127,15 @@ final class SimulatedServer {
     confirmed.clear();
     counting = PrimaryQuorum.Counting.NONE;
     proposed = 0;
+  }
+
+  /** The data directory goes back in time, but the pgraft directory does not. */
+  void restore(int records, FailoverState state) {
+    flushed = flushed.with(report(), state);
+    restart();
+    wal.subList(records, wal.size()).clear();
+    ownWal = 0;
+    begun = 0;
   }
 
   /** The node applies the replicated state. */

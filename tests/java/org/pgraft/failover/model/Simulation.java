@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.PrimaryDecision;
 import org.pgraft.failover.PrimaryQuorum;
@@ -31,6 +32,7 @@ import org.pgraft.failover.WalEnd;
 final class Simulation {
   private static final int STEPS = 800;
   private static final int STEPS_TO_RECOVER = 20_000;
+  private static final int RESTORE_STEPS = 50;
   private static final int PRIORITY = 100;
 
   /** Number of steps of a slow promotion, on average. */
@@ -51,6 +53,9 @@ final class Simulation {
 
   /** Whether a promotion can take longer than an election waits for it. */
   private final boolean slow;
+
+  /** How often the files of a server may still go back in time. */
+  private int restores;
 
   /** The data of users before the first primary was elected. */
   private List<Long> used = List.of();
@@ -81,11 +86,20 @@ final class Simulation {
     }
   }
 
+  /** The files of servers go back in time this often. */
+  Simulation withRestores(int count) {
+    restores = count;
+    return this;
+  }
+
   /** Returns the number of acknowledged records. */
   int run() {
     final boolean conflict = prepareData();
     for (int i = 0; i < STEPS; i++) {
       step(true);
+      if (restores > 0 && !acknowledged.isEmpty() && random.nextInt(RESTORE_STEPS) == 0) {
+        restore(servers.get(1 + random.nextInt(candidates)));
+      }
     }
     if (conflict) {
       require(state.epoch() == 0, "a primary was elected, although two servers have different data of users");
@@ -94,7 +108,7 @@ final class Simulation {
     if (state.orders().paused()) {
       state = state.withOrders(state.orders().withMode(Mode.ACTIVE));
     }
-    for (int left = STEPS_TO_RECOVER; !isHealthy(); left--) {
+    for (int left = STEPS_TO_RECOVER; !isHealthy() && !needsOperator(); left--) {
       require(left > 0, "no recovery");
       step(false);
     }
@@ -140,6 +154,28 @@ final class Simulation {
     if (!holds) {
       throw new Violation(guarantee + "; acknowledged " + acknowledged + "\n" + state + "\n" + servers.values());
     }
+  }
+
+  private void restore(SimulatedServer server) {
+    if (server.consistent() && state.isComparable(server.report())) {
+      server.restore(1 + random.nextInt(server.wal.size()), state);
+      restores--;
+    }
+  }
+
+  /** The report of a server, with what all members know about its WAL. */
+  private ServerReport checked(SimulatedServer server) {
+    final FlushedWal known = servers.values().stream().map(each -> each.flushed).reduce(FlushedWal.NONE, FlushedWal::with);
+    return known.check(server.report(), state, rules);
+  }
+
+  /** Whether there is no primary, and too many servers are outdated for an election. */
+  private boolean needsOperator() {
+    final Set<Integer> current =
+        servers.values().stream().filter(server -> !checked(server).outdated()).map(server -> server.node)
+            .collect(Collectors.toSet());
+    return servers.values().stream().noneMatch(server -> server.report().leads(state.epoch()))
+        && current.size() < servers.size() && !rules.mayGrant(state.quorums(), current);
   }
 
   private boolean isHealthy() {
@@ -189,7 +225,7 @@ final class Simulation {
   /** Some servers do not respond, and a primary that does not respond loses its lease. */
   private void coordinate(boolean faults) {
     final Map<Integer, ServerReport> reports = new HashMap<>();
-    servers.values().stream().filter(server -> !faults || random.nextInt(4) > 0).forEach(server -> reports.put(server.node, server.report()));
+    servers.values().stream().filter(server -> !faults || random.nextInt(4) > 0).forEach(server -> reports.put(server.node, checked(server)));
     final ServerReport primary = reports.get(state.primary());
     final boolean expired = primary == null || !primary.leads(state.epoch()) && random.nextInt(20) == 0;
     final Optional<FailoverState> next =
@@ -221,7 +257,7 @@ final class Simulation {
     if (!server.informed) {
       return;
     }
-    final Desired desired = serverDecision.next(server.seen, server.report(), false);
+    final Desired desired = serverDecision.next(server.seen, checked(server), false);
     if (server.role == Role.STANDBY && desired.promised() > server.promised) {
       server.promised = desired.promised();
       server.follows = 0;
@@ -340,7 +376,8 @@ final class Simulation {
     final List<Long> recovered = primary.wal.subList(0, primary.firstRecord);
     final long copies =
         servers.values().stream()
-            .filter(server -> server != primary && server.node <= candidates && server.startsWith(recovered))
+            .filter(server -> server != primary && server.node <= candidates)
+            .filter(server -> server.startsWith(recovered) || checked(server).outdated())
             .count();
     final boolean first = state.promotions().size() == 1;
     require(first || state.epoch() != primary.end().epoch() || copies >= copiesMin, "clients see a commit that waits");

@@ -38,11 +38,20 @@ final class SimulationTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 5})
+  void when_serversAreRestored_then_noCommitIsLost(int nodes) {
+    for (int seed = 0; seed < RUNS / 2; seed++) {
+      new Simulation(seed, new Rules(), nodes).withRestores(1 + seed % nodes).run();
+    }
+  }
+
   /** The other rules protect against errors that these classes cannot make, or that need a rare order of events. */
   @ParameterizedTest
   @ValueSource(
       strings = {
         "a diverged standby connects and is counted",
+        Mutations.OUTDATED_COUNTS,
         "one report too few is enough",
         "reports for one of the recorded quorums are enough",
         "a primary counts by a quorum that an earlier change removes",
@@ -50,11 +59,12 @@ final class SimulationTest {
         "the other quorums are removed before their commits are covered"
       })
   void when_aRuleIsBroken_then_theSimulationDetectsIt(String broken) {
+    final int restores = broken.equals(Mutations.OUTDATED_COUNTS) ? 2 : 0;
     assertThrows(
         Violation.class,
         () -> {
           for (int seed = 0; seed < 40 * RUNS; seed++) {
-            new Simulation(seed, Mutations.all().get(broken), 3).run();
+            new Simulation(seed, Mutations.all().get(broken), 3).withRestores(restores).run();
           }
         });
   }

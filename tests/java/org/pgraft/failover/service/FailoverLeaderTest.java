@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
@@ -324,7 +325,8 @@ final class FailoverLeaderTest {
     leader.learn(
         state,
         new LeaderView(
-            0, 5, true, 0, 0, Obstacle.NONE, false, Map.of(1, new LeaderView.Server(500, true, false, false, 100)), Map.of()));
+            0, 5, true, 0, 0, Obstacle.NONE, false, Map.of(1, new LeaderView.Server(500, true, false, false, 100)), Map.of(),
+            FlushedWal.NONE));
   }
 
   @Test

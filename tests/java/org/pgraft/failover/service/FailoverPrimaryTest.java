@@ -15,6 +15,7 @@ import org.pgraft.common.Fake;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
@@ -62,7 +63,8 @@ final class FailoverPrimaryTest {
             Upstream.NONE, new Serving(200, 0, 0, true, Map.of(2, new Standby(1000, 0))));
     final LeaderView seen =
         new LeaderView(
-            1, 5, true, 0, 0, Obstacle.NONE, false, Map.of(2, new LeaderView.Server(1000, true, false, false, priority)), Map.of());
+            1, 5, true, 0, 0, Obstacle.NONE, false, Map.of(2, new LeaderView.Server(1000, true, false, false, priority)), Map.of(),
+            FlushedWal.NONE);
     final FailoverSettings settings = new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
     final FailoverPrimary primary = new FailoverPrimary(settings, countingBy(ALONE), new Rules(), Integer::toString, () -> 0);
     // After a start, the first change makes sure that no earlier one is applied later.
@@ -100,7 +102,7 @@ final class FailoverPrimaryTest {
             3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100));
     final FailoverSettings settings = new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
     final FailoverPrimary primary = new FailoverPrimary(settings, countingBy(all), new Rules(), Integer::toString, () -> 0);
-    final LeaderView seen = new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of());
+    final LeaderView seen = new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of(), FlushedWal.NONE);
     final FailoverState known = primary.next(state(all), own, seen, Set.of(1, 2, 3)).orElseThrow();
     return primary.next(known, own, seen, Set.of(1, 2, 3))
         .map(change -> change.quorums().stream().min(Comparator.comparing(quorum -> quorum.servers().size())).orElseThrow())
@@ -137,7 +139,7 @@ final class FailoverPrimaryTest {
       final FailoverSettings settings =
           new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
       final FailoverPrimary primary = new FailoverPrimary(settings, countingBy(all), new Rules(), Integer::toString, () -> 0);
-      final LeaderView seen = new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of());
+      final LeaderView seen = new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of(), FlushedWal.NONE);
       final FailoverState known = primary.next(state(all), own, seen, Set.of(1, 2, 3)).orElseThrow();
       assertEquals(
           diverged ? Optional.of(Set.of(all, new CommitQuorum(Set.of(1, 3), 1))) : Optional.empty(),
@@ -163,7 +165,8 @@ final class FailoverPrimaryTest {
               5, 3, Optional.empty(), "10.0.0.1:5432", Set.of(both), promotions, 7, 0, false, Orders.NONE, FailoverSettings.NO_LOSS);
       final FailoverPrimary primary = new FailoverPrimary(settings, countingBy(both), new Rules(), Integer::toString, () -> 0);
       final LeaderView seen =
-          new LeaderView(1, 5, false, 0, 0, Obstacle.NONE, false, Map.of(3, new LeaderView.Server(0, true, false, false, -1)), Map.of());
+          new LeaderView(1, 5, false, 0, 0, Obstacle.NONE, false, Map.of(3, new LeaderView.Server(0, true, false, false, -1)), Map.of(),
+              FlushedWal.NONE);
       assertEquals(
           reason == Reason.LOST ? Optional.of(Set.of(both, ALONE)) : Optional.empty(),
           primary.next(state, own, seen, Set.of(1, 2, 3)).map(FailoverState::quorums));
@@ -212,7 +215,7 @@ final class FailoverPrimaryTest {
             new Serving(200, 0, 0, true, Map.of()));
     final LeaderView.Server other = new LeaderView.Server(1000, true, false, false, priority);
     final Map<Integer, LeaderView.Server> servers = Map.of(1, new LeaderView.Server(1000, true, false, false, 100), 2, other, 3, other);
-    final LeaderView seen = new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of());
+    final LeaderView seen = new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of(), FlushedWal.NONE);
     final FailoverSettings settings = new FailoverSettings(true, 5432, "", "", true, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
     final FailoverPrimary primary = new FailoverPrimary(settings, countingBy(ALONE), new Rules(), Integer::toString, () -> 0);
     primary.see(seen);
@@ -236,7 +239,8 @@ final class FailoverPrimaryTest {
 
   /** As above, with a fault of the server, and the lease that the last answer of the leader has granted. */
   private static boolean waits(Fault fault, long leaseNanos, Set<Integer> members, Set<Integer> silent, boolean paused) {
-    final LeaderView seen = new LeaderView(leaseNanos, 5, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of());
+    final LeaderView seen = new LeaderView(leaseNanos, 5, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(),
+        FlushedWal.NONE);
     final Set<String> calls = new HashSet<>();
     final PostgresServer server =
         Fake.of(

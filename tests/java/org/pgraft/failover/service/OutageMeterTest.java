@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
@@ -23,7 +24,7 @@ final class OutageMeterTest {
 
   /** An answer that the leader has given when the state had a version. */
   private static LeaderView answer(long version, boolean served) {
-    return new LeaderView(0, version, served, 0, 0, Obstacle.NONE, false, Map.of(), Map.of());
+    return new LeaderView(0, version, served, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(), FlushedWal.NONE);
   }
 
   private void see(LeaderView answer, long epoch, long version, long now) {

@@ -13,6 +13,7 @@ import org.pgraft.failover.Activity;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.Desired.Action;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.ServerReport;
@@ -67,7 +68,7 @@ final class RoundsTest {
             new Upstream(receiving, 0), Serving.NONE);
     return Rounds.isRare(
         standby, new Desired(2, action, Activity.STARTING), FailoverState.INITIAL.withLossMax(lossMax),
-        new LeaderView(0, 5, served, 0, 0, Obstacle.NONE, false, Map.of(), Map.of()), ledElsewhere);
+        new LeaderView(0, 5, served, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(), FlushedWal.NONE), ledElsewhere);
   }
 
   @Test

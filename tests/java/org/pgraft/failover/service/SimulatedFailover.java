@@ -7,6 +7,7 @@ import static org.pgraft.lease.LeaseSimulation.MS;
 import java.util.Map;
 import java.util.Optional;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.PrimaryDecision;
 import org.pgraft.failover.Rules;
@@ -176,7 +177,7 @@ final class SimulatedFailover {
       return Optional.of(
           new LeaderView(
               remaining, answer.version(), answer.served(), answer.oldest(), answer.unarchived(), answer.obstacle(), answer.mayRestart(),
-              answer.servers(), answer.states()));
+              answer.servers(), answer.states(), FlushedWal.NONE));
     }
     return Optional.of(answer);
   }
