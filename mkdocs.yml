@@ -77,6 +77,7 @@ nav:
           - Monitoring: how-to/monitoring.md
           - Back up the database: how-to/back-up-the-database.md
           - pgBackRest: how-to/pgbackrest.md
+          - Run a delayed standby: how-to/delayed-standby.md
           - Back up and restore keys: how-to/back-up-and-restore.md
           - Recover from a lost majority: how-to/recover-from-a-lost-majority.md
           - Upgrade: how-to/upgrade.md

@@ -40,6 +40,13 @@
 #error "pgraft needs PostgreSQL 15 or later"
 #endif
 
+/* Flags for RequestCheckpoint(). */
+#if PG_VERSION_NUM >= 190000
+#define PGRAFT_CHECKPOINT_AT_ONCE	(CHECKPOINT_FAST | CHECKPOINT_FORCE)
+#else
+#define PGRAFT_CHECKPOINT_AT_ONCE	(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE)
+#endif
+
 /* Processes the interrupts of the startup process, and of the WAL receiver. */
 #if PG_VERSION_NUM >= 180000
 #define PGRAFT_STARTUP_INTERRUPTS()		ProcessStartupProcInterrupts()

@@ -37,6 +37,10 @@ FILES_QUERY="SELECT 'files', concat_ws(' ', sourcefile, 'line', sourceline || ':
 # pgraft overrides some settings, so a restart would not change them.
 RESTART_QUERY="SELECT 'restart', string_agg(name, ', ' ORDER BY name) FROM pg_settings
 	WHERE pending_restart AND source <> 'override' HAVING count(*) > 0"
+# The server knows why it uses other values. Those without a hint are notes, which command_doctor shows.
+OVERRIDES_QUERY="SELECT CASE WHEN hint IS NULL THEN 'setting' ELSE 'override' END, coalesce(hint, 'note'),
+	format('%s is %s instead of %s, because %s', name, coalesce(nullif(used, ''), 'empty'),
+		coalesce(nullif(configured, ''), 'empty'), reason) FROM pgraft_overridden_settings()"
 STANDBY_QUERIES=("SELECT 'slots', * FROM (SELECT (SELECT count(*) FROM pgraft_failover_status() WHERE role <> 'witness') - 1 - count(*) AS missing
 	FROM pg_replication_slots WHERE slot_name LIKE 'pgraft\\_%' AND wal_status IS DISTINCT FROM 'lost') s WHERE missing > 0"
 	"SELECT 'unused', string_agg(slot_name, ', ' ORDER BY slot_name) FROM pg_replication_slots
@@ -84,9 +88,20 @@ check_catalog() {
 				add_problem "$node: the operating system may sort text differently than the indexes of $found" \
 					'Use the same version of the operating system on all machines, or rebuild the indexes after a failover (REINDEX).'
 				;;
+			override) add_problem "$node: ${found#*|}" "${found%%|*}" ;;
 			setting) echo "$found" ;;
 		esac
 	done < <(STOP_ON_ERROR=0 lines "$@")
+}
+
+# note_overrides NODE…: shows the notes that check_catalog has printed
+note_overrides() {
+	local node line
+	for node in "$@"; do
+		while IFS= read -r line; do
+			[[ $line != note\|* ]] || add_note "$node: ${line#*|}"
+		done <<<"${OUTPUT[the settings of $node]:-}"
+	done
 }
 
 # check_libraries NODE…: after a failover, statements fail if the new primary lacks a library. The catalogs of all servers are the same.

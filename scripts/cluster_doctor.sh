@@ -447,10 +447,12 @@ command_doctor() {
 			begin "the connections of $node" check_replication "$node"
 			begin "the archiving of $node" check_archiving "$node"
 			begin "the poolers of $node" quick "$node" "$POOLERS_QUERY"
-			begin "the settings of $node" check_catalog "$node" "$(settings_query)" "$RESTART_QUERY" "$FILES_QUERY" "${STANDBY_QUERIES[@]}"
+			begin "the settings of $node" check_catalog "$node" "$(settings_query)" "$RESTART_QUERY" "$FILES_QUERY" \
+				"$OVERRIDES_QUERY" "${STANDBY_QUERIES[@]}"
 			begin "the service of $node" check_restart "$node"
 		else
-			begin "the settings of $node" check_catalog "$node" "$(settings_query)" "$RESTART_QUERY" "$FILES_QUERY"
+			begin "the settings of $node" check_catalog "$node" "$(settings_query)" "$RESTART_QUERY" "$FILES_QUERY" \
+				"$OVERRIDES_QUERY"
 		fi
 	done
 	for node in ${WITNESSES[@]+"${WITNESSES[@]}"}; do
@@ -461,6 +463,7 @@ command_doctor() {
 	done
 	finish_jobs
 	[ ${#answering[@]} -eq 0 ] || check_settings "${answering[@]}"
+	note_overrides ${answering[@]+"${answering[@]}"}
 	check_poolers ${answering[@]+"${answering[@]}"}
 	[ -n "$DSN" ] || check_certificates
 	if [ "$FORMAT" = json ]; then

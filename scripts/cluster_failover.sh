@@ -74,7 +74,7 @@ show_progress() {
 	local name line
 	for name in "${SERVER_NAMES[@]}"; do
 		case ${STATE_OF[$name]} in
-			'' | running | streaming | voting) continue ;; # without a leader, a server knows only its own state
+			'' | running | streaming | delayed | voting) continue ;; # without a leader, a server knows only its own state
 			unreachable) [ "$name" != "$RESTARTING" ] || continue ;;
 		esac
 		line=${DETAIL_OF[$name]:-${STATE_OF[$name]}}

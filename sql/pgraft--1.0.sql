@@ -1314,12 +1314,18 @@ AS 'MODULE_PATHNAME', 'pgraft_free_disk_space'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_free_disk_space() IS 'free disk space in the data directory, in bytes';
 
+CREATE FUNCTION pgraft_overridden_settings()
+RETURNS TABLE (name text, configured text, used text, reason text, hint text)
+AS 'MODULE_PATHNAME', 'pgraft_overridden_settings'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
+COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this server uses another value than configured';
+
 CREATE VIEW pgraft.failover_status AS
 SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint
   FROM @extschema@.pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
-    'running, streaming, voting, starting, connecting, waiting, promoting, stopping, rewinding, copying, failed or unreachable';
+    'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, rewinding, copying, failed or unreachable';
 COMMENT ON COLUMN pgraft.failover_status.since IS 'since when the server has this state';
 COMMENT ON COLUMN pgraft.failover_status.detail IS 'explanation of the state; null if there is nothing to report';
 COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if there is nothing to do';
@@ -1342,6 +1348,7 @@ REVOKE ALL ON FUNCTION
     pgraft_failover_history(),
     pgraft_check_replication(),
     pgraft_check_libraries(text[]),
+    pgraft_overridden_settings(),
     pgraft_free_disk_space()
     FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION
@@ -1349,6 +1356,7 @@ GRANT EXECUTE ON FUNCTION
     pgraft_failover_status(),
     pgraft_failover_history(),
     pgraft_check_replication(),
+    pgraft_overridden_settings(),
     pgraft_free_disk_space()
     TO pg_monitor;
 GRANT SELECT ON pgraft.failover_status, pgraft.failover_history TO pg_monitor;

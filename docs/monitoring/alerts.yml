@@ -31,7 +31,7 @@ groups:
           summary: 'The PostgreSQL primary of {{ $labels.job }} has failed'
           description: There is a new one. pgraft.failover_history shows the servers, the reason and the time without a primary.
       - alert: PgraftServerNotReady
-        expr: max by (job, instance) (pgraft_server_state{state=~"running|streaming|voting"}) == 0
+        expr: max by (job, instance) (pgraft_server_state{state=~"running|streaming|delayed|voting"}) == 0
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -2,7 +2,7 @@
  * config_files.c
  *	  The configuration files as PostgreSQL will read them at the next reload or start.
  *
- * Threads: the worker's main thread.  Locks: none.
+ * Threads: the worker's main thread; any process for pgraft_config_read().  Locks: none.
  */
 #include "prelude.h"
 
@@ -22,8 +22,8 @@ omit_from_log(ErrorData *message)
 }
 
 /* Reads the configuration files.  Returns false after a syntax error. */
-static bool
-read_files(ConfigVariable **settings)
+bool
+pgraft_config_read(ConfigVariable **settings)
 {
 	ConfigVariable *last = NULL;
 	emit_log_hook_type log_hook = emit_log_hook;
@@ -45,7 +45,7 @@ const char *
 pgraft_config_restore_command(void)
 {
 	ConfigVariable *settings;
-	const char *command = read_files(&settings) ? pgraft_settings_find(settings, "restore_command") : NULL;
+	const char *command = pgraft_config_read(&settings) ? pgraft_settings_find(settings, "restore_command") : NULL;
 
 	return command == NULL ? "" : command;
 }
@@ -60,7 +60,7 @@ pgraft_config_check(const char **error)
 {
 	ConfigVariable *settings;
 
-	if (!read_files(&settings))
+	if (!pgraft_config_read(&settings))
 		return PGRAFT_PROBLEM_FILES;
 	for (ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
 		if (strchr(setting->name, '.') == NULL && GetConfigOptionFlags(setting->name, true) == 0 &&

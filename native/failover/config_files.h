@@ -2,8 +2,11 @@
 #ifndef PGRAFT_CONFIG_FILES_H
 #define PGRAFT_CONFIG_FILES_H
 
+#include "utils/guc.h"
+
 #include "shmem/shared.h"
 
+extern bool pgraft_config_read(ConfigVariable **settings);
 extern PgraftServerProblem pgraft_config_check(const char **error);
 extern const char *pgraft_config_restore_command(void);
 

@@ -32,12 +32,6 @@
 #include "failover/sessions.h"
 #include "shmem/shared.h"
 
-#if PG_VERSION_NUM >= 190000
-#define CHECKPOINT_AT_ONCE	(CHECKPOINT_FAST | CHECKPOINT_FORCE)
-#else
-#define CHECKPOINT_AT_ONCE	(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE)
-#endif
-
 #define CHECKPOINT_LIMIT_NS	(60 * PGRAFT_NS_PER_S)
 #define STOPPING_LIMIT_NS	(3 * PGRAFT_NS_PER_S)
 #define COMMITS_LIMIT_NS	(2 * PGRAFT_NS_PER_S)
@@ -174,7 +168,7 @@ pgraft_hand_over(void)
 			ereport(LOG, (errmsg("another server is going to take over as the primary")));
 			reopen();
 			checkpoint_start = GetXLogInsertRecPtr();
-			RequestCheckpoint(CHECKPOINT_AT_ONCE);
+			RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
 			begin(CHECKPOINT, failover->stopping != 0 ? STOPPING_LIMIT_NS : CHECKPOINT_LIMIT_NS);
 			break;
 		case CHECKPOINT:

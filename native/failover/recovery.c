@@ -27,6 +27,7 @@
 #include "postmaster/startup.h"
 #include "utils/timestamp.h"
 
+#include "failover/limits.h"
 #include "failover/recovery.h"
 #include "shmem/shared.h"
 
@@ -98,6 +99,7 @@ see_message(ErrorData *message)
 		/* The message is needed in the log now. */
 		EmitErrorReport();
 		error_context_stack = NULL;
+		pgraft_limits_see_failure(message);
 		wait_for_next_attempt(message->message, message->detail, message->hint);
 		/* The cleanup of this process could need locks that it holds.  All others end, too. */
 		_exit(1);

@@ -20,18 +20,19 @@
 #include "storage/procsignal.h"
 #include "storage/standby.h"
 
+#include "failover/delay.h"
+#include "failover/limits.h"
 #include "failover/replay.h"
-#include "failover/settings.h"
 #include "shmem/shared.h"
 
 /* Replay that makes no progress for this time is blocked. */
 #define BLOCKED_NS			(200 * PGRAFT_NS_PER_MS)
 
-/* Whether the server can be read and replays WAL. */
+/* Whether the server can be read and replays WAL.  Clients must not be sent to the old data of a delayed standby. */
 bool
 pgraft_replay_is_active(void)
 {
-	return HotStandbyActive() && !pgraft_replay_is_paused();
+	return HotStandbyActive() && !pgraft_replay_is_paused() && !pgraft_delay_is_used();
 }
 
 bool
@@ -105,7 +106,7 @@ pgraft_replay_complete(void)
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
 	int64		now = pgraft_boottime();
 
-	if (pgraft_replay_is_paused() && pgraft_settings_suffice())
+	if (pgraft_replay_is_paused() && pgraft_limits_suffice())
 	{
 		ereport(LOG, (errmsg("resuming replay, because a primary is being elected")));
 		SetRecoveryPause(false);
@@ -122,9 +123,9 @@ pgraft_replay_complete(void)
 	}
 }
 
-/* Whether replay is paused until a restart raises the settings; see settings.c. */
+/* Whether replay is paused until a restart raises the settings; see limits.c. */
 bool
 pgraft_replay_needs_restart(void)
 {
-	return pgraft_replay_is_paused() && !pgraft_settings_suffice();
+	return pgraft_replay_is_paused() && !pgraft_limits_suffice();
 }

@@ -25,9 +25,11 @@
 
 #include "failover/archive.h"
 #include "failover/config_files.h"
+#include "failover/delay.h"
 #include "failover/files.h"
 #include "failover/guard.h"
 #include "failover/hand_over.h"
+#include "failover/limits.h"
 #include "failover/offline.h"
 #include "failover/poolers.h"
 #include "failover/quorum.h"
@@ -75,6 +77,7 @@ start_as_standby(void)
 	RemovePromoteSignalFiles();
 	pgraft_recovery_watch();
 	pgraft_standby_start();
+	pgraft_delay_start();
 	pgraft_guard_suspend();
 	/* A former primary can have commits that no other server has, and a new server has no data. */
 	pgraft_failover()->readable = pgraft_offline_was_standby() && pgraft_failover()->own_wal == 0;
@@ -90,6 +93,7 @@ pgraft_server_install(void)
 	pgraft_guard_install();
 	pgraft_recovery_install();
 	pgraft_settings_force();
+	pgraft_limits_raise();
 	pgraft_receiver_install();
 	pgraft_slots_install();
 }
@@ -165,6 +169,8 @@ find_problem(bool standby)
 	}
 	if (found != PGRAFT_PROBLEM_NONE)
 		return found;
+	if (standby && pgraft_delay_needs_restart())
+		return PGRAFT_PROBLEM_FORKED;
 	return standby && pgraft_replay_needs_restart() ? PGRAFT_PROBLEM_LIMITS : PGRAFT_PROBLEM_NONE;
 }
 
@@ -226,6 +232,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	failover->kept_promise = waited;
 	failover->oldest_wal = oldest_wal();
 	failover->receiving = standby && pgraft_receiver_hears();
+	pgraft_delay_report();
 	failover->standbys_count = pgraft_slots_report(failover->standbys);
 	pg_write_barrier();
 	failover->report_sequence++;
@@ -354,7 +361,8 @@ standby_round(PgraftFailover *failover, int64 promised, PgraftFailoverAction act
 	if (PGRAFT_READ(failover->kept_promise) < promised)
 	{
 		pgraft_receiver_end_old(promised);
-		pgraft_replay_complete();
+		if (!pgraft_delay_is_used())
+			pgraft_replay_complete();
 		return true;
 	}
 	if (action == PGRAFT_FAILOVER_PROMOTE && failover->promotable)
@@ -438,6 +446,8 @@ pgraft_server_round(void)
 		(void) attempt(pgraft_slots_maintain, action == PGRAFT_FAILOVER_FOLLOW);
 		if (!standby)
 			(void) attempt(pgraft_archive_check, 0);
+		if (!standby && action == PGRAFT_FAILOVER_NONE)
+			(void) attempt(pgraft_limits_announce, 0);
 		slots_due = pgraft_boottime() + PGRAFT_NS_PER_S;
 	}
 	if (action == PGRAFT_FAILOVER_RESTART)

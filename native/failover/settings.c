@@ -5,78 +5,35 @@
  * Each server can become the primary or a standby at any time.  So it always has
  * the settings of both.  Values that suffice remain as they are.
  *
- * Threads: the postmaster during the start, any process for
- * pgraft_settings_accept_missing_slots() and pgraft_settings_default(), and the
- * worker's main thread for pgraft_settings_suffice().  Locks: none.
+ * Threads: the postmaster for pgraft_settings_force(), otherwise any process.
+ * Locks: none.
  */
 #include "prelude.h"
 
-#include "access/twophase.h"
 #include "access/xlog.h"
-#include "catalog/pg_control.h"
-#include "common/controldata_utils.h"
+#include "access/xlogrecovery.h"
 #include "replication/slot.h"
 #include "replication/walreceiver.h"
 #include "replication/walsender.h"
 #include "utils/guc_tables.h"
 
+#include "failover/overrides.h"
 #include "failover/settings.h"
 #include "guc.h"
 
-/* Enough for the members, copies of the primary, and some connections of users. */
-#define CONNECTIONS_MIN		"20"
-
-/* A standby needs at least the values of the primary, which are in pg_control. */
-typedef struct Minimum
-{
-	const char *name;
-	const int  *value;
-	int			minimum;
-} Minimum;
-
-#define MINIMUMS			5
+#define FROM_PRIMARY		"members receive WAL only from the elected primary"
+#define BY_QUORUM			"the cluster chooses the standbys that count for commits"
 
 static void
-read_minimums(Minimum *minimums)
+force(const char *name, const char *value, const char *reason)
 {
-	bool		valid;
-	ControlFileData *control = get_controlfile(DataDir, &valid);
-
-	if (!valid)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("calculated CRC checksum does not match value stored in file")));
-	minimums[0] = (Minimum) {"max_connections", &MaxConnections, control->MaxConnections};
-	minimums[1] = (Minimum) {"max_worker_processes", &max_worker_processes, control->max_worker_processes};
-	minimums[2] = (Minimum) {"max_wal_senders", &max_wal_senders, control->max_wal_senders};
-	minimums[3] = (Minimum) {"max_prepared_transactions", &max_prepared_xacts, control->max_prepared_xacts};
-	minimums[4] = (Minimum) {"max_locks_per_transaction", &max_locks_per_xact, control->max_locks_per_xact};
-	pfree(control);
+	pgraft_override(name, value, reason, NULL);
 }
 
-/*
- * Sets a value that the configuration files cannot change.
- *
- * If a file has another value for a setting that needs a restart, PostgreSQL would
- * report this at each reload.  It ignores the file for settings that it can reload.
- */
-static void
-force(const char *name, const char *value)
+static bool
+may_become_primary(void)
 {
-	struct config_generic *setting = pgraft_setting(name);
-
-	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
-	if (setting->context == PGC_POSTMASTER)
-		setting->context = PGC_SIGHUP;
-}
-
-static void
-force_number(const char *name, int value)
-{
-	char		text[16];
-
-	snprintf(text, sizeof(text), "%d", value);
-	force(name, text);
+	return atoi(GetConfigOption("pgraft.failover_priority", false, false)) != 0;
 }
 
 /* Setting a recovery target to an empty value is an error while another one is set. */
@@ -88,7 +45,7 @@ remove_recovery_target(void)
 
 	for (int i = 0; i < (int) lengthof(targets); i++)
 		if (GetConfigOption(targets[i], false, false)[0] != '\0')
-			force(targets[i], "");
+			force(targets[i], "", "only an election ends the recovery of a member");
 }
 
 #if PG_VERSION_NUM >= 170000
@@ -109,8 +66,6 @@ pgraft_settings_accept_missing_slots(void)
 void
 pgraft_settings_force(void)
 {
-	Minimum		minimums[MINIMUMS];
-
 	/* Processes take over the quorum when they read this setting from a file; see quorum.c. */
 	if (pgraft_setting("pgraft.failover")->source != PGC_S_FILE)
 		ereport(FATAL,
@@ -118,58 +73,54 @@ pgraft_settings_force(void)
 				 errmsg("pgraft.failover must be set in a configuration file"),
 				 errhint("Remove it from the command line, and set it in postgresql.conf.")));
 	if (wal_level < WAL_LEVEL_REPLICA)
-		force("wal_level", "replica");
+		force("wal_level", "replica", "the standbys need this WAL");
 	if (!wal_log_hints)
-		force("wal_log_hints", "on");
+		force("wal_log_hints", "on", "pg_rewind needs it");
 	if (!EnableHotStandby)
-		force("hot_standby", "on");
+		force("hot_standby", "on", "each server starts as a standby, and must answer queries");
 	/* While pg_rewind copies a page, the primary can write it.  Only a full page in the WAL corrects the copy. */
-	force("full_page_writes", "on");
-	if (max_wal_senders < atoi(CONNECTIONS_MIN))
-		force("max_wal_senders", CONNECTIONS_MIN);
-	if (max_replication_slots < atoi(CONNECTIONS_MIN))
-		force("max_replication_slots", CONNECTIONS_MIN);
-
-	read_minimums(minimums);
-	for (int i = 0; i < MINIMUMS; i++)
-	{
-		if (*minimums[i].value >= minimums[i].minimum)
-			continue;
-		ereport(LOG,
-				(errmsg("using %s = %d instead of %d", minimums[i].name,
-						minimums[i].minimum, *minimums[i].value),
-				 errdetail("With pgraft.failover, a server needs at least the value that the primary has used.")));
-		force_number(minimums[i].name, minimums[i].minimum);
-	}
+	force("full_page_writes", "on", "pg_rewind needs it");
+	if (max_wal_senders < PGRAFT_CONNECTIONS_MIN)
+		force("max_wal_senders", CppAsString2(PGRAFT_CONNECTIONS_MIN), "members and their copies need connections");
+	if (max_replication_slots < PGRAFT_CONNECTIONS_MIN)
+		force("max_replication_slots", CppAsString2(PGRAFT_CONNECTIONS_MIN), "each member needs a slot");
 
 	/* All WAL comes from the primary that was elected, and recovery never ends by itself. */
 	remove_recovery_target();
-	force("restore_command", "");
-	force("recovery_target_timeline", "latest");
-	force("recovery_min_apply_delay", "0");
-	force("wal_receiver_create_temp_slot", "off");
+	force("restore_command", "", FROM_PRIMARY "; pgraft uses the command only to look for timelines");
+	force("recovery_target_timeline", "latest", FROM_PRIMARY);
+	/* An election would wait for the replay; see delay.c. */
+	if (may_become_primary())
+		pgraft_override("recovery_min_apply_delay", "0", "this server can become the primary",
+						"For a delayed standby, set pgraft.failover_priority = 0, and restart the server. "
+						"Otherwise, remove the setting.");
+	force("wal_receiver_create_temp_slot", "off", "each member streams through its own slot");
 	/* Otherwise it would not be known why recovery has failed; see recovery.c. */
 #if PG_VERSION_NUM >= 190000
 	if (log_min_messages[B_STARTUP] > FATAL)
 #else
 	if (log_min_messages > FATAL)
 #endif
-		force("log_min_messages", "fatal");
+		force("log_min_messages", "fatal", "pgraft reports why a recovery has failed");
 	/* Commits and subscribers wait until there is a quorum; see quorum.c. */
 	if (IsPostmasterEnvironment)
 	{
-		force("synchronous_standby_names", "ANY 1 (pgraft_none)");
+		force("synchronous_standby_names", "ANY 1 (pgraft_none)", BY_QUORUM);
 #if PG_VERSION_NUM >= 170000
+		pgraft_override_declare("synchronized_standby_slots", BY_QUORUM, NULL);
 		if (pgraft_settings_accept_missing_slots())
-			force("synchronized_standby_slots", "pgraft_none");
+			force("synchronized_standby_slots", "pgraft_none", BY_QUORUM);
 #endif
 	}
 	/* PostgreSQL 19: after this time, a primary ends its streams as if the standbys had all WAL; see receiver.c. */
 	if (GetConfigOption("wal_sender_shutdown_timeout", true, false) != NULL)
-		force("wal_sender_shutdown_timeout", "-1");
+		force("wal_sender_shutdown_timeout", "-1", "a shutdown must wait until the standbys have all WAL");
 #if PG_VERSION_NUM < 160000
-	force("promote_trigger_file", "");
+	force("promote_trigger_file", "", "only the cluster promotes a server");
 #endif
+	/* receiver.c sets these. */
+	pgraft_override_declare("primary_conninfo", FROM_PRIMARY, NULL);
+	pgraft_override_declare("primary_slot_name", "each member streams through its own slot", NULL);
 	pgraft_settings_default();
 }
 
@@ -183,7 +134,8 @@ pgraft_settings_default(void)
 	SetConfigOption("max_slot_wal_keep_size", "10GB", PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
 #if PG_VERSION_NUM >= 170000
 	/* Standbys copy the slots of subscribers; see slot_sync.c.  This needs hot_standby_feedback. */
-	if (wal_level >= WAL_LEVEL_LOGICAL && !pgraft_witness)
+	/* A delayed standby is never promoted, and its feedback would hold back VACUUM. */
+	if (wal_level >= WAL_LEVEL_LOGICAL && !pgraft_witness && recovery_min_apply_delay == 0)
 	{
 		SetConfigOption("hot_standby_feedback", "on", PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
 		SetConfigOption("sync_replication_slots", hot_standby_feedback ? "on" : "off", PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
@@ -203,15 +155,14 @@ pgraft_settings_find(const ConfigVariable *settings, const char *name)
 	return value;
 }
 
-/* Whether this server can replay the WAL of a primary that has raised its settings. */
-bool
-pgraft_settings_suffice(void)
+/* Returns PostgreSQL's default of a setting whose value is an integer. */
+int
+pgraft_settings_default_number(const char *name)
 {
-	Minimum		minimums[MINIMUMS];
-
-	read_minimums(minimums);
-	for (int i = 0; i < MINIMUMS; i++)
-		if (*minimums[i].value < minimums[i].minimum)
-			return false;
-	return true;
+	Assert(pgraft_setting(name)->vartype == PGC_INT);
+#if PG_VERSION_NUM >= 190000
+	return pgraft_setting(name)->_int.boot_val;
+#else
+	return ((struct config_int *) pgraft_setting(name))->boot_val;
+#endif
 }

@@ -4,12 +4,15 @@
 
 #include "utils/guc.h"
 
+/* Enough for the members, copies of the primary, and some connections of users. */
+#define PGRAFT_CONNECTIONS_MIN	20
+
 #if PG_VERSION_NUM >= 170000
 extern bool pgraft_settings_accept_missing_slots(void);
 #endif
 extern const char *pgraft_settings_find(const ConfigVariable *settings, const char *name);
 extern void pgraft_settings_force(void);
 extern void pgraft_settings_default(void);
-extern bool pgraft_settings_suffice(void);
+extern int	pgraft_settings_default_number(const char *name);
 
 #endif							/* PGRAFT_SETTINGS_H */

@@ -43,8 +43,6 @@
 
 /* A standby confirms several times per second; see receiver.c.  After this time, its connection is broken. */
 #define SILENT_NS			PGRAFT_NS_PER_S
-#define SENDER_TIMEOUT		"10s"
-#define SENDER_TIMEOUT_MS	10000
 
 static ClientAuthentication_hook_type previous_authentication = NULL;
 

@@ -4,6 +4,10 @@
 
 #include "shmem/shared.h"
 
+/* The highest wal_sender_timeout for the connection of a member. */
+#define SENDER_TIMEOUT		"10s"
+#define SENDER_TIMEOUT_MS	10000
+
 extern void pgraft_slots_install(void);
 extern void pgraft_slots_maintain(int64 following);
 extern int	pgraft_slots_report(PgraftStandby *standbys);

@@ -22,6 +22,7 @@
 #include "access/xlogrecovery.h"
 #include "postmaster/startup.h"
 
+#include "failover/limits.h"
 #include "failover/restart.h"
 #include "failover/timeline.h"
 #include "shmem/shared.h"
@@ -108,6 +109,7 @@ end_of_recovery(void)
 		refuse_promotion();
 	(void) GetXLogReplayRecPtr(&replayed);
 	recoveryTargetTLI = replayed;
+	pgraft_limits_end_of_recovery();
 }
 
 static void

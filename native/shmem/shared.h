@@ -243,8 +243,9 @@ typedef enum PgraftServerProblem
 	PGRAFT_PROBLEM_LIMITS = 2,	/* replay needs a restart with higher settings */
 	PGRAFT_PROBLEM_GUARD = 3,	/* the configuration files turn off pgraft or
 								 * failover; see guard.c */
-	PGRAFT_PROBLEM_START = 4	/* other errors in the configuration; see
+	PGRAFT_PROBLEM_START = 4,	/* other errors in the configuration; see
 								 * start_check.c */
+	PGRAFT_PROBLEM_FORKED = 5	/* a restart must remove WAL; see delay.c */
 } PgraftServerProblem;
 
 /* With these problems, the server would not start again. */
@@ -317,6 +318,8 @@ typedef struct PgraftFailover
 	int64		archived_timeline;	/* the WAL archive has the history files of all
 									 * timelines between this server's and this one, 0:
 									 * unknown */
+	int64		fork_timeline;	/* 0 while the position changes; see delay.c */
+	int64		fork_position;	/* where the primary's history leaves that timeline */
 	int64		lost_lease_ns;	/* lease_expiry_ns of a lease for whose renewal sessions
 								 * do not wait, 0: none */
 	int64		guard;			/* a PgraftGuard */
@@ -360,6 +363,7 @@ typedef struct PgraftFailover
 	int64		quorum_since;	/* end of the WAL at that time */
 	int64		problem;		/* a PgraftServerProblem */
 	char		missing_file[256];	/* a file that this server has lost; empty: none */
+	int64		delayed;		/* receives nothing until its delay has passed */
 	int64		guarded;		/* the server does not start without pgraft */
 	int64		standbys_count;
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];

@@ -8,6 +8,7 @@ SELECT * FROM pgraft.failover_status;
 SELECT * FROM pgraft.failover_history;
 SELECT * FROM pgraft_check_replication();
 SELECT pgraft_free_disk_space() > 0 AS known;
+SELECT * FROM pgraft_overridden_settings();
 SELECT pgraft_switchover();
 SELECT pgraft_failover('n2');
 SELECT pgraft_failover_pause();

@@ -139,6 +139,7 @@ public final class Settings {
   /**
    * Interval between heartbeats, which renew the leader lease. At most a third of the lease and a quarter of the election
    * timeout: with a longer interval, a single late message would cost the leader its lease, or cause an election.
+   * {@code native/sql/override_funcs.c} shows this limit.
    */
   public int heartbeatIntervalMillis() {
     final long limit = Math.min(leaseMillis() / HEARTBEATS_PER_LEASE_MIN, electionTimeoutMillis() / HEARTBEATS_PER_ELECTION_TIMEOUT_MIN);

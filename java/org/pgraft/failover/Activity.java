@@ -6,6 +6,8 @@ public enum Activity {
   RUNNING(ServerState.RUNNING),
   /** A standby that follows the primary. */
   STREAMING(ServerState.STREAMING),
+  /** A delayed standby between two streams. */
+  DELAYED(ServerState.DELAYED),
   /** A witness. */
   VOTING(ServerState.VOTING),
   VOTING_WITH_DATA(

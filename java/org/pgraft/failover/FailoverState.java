@@ -295,6 +295,18 @@ public record FailoverState(
     return true;
   }
 
+  /**
+   * The position at which the log of the primary leaves the timeline of a server. No commit after it must be kept.
+   * {@link WalEnd#EMPTY} if there is no such position.
+   */
+  public WalEnd fork(ServerReport server) {
+    final long timeline = server.end().epoch();
+    if (primary() == 0 || timeline >= lastEpoch() || !isCopy(server) || mayLackCommitsOf(server.end())) {
+      return WalEnd.EMPTY;
+    }
+    return new WalEnd(timeline, commonWith(new WalEnd(timeline, Long.MAX_VALUE)));
+  }
+
   /** The position up to which a log is the same as that of the last primary; 0 if one of their timelines is too old to be known. */
   long commonWith(WalEnd end) {
     long own = lastEpoch();

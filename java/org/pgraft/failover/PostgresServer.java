@@ -49,12 +49,21 @@ public interface PostgresServer {
     /** The server works, because a reload ignores such an error. */
     PREVENTS_START(
         "this server would not start again, because of an error in its configuration; see its log",
-        "Correct the error that the log of {server} names, and run SELECT pg_reload_conf().");
+        "Correct the error that the log of {server} names, and run SELECT pg_reload_conf()."),
+    /** A delayed standby removes this WAL before it replays it, so it needs no rewind. */
+    FORKED(
+        "waiting for a restart that removes WAL which the primary does not have",
+        "Wait until no other member restarts. The server keeps its delay.");
 
     private final Obstacle obstacle;
 
     Problem(String text, String hint) {
       obstacle = new Obstacle(text, hint);
+    }
+
+    /** Whether the server restarts as soon as the leader allows it. */
+    public boolean needsRestart() {
+      return this == LOW_LIMITS || this == FORKED;
     }
 
     /** The description for operators. */
@@ -118,6 +127,12 @@ public interface PostgresServer {
 
   /** Whether this is a standby that can be read and replays WAL. A server can be promotable without that. */
   boolean isReplaying();
+
+  /** Whether this is a delayed standby that receives no WAL, because it must first replay the WAL that it has. */
+  boolean isDelayed();
+
+  /** Sets from where a delayed standby removes its WAL, see {@link FailoverState#fork}. */
+  void fork(WalEnd fork);
 
   /** Whether clients may read this standby. This does not change during an election of a primary. */
   boolean isReadable();

@@ -126,9 +126,10 @@ public final class PrimaryDecision {
     return primaries.isEmpty() ? servers : primaries;
   }
 
-  /** Whether a server knows the end of its WAL, and whether it has user data. */
+  /** Whether a server knows whether it has user data, and the end of its WAL. A delayed standby is never elected. */
   static boolean isInspected(ServerReport server) {
-    return server.userData() != UserData.UNKNOWN && server.ready() && server.promised() > 0;
+    final boolean delayed = server.condition().state() == ServerState.DELAYED;
+    return server.userData() != UserData.UNKNOWN && (server.ready() || delayed) && server.promised() > 0;
   }
 
   /**

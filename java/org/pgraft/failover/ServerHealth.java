@@ -65,7 +65,7 @@ public record ServerHealth(
 
   /** The node of the primary, if the server of the given node streams from it or is a witness. */
   public Optional<Integer> followed(int self) {
-    final boolean follows = state == ServerState.STREAMING || state == ServerState.VOTING;
+    final boolean follows = state == ServerState.STREAMING || state == ServerState.DELAYED || state == ServerState.VOTING;
     return election.map(Promotion::node).filter(node -> follows && node != self);
   }
 }

@@ -12,6 +12,8 @@ public enum ServerState {
   RUNNING,
   /** A standby that follows the primary. */
   STREAMING,
+  /** A delayed standby that follows the primary when it has replayed the WAL that it has. */
+  DELAYED,
   /** A witness. */
   VOTING,
   /** The server starts, and replays the WAL that it has. */

@@ -45,7 +45,9 @@ final class FailoverPage implements PostgresServer {
     static final int PEERS_MAX = 64;
     static final int PRIMARY_UNARCHIVED = PEERS + PEERS_MAX * PEER_BYTES;
     static final int ARCHIVED_TIMELINE = PRIMARY_UNARCHIVED + 8;
-    static final int LOST_LEASE = ARCHIVED_TIMELINE + 8;
+    static final int FORK_TIMELINE = ARCHIVED_TIMELINE + 8;
+    static final int FORK_POSITION = FORK_TIMELINE + 8;
+    static final int LOST_LEASE = FORK_POSITION + 8;
     static final int GUARD = LOST_LEASE + 8;
     static final int READABLE = GUARD + 8;
     static final int KEPT_PROMISE = READABLE + 16;
@@ -72,7 +74,8 @@ final class FailoverPage implements PostgresServer {
     static final int PROBLEM = QUORUM_SINCE + 8;
     static final int MISSING_FILE = PROBLEM + 8;
     static final int MISSING_FILE_BYTES = 256;
-    static final int GUARDED = MISSING_FILE + MISSING_FILE_BYTES;
+    static final int DELAYED = MISSING_FILE + MISSING_FILE_BYTES;
+    static final int GUARDED = DELAYED + 8;
     static final int STANDBYS_COUNT = GUARDED + 8;
     static final int STANDBYS = STANDBYS_COUNT + 8;
     static final int STANDBY_BYTES = 24;
@@ -181,6 +184,20 @@ final class FailoverPage implements PostgresServer {
   @Override
   public boolean isReplaying() {
     return read(Offsets.REPLAYING) != 0;
+  }
+
+  @Override
+  public boolean isDelayed() {
+    return read(Offsets.DELAYED) != 0;
+  }
+
+  @Override
+  public void fork(WalEnd fork) {
+    if (read(Offsets.FORK_TIMELINE) != fork.epoch() || read(Offsets.FORK_POSITION) != fork.position()) {
+      write(Offsets.FORK_TIMELINE, 0);
+      write(Offsets.FORK_POSITION, fork.position());
+      write(Offsets.FORK_TIMELINE, fork.epoch());
+    }
   }
 
   @Override

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -36,6 +37,10 @@ final class Explainer {
   private static final String MISSING =
       "Mount its disk on {server}, and restart the server. If the data was deleted, stop the server, create a new data directory with"
           + " initdb, and start it. It then copies the primary.";
+
+  /** A delayed standby can remain in these activities for its whole delay. */
+  private static final Set<Activity> BEFORE_STREAMING =
+      Set.of(Activity.AWAITING_FIRST_PRIMARY, Activity.REPLAYING, Activity.STREAMING);
 
   private final ServerReport.Member self;
   private final PostgresServer server;
@@ -132,7 +137,7 @@ final class Explainer {
     final Problem problem = server.problem();
     // Most problems prevent only the next start or promotion.
     return problem == Problem.NONE ? current
-        : new Condition(problem == Problem.LOW_LIMITS ? ServerState.WAITING : current.state(), problem.obstacle());
+        : new Condition(problem.needsRestart() ? ServerState.WAITING : current.state(), problem.obstacle());
   }
 
   private Condition withoutProblem(ServerReport own, Activity desired, FailoverState state, Condition primary) {
@@ -150,6 +155,9 @@ final class Explainer {
       final Condition found = PostgresErrors.rebuild(progress.get(), upstream);
       // Only the deletion of replaced files has failed.
       return follows ? new Condition(ServerState.STREAMING, found.obstacle()) : found;
+    }
+    if (server.isDelayed() && BEFORE_STREAMING.contains(desired)) {
+      return Activity.DELAYED.condition();
     }
     if (desired != Activity.STREAMING || follows) {
       return desired.condition();

@@ -268,6 +268,7 @@ public final class FailoverService {
       server.peers(ownSlot, peers(seen));
     }
     server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
+    server.fork(state.fork(own));
     final Desired next = decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
     if (!next.equals(desired)) {
       reporter.next(next);
@@ -275,7 +276,7 @@ public final class FailoverService {
     }
     final boolean proceeds = isHistoryCorrect(own, seen) && !awaitsFiles(next) && isLossCounted(current, own);
     final Action action = proceeds ? action(next, current, own) : Action.FENCE;
-    final boolean restart = server.problem() == Problem.LOW_LIMITS && restartInTurn(true);
+    final boolean restart = server.problem().needsRestart() && restartInTurn(true);
     final String upstream = primaryHost.connection(current.address(), own.upstream().receiving());
     final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
     server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
@@ -467,9 +468,8 @@ public final class FailoverService {
     } else if (state.lastOutageUnknown()) {
       outages.before(state.epoch()).ifPresent(millis -> propose(state.withOutage(millis)));
     }
-    // A former primary that hangs cannot restart as a standby.
-    final boolean hangs = !own.serving().fault().allowsReads();
-    if (view.served() && (self.isWitness() || own.upstream().receiving() || hangs)) {
+    final boolean hangs = !own.serving().fault().allowsReads(); // then a former primary cannot restart as a standby
+    if (view.served() && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
       placement.follow(state, lease.heldNanos(now), now);
     }
   }

@@ -272,7 +272,7 @@ final class ObstacleTest {
 
   @Test
   void when_aServerWaits_then_thereIsAHint() {
-    final Set<Activity> normal = Set.of(Activity.RUNNING, Activity.STREAMING, Activity.VOTING);
+    final Set<Activity> normal = Set.of(Activity.RUNNING, Activity.STREAMING, Activity.DELAYED, Activity.VOTING);
     for (Activity activity : Activity.values()) {
       assertEquals(normal.contains(activity), activity.condition().isNormal(), activity::toString);
     }

@@ -28,6 +28,14 @@ public final class UnmanagedServer implements PostgresServer {
   public void leave() {}
 
   @Override
+  public boolean isDelayed() {
+    return false;
+  }
+
+  @Override
+  public void fork(WalEnd fork) {}
+
+  @Override
   public Probe probe() {
     return new Probe(0, Fault.NONE);
   }

@@ -33,6 +33,8 @@ final class FailoverPageTest {
     assertField("peers", Offsets.PEERS);
     assertField("primary_unarchived", Offsets.PRIMARY_UNARCHIVED);
     assertField("archived_timeline", Offsets.ARCHIVED_TIMELINE);
+    assertField("fork_timeline", Offsets.FORK_TIMELINE);
+    assertField("delayed", Offsets.DELAYED);
     assertField("lost_lease_ns", Offsets.LOST_LEASE);
     assertField("guard", Offsets.GUARD);
     assertField("readable", Offsets.READABLE);

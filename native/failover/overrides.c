@@ -1,0 +1,87 @@
+/*
+ * overrides.c
+ *	  Settings for which pgraft uses another value than the operator's.
+ *
+ * Each one is recorded with its reason, which pgraft_overridden_settings() shows.
+ *
+ * Threads: the postmaster records them during the start, and all processes inherit
+ * them.  Locks: none.
+ */
+#include "prelude.h"
+
+#include "nodes/pg_list.h"
+#include "utils/guc_tables.h"
+#include "utils/memutils.h"
+
+#include "failover/overrides.h"
+#include "guc.h"
+
+static List *overrides = NIL;
+
+static PgraftOverride *
+find(const char *name)
+{
+	ListCell   *cell;
+
+	foreach(cell, overrides)
+		if (strcmp(((PgraftOverride *) lfirst(cell))->name, name) == 0)
+			return lfirst(cell);
+	return NULL;
+}
+
+/* Records a setting that the caller is going to set.  The texts must be constants. */
+void
+pgraft_override_declare(const char *name, const char *reason, const char *hint)
+{
+	PgraftOverride *override = find(name);
+
+	if (override == NULL)
+	{
+		MemoryContext before = MemoryContextSwitchTo(TopMemoryContext);
+
+		override = palloc0(sizeof(PgraftOverride));
+		override->name = name;
+		override->needs_restart = pgraft_setting(name)->context == PGC_POSTMASTER;
+		if (pgraft_setting(name)->source == PGC_S_ARGV)
+			override->argument = pstrdup(GetConfigOption(name, false, false));
+		overrides = lappend(overrides, override);
+		MemoryContextSwitchTo(before);
+	}
+	override->reason = reason;
+	override->hint = hint;
+}
+
+/*
+ * Sets a value that the configuration files cannot change.
+ *
+ * If a file has another value for a setting that needs a restart, PostgreSQL would
+ * report this at each reload.  It ignores the file for settings that it can reload.
+ */
+void
+pgraft_override(const char *name, const char *value, const char *reason, const char *hint)
+{
+	struct config_generic *setting = pgraft_setting(name);
+
+	pgraft_override_declare(name, reason, hint);
+	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
+	if (setting->context == PGC_POSTMASTER)
+		setting->context = PGC_SIGHUP;
+}
+
+/* Returns the recorded settings one by one, and NULL after the last. */
+const PgraftOverride *
+pgraft_override_at(int number)
+{
+	return number < list_length(overrides) ? list_nth(overrides, number) : NULL;
+}
+
+/* Returns the value of any setting on the command line, which takes precedence over the files, or NULL. */
+const char *
+pgraft_override_argument(const char *name)
+{
+	const PgraftOverride *override = find(name);
+
+	if (override != NULL)
+		return override->argument;
+	return pgraft_setting(name)->source == PGC_S_ARGV ? pstrdup(GetConfigOption(name, false, false)) : NULL;
+}
