@@ -377,8 +377,8 @@ typedef struct PgraftFailover
 	 */
 	pg_atomic_uint64 fenced_commits;
 
-	/* Written by the probe. */
-	int64		probed_ns;		/* BOOTTIME at which all steps had succeeded, 0: not yet */
+	/* Written by the probe; its progress also by other processes. */
+	int64		probed_ns;		/* BOOTTIME of its last progress, 0: no complete attempt yet */
 	int64		probe_step;		/* a PgraftProbeStep */
 
 	/* Written by the startup process. */

@@ -13,10 +13,15 @@
  * authentication and the limits for connections.  There is no transaction, so it waits
  * for no lock of a session and for no standby, and an idle server writes no WAL.
  *
+ * On a busy server, this process competes with the sessions, and can lose for a long time.
+ * So a step also makes progress when another process does the same: a login, a log message,
+ * or a flush of the WAL.  Only a server on which nobody succeeds is unusable.
+ *
  * A step that fails is repeated.  The process needs no database.  It also runs on
  * standbys, so that a server that does not work is not preferred in an election.
  *
- * Threads: a single one.  Locks: those of each commit.
+ * Threads: a single one.  The hooks run in all processes, and pgraft_probe_see_wal() on the
+ * worker's main thread.  Locks: those of each commit.
  */
 #include "prelude.h"
 
@@ -27,13 +32,14 @@
 #include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "libpq/libpq-be.h"
+#include "libpq/auth.h"
 #include "libpq/pqcomm.h"
 #include "port/pg_bswap.h"
 #include "postmaster/bgworker.h"
@@ -62,6 +68,76 @@
 #define STANDBY_SPACE		(16 * 1024 * 1024)
 
 static emit_log_hook_type previous_log_hook = NULL;
+static ClientAuthentication_hook_type previous_client_authentication = NULL;
+
+/* ---------- progress ---------- */
+
+static int64
+last_progress(void)
+{
+	return PGRAFT_READ(pgraft_failover()->probed_ns);
+}
+
+static bool
+is_at(PgraftProbeStep step)
+{
+	return PGRAFT_READ(pgraft_failover()->probe_step) == step;
+}
+
+/* The engine ignores the probe until all steps have succeeded once. */
+static void
+note_progress(void)
+{
+	if (last_progress() != 0)
+		*(volatile int64 *) &pgraft_failover()->probed_ns = pgraft_boottime();
+}
+
+/* The postmaster has started a process for a client. */
+static void
+see_login(Port *port, int status)
+{
+	if (is_at(PGRAFT_PROBE_CONNECT))
+		note_progress();
+	if (previous_client_authentication)
+		previous_client_authentication(port, status);
+}
+
+/*
+ * Called before a message is written.  So the last message of this process was written
+ * completely.  That is progress if the probe was already waiting for the log before it.
+ */
+static void
+see_message(void)
+{
+	static int64 last_wait = 0;
+	int64		wait = is_at(PGRAFT_PROBE_LOG) ? last_progress() : 0;
+
+	if (wait != 0 && wait == last_wait)
+		note_progress();
+	last_wait = wait;
+}
+
+static bool
+is_wal_on_data_disk(void)
+{
+	struct stat data;
+	struct stat wal;
+
+	return stat(".", &data) == 0 && stat(XLOGDIR, &wal) == 0 && data.st_dev == wal.st_dev;
+}
+
+/* Called in each round of the worker.  A disk to which WAL is flushed is slow at worst. */
+void
+pgraft_probe_see_wal(void)
+{
+	static XLogRecPtr last = InvalidXLogRecPtr;
+	XLogRecPtr	flushed = RecoveryInProgress() ? last : GetFlushRecPtr(NULL);
+
+	Assert(flushed >= last);
+	if (flushed != last && (is_at(PGRAFT_PROBE_WRITE) || (is_at(PGRAFT_PROBE_READ) && is_wal_on_data_disk())))
+		note_progress();
+	last = flushed;
+}
 
 /* ---------- waiting ---------- */
 
@@ -213,12 +289,21 @@ omit_from_log(ErrorData *message)
 	struct ucred client;
 	socklen_t	length = sizeof(client);
 
-	if (previous_log_hook)
-		previous_log_hook(message);
 	if (message->elevel == LOG && MyProc == NULL && MyProcPort != NULL &&
 		getsockopt(MyProcPort->sock, SOL_SOCKET, SO_PEERCRED, &client, &length) == 0 &&
 		client.pid != 0 && client.pid == pgraft_failover()->probe_pid)
 		message->output_to_server = false;
+}
+
+/* Only a process with a PGPROC is certain to have the shared memory. */
+static void
+emit_log(ErrorData *message)
+{
+	if (previous_log_hook)
+		previous_log_hook(message);
+	omit_from_log(message);
+	if (message->output_to_server && MyProc != NULL)
+		see_message();
 }
 
 /* ---------- log and disks ---------- */
@@ -283,9 +368,10 @@ can_write(void)
 
 	if (RecoveryInProgress())
 		return true;
-	LWLockAcquire(XidGenLock, LW_EXCLUSIVE);
+	/* An exclusive lock would wait for as long as the snapshots of busy sessions overlap. */
+	LWLockAcquire(XidGenLock, LW_SHARED);
 	LWLockRelease(XidGenLock);
-	LWLockAcquire(ProcArrayLock, LW_EXCLUSIVE);
+	LWLockAcquire(ProcArrayLock, LW_SHARED);
 	LWLockRelease(ProcArrayLock);
 	end = GetXLogInsertRecPtr();
 	/* The header of a new page does not exist yet. */
@@ -301,16 +387,19 @@ can_write(void)
 
 /* ---------- process ---------- */
 
-/* Repeats a step until it succeeds. */
+/* Repeats a step until it succeeds, in this process or in another one. */
 static void
 take(PgraftProbeStep step, bool (*succeeds) (void))
 {
+	int64		before = last_progress();
+
 	*(volatile int64 *) &pgraft_failover()->probe_step = step;
-	while (!succeeds())
+	while (!succeeds() && last_progress() == before)
 	{
 		MemoryContextReset(CurrentMemoryContext);
 		pause_ms(RETRY_MS);
 	}
+	note_progress();
 	MemoryContextReset(CurrentMemoryContext);
 }
 
@@ -354,5 +443,7 @@ pgraft_probe_register(void)
 
 	RegisterBackgroundWorker(&worker);
 	previous_log_hook = emit_log_hook;
-	emit_log_hook = omit_from_log;
+	emit_log_hook = emit_log;
+	previous_client_authentication = ClientAuthentication_hook;
+	ClientAuthentication_hook = see_login;
 }

@@ -4,5 +4,6 @@
 
 extern PGDLLEXPORT void pgraft_probe_main(Datum argument);
 extern void pgraft_probe_register(void);
+extern void pgraft_probe_see_wal(void);
 
 #endif							/* PGRAFT_PROBE_H */

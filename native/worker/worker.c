@@ -45,6 +45,7 @@
 #include "worker/engine_settings.h"
 #include "worker/jvm.h"
 #include "worker/orphaned_requests.h"
+#include "worker/probe.h"
 #include "worker/process_limits.h"
 #include "worker/protect_buffers.h"
 #include "worker/restart_backoff.h"
@@ -308,6 +309,7 @@ serve(void)
 			}
 		}
 		pgraft_watch_wake();
+		pgraft_probe_see_wal();
 		/* Before the tick, in which the engine looks for progress of the server. */
 		urgent = pgraft_failover_enabled && pgraft_server_round();
 		tick = pgraft_jvm_tick();

@@ -83,10 +83,10 @@ public interface PostgresServer {
   /**
    * The test whether clients can use the server. It repeats the same steps.
    *
-   * @param succeededNanos when all steps had succeeded, on the boot clock; 0 if they have not yet
+   * @param progressNanos when a step has last made progress, on the boot clock; 0 until all steps have succeeded
    * @param next what is wrong if the current step fails
    */
-  record Probe(long succeededNanos, Fault next) {}
+  record Probe(long progressNanos, Fault next) {}
 
   /**
    * A recovery that has failed.

@@ -80,14 +80,22 @@ public final class PrimaryDecision {
       return Optional.of(state.withStopped());
     }
     final long latest = Math.max(cluster.archived(), latest(cluster.reports().values().stream().filter(state::isCopy)));
-    return reasonToElect(state, cluster).map(reason -> state.openElection(reason, latest));
+    return reasonToElect(state, cluster)
+        .or(() -> givesUpPrimary(state, cluster) ? Optional.of(Reason.UNUSABLE) : Optional.empty())
+        .map(reason -> state.openElection(reason, latest));
   }
 
   /**
-   * Whether a primary that clients cannot use shall lose its lease, although it responds: only if clients can use the
+   * Whether a primary that clients cannot use shall be replaced, although it responds: only if clients can use the
    * other servers, and one of them can take over. If the last replacements for this reason did not help, the next one waits.
+   *
+   * <p>The primary keeps its lease until the election. Otherwise it could end its sessions, recover, and stay.
    */
-  public boolean givesUpPrimary(FailoverState state, Cluster cluster) {
+  boolean givesUpPrimary(FailoverState state, Cluster cluster) {
+    final ServerReport primary = cluster.reports().get(state.primary());
+    if (primary == null || !primary.leads(state.epoch()) || primary.serving().fault() == Fault.NONE) {
+      return false;
+    }
     final long earlier =
         state.promotions().stream()
             .filter(last -> last.reason() == Reason.UNUSABLE && cluster.ageMillis(last) < UNUSABLE_MEMORY_MILLIS)

@@ -232,8 +232,7 @@ final class FailoverLeader {
     flushed = flushed.with(report, state);
     see(state, now);
     long granted = 0;
-    if (state.primary() == report.node() && report.leads(state.epoch()) && closedVersion <= state.version()
-        && (report.serving().fault() == Fault.NONE || !decision.givesUpPrimary(state, cluster(state, members, now)))) {
+    if (state.primary() == report.node() && report.leads(state.epoch()) && closedVersion <= state.version()) {
       granted = Math.min(leaderNanos, leaseNanos);
       renewedNanos = now;
       renewedEpoch = state.epoch();

@@ -24,7 +24,6 @@ import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.PrimaryQuorum;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.ServerReport;
-import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerState;
 import org.pgraft.failover.SlotName;
 import org.slf4j.Logger;
@@ -128,15 +127,12 @@ final class FailoverPrimary {
 
   /**
    * Ends the wait of sessions for the renewal of an expired lease, if the silent members can elect a leader without this node. That
-   * leader replaces this server, unless failover is paused. The same holds if the leader no longer renews the lease, because clients
-   * cannot use this server.
+   * leader replaces this server, unless failover is paused.
    *
-   * @param fault why clients cannot use this server
-   * @param seen the last answer of the leader
    * @param silent the members that do not respond
    */
-  void checkConnection(FailoverState state, Fault fault, LeaderView seen, Set<Integer> members, Set<Integer> silent) {
-    if ((fault != Fault.NONE && seen.leaseNanos() == 0 || silent.size() > members.size() / 2) && !state.orders().paused()) {
+  void checkConnection(FailoverState state, Set<Integer> members, Set<Integer> silent) {
+    if (silent.size() > members.size() / 2 && !state.orders().paused()) {
       server.giveUpLease(clock.nanos());
     }
   }

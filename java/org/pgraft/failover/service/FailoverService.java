@@ -284,7 +284,7 @@ public final class FailoverService {
       primary.prepare(current, self.node(), group.members());
     }
     if (own.leads(current.epoch()) && current.primary() == self.node()) {
-      primary.checkConnection(current, own.serving().fault(), seen, group.members(), group.silent());
+      primary.checkConnection(current, group.members(), group.silent());
       primary.next(state, own, seen, group.members()).filter(this::propose).ifPresent(primary::proposed);
     }
   }
@@ -346,7 +346,11 @@ public final class FailoverService {
       }
       // Otherwise a later start would replace the data of the primary.
       case PROMOTE -> rebuild.cancel() && restores.preparePromotion() ? Action.PROMOTE : Action.NONE;
-      case DEMOTE -> Action.RESTART;
+      case DEMOTE -> {
+        // A server that hangs does not restart, and its sessions would wait for the lease in vain.
+        server.giveUpLease(clock.nanos());
+        yield Action.RESTART;
+      }
       // The restart that ends a switchover would never begin.
       case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
       case REWIND -> restartInTurn(rebuild.rewind(source, own.end(), current)) ? Action.RESTART : Action.FENCE;

@@ -9,7 +9,8 @@ import org.pgraft.failover.ServerReport.Fault;
 
 /** When a server counts as one that clients cannot use. Times are in milliseconds. */
 final class ClientProbeTest {
-  private static final long LIMIT = 7000;
+  private static final long LIMIT = 5000;
+  private static final long PAUSE = 2000;
 
   private final ClientProbe probe = new ClientProbe();
   private long now = 1_000_000;
@@ -31,11 +32,17 @@ final class ClientProbeTest {
   }
 
   @Test
-  void when_aStepDoesNotEnd_then_itIsTheFaultUntilAllHaveSucceeded() {
+  void when_aStepDoesNotEnd_then_itIsTheFaultUntilItMakesProgress() {
     check(1, Fault.CONNECTIONS);
     assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.WAL));
     assertEquals(Fault.WAL, check(1, Fault.WAL));
     assertEquals(Fault.NONE, check(2, Fault.CONNECTIONS));
+  }
+
+  @Test
+  void when_theProbePausesBetweenTwoAttempts_then_thatTimeDoesNotCount() {
+    check(1, Fault.CONNECTIONS);
+    assertEquals(PAUSE + LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.CONNECTIONS));
   }
 
   @Test

@@ -207,15 +207,32 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_clientsCannotUseThePrimary_then_itLosesItsLeaseOnlyIfAnotherServerCanTakeOver() {
+  void when_clientsCannotUseThePrimary_then_itLosesItsLeaseOnlyWithAnElection() {
     fault = Fault.CONNECTIONS;
-    assertEquals(LEASE, reportPrimary(), "the standbys do not respond");
+    assertEquals(LEASE, reportPrimary());
+    assertEquals(Optional.empty(), next(), "the standbys do not respond");
     receiving = true;
-    passUntilChange(2 * STEP);
+    report(2, Role.STANDBY, LEASE);
+    report(3, Role.STANDBY, LEASE);
+    assertEquals(LEASE, reportPrimary(), "it can still recover and stay");
 
+    final FailoverState election = next().orElseThrow();
+    assertEquals(Optional.of(Reason.UNUSABLE), election.electing());
     assertEquals(0, reportPrimary());
-    assertEquals(EXPIRY - STEP, passUntilChange(2 * EXPIRY), "nobody waits for the engine of the primary");
-    assertEquals(Optional.of(Reason.UNUSABLE), next().flatMap(FailoverState::electing));
+    state = election;
+    receiving = false;
+    assertEquals(EXPIRY + STEP, passUntilChange(2 * EXPIRY), "nobody is promoted before the lease has expired");
+  }
+
+  @Test
+  void when_thePrimaryRecoversBeforeAnElection_then_itHasNeverLostItsLease() {
+    reportPrimary();
+    passUntilChange(2 * STEP);
+    fault = Fault.LOG;
+    assertEquals(LEASE, reportPrimary());
+    fault = Fault.NONE;
+    assertEquals(LEASE, reportPrimary());
+    assertEquals(Optional.empty(), next());
   }
 
   /** The state after an election by a leader whose clock has shown this time. */
@@ -232,14 +249,17 @@ final class FailoverLeaderTest {
     fault = Fault.CONNECTIONS;
     state = elected(3, Reason.LOST, Long.MAX_VALUE);
     passUntilChange(2 * STEP);
-    assertEquals(0, reportPrimary(), "elected long ago");
+    reportPrimary();
+    assertEquals(Optional.of(Reason.UNUSABLE), next().flatMap(FailoverState::electing), "elected long ago");
 
     state = elected(4, Reason.UNUSABLE, 0);
     passUntilChange(2 * STEP);
-    assertEquals(LEASE, reportPrimary(), "the last replacement did not help");
+    assertEquals(LEASE, reportPrimary());
+    assertEquals(Optional.empty(), next(), "the last replacement did not help");
     now += UNUSABLE;
+    reportPrimary();
     passUntilChange(2 * STEP);
-    assertEquals(0, reportPrimary());
+    assertEquals(Optional.of(Reason.UNUSABLE), next().flatMap(FailoverState::electing));
   }
 
   @Test

@@ -26,7 +26,6 @@ import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.ServerReport;
-import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Member;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
@@ -234,13 +233,6 @@ final class FailoverPrimaryTest {
 
   /** Returns whether sessions wait for the renewal of the lease. */
   private static boolean waits(Set<Integer> members, Set<Integer> silent, boolean paused) {
-    return waits(Fault.NONE, 0, members, silent, paused);
-  }
-
-  /** As above, with a fault of the server, and the lease that the last answer of the leader has granted. */
-  private static boolean waits(Fault fault, long leaseNanos, Set<Integer> members, Set<Integer> silent, boolean paused) {
-    final LeaderView seen = new LeaderView(leaseNanos, 5, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(),
-        FlushedWal.NONE);
     final Set<String> calls = new HashSet<>();
     final PostgresServer server =
         Fake.of(
@@ -253,7 +245,7 @@ final class FailoverPrimaryTest {
         new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
     new FailoverPrimary(settings, server, new Rules(), Integer::toString, () -> 0)
         .checkConnection(
-            STATE.withOrders(Orders.NONE.withMode(paused ? Mode.PAUSED : Mode.ACTIVE)), fault, seen, members, silent);
+            STATE.withOrders(Orders.NONE.withMode(paused ? Mode.PAUSED : Mode.ACTIVE)), members, silent);
     return !calls.contains("giveUpLease");
   }
 
@@ -264,15 +256,6 @@ final class FailoverPrimaryTest {
     assertTrue(waits(Set.of(1, 2, 3), Set.of(2), false), "only the leader has failed");
     assertTrue(waits(Set.of(1, 2), Set.of(2), false), "one of two members cannot elect a leader");
     assertTrue(waits(Set.of(1, 2, 3, 4), Set.of(3, 4), false), "neither half can elect a leader");
-  }
-
-  @Test
-  void when_thePrimaryHasAFault_then_sessionsWaitUnlessTheLeaderHasGrantedNoLease() {
-    final Set<Integer> all = Set.of(1, 2, 3);
-    assertTrue(waits(Fault.SPACE, 1, all, Set.of(), false), "the renewal is only late");
-    assertFalse(waits(Fault.SPACE, 0, all, Set.of(), false));
-    assertTrue(waits(Fault.SPACE, 0, all, Set.of(), true), "failover is paused");
-    assertFalse(waits(Fault.SPACE, 1, all, Set.of(2, 3), false), "the others can replace the primary");
   }
 
   @Test
