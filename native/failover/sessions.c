@@ -79,6 +79,14 @@ static bool calls_others = false;
 
 /* ---------- login ---------- */
 
+/* As SET.  SetConfigOption() would ask for the user of the session, which is not known before the login is complete. */
+static void
+set_at_login(const char *name, const char *value)
+{
+	(void) set_config_option_ext(name, value, PGC_SUSET, PGC_S_SESSION, BOOTSTRAP_SUPERUSERID,
+								 GUC_ACTION_SET, true, 0, false);
+}
+
 /* Superusers, and roles for monitoring. */
 static bool
 is_operator(const char *name)
@@ -119,7 +127,7 @@ client_authentication(Port *port, int status)
 		/* A member copies its data also before clients are admitted, because they can wait for it. */
 		if (!standby && strcmp(port->application_name, "pgraft copy") == 0)
 		{
-			SetConfigOption("pgraft.fence_reads", "off", PGC_SUSET, PGC_S_SESSION);
+			set_at_login("pgraft.fence_reads", "off");
 			return;
 		}
 	}
@@ -131,7 +139,7 @@ client_authentication(Port *port, int status)
 		pgraft_fence_refuse(status == STATUS_OK);
 	if (standby)
 		return;
-	SetConfigOption(READ_ONLY_SETTING, "on", PGC_USERSET, PGC_S_SESSION);
+	set_at_login(READ_ONLY_SETTING, "on");
 	admitted_read_only = true;
 }
 
