@@ -241,6 +241,7 @@ pgraft_commits_user_data(void)
 void
 pgraft_commit_begin(void)
 {
+	Assert(!committing && own_synchronous_commit < 0);
 	for (;;)
 	{
 		pgraft_fence_pass();
@@ -291,9 +292,11 @@ pgraft_commit_end(bool committed)
 	restore_synchronous_commit();
 	if (!committing)
 		return;
+	Assert(pgraft_commits_user_data());
 	acknowledge = !committed || may_acknowledge();
 	committing = false;
 	restore_signal_handlers();
+	Assert(pg_atomic_read_u32(&pgraft_failover()->committing) > 0);
 	pg_atomic_fetch_sub_u32(&pgraft_failover()->committing, 1);
 	if (terminate_later || !acknowledge)
 		disconnect_client();

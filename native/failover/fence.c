@@ -162,6 +162,8 @@ pgraft_fence_refuse(bool authenticated)
 void
 pgraft_fence_pass(void)
 {
+	/* The wait has no limit in background workers, and can end with an error. */
+	Assert(CritSectionCount == 0);
 	while (MyProcPort == NULL)
 	{
 		if (pgraft_fence_admits())

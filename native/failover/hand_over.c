@@ -210,6 +210,7 @@ pgraft_hand_over(void)
 			begin(ANSWERS, ANSWERS_LIMIT_NS);
 			/* FALLTHROUGH */
 		case ANSWERS:
+			Assert(failover->closing != 0);
 			if (pgraft_sessions_are_answering(commits_ended))
 			{
 				if (pgraft_boottime() <= step_ends)

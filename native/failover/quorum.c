@@ -170,6 +170,7 @@ pgraft_quorum_check(void)
 
 	if (generation == 0 || failover->quorum_applied == generation)
 		return;
+	Assert(failover->quorum_applied < generation);
 	/* While a server is being promoted, no process counts yet.  Those that start later have the quorum of the postmaster. */
 	if (RecoveryInProgress() && PGRAFT_READ(failover->postmaster_generation) == generation)
 		return;

@@ -216,7 +216,11 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	}
 	if (failed && timeline == 0)
 		timeline = pgraft_recovery_timeline();
-	failover->report_sequence++;
+	/* A primary becomes a standby only by a restart, and keeps its timeline until then. */
+	Assert(failover->role != PGRAFT_SERVER_PRIMARY ||
+		   (!standby && failover->timeline == timeline && (XLogRecPtr) failover->wal_end <= end));
+	/* It is already odd if the last worker has crashed here. */
+	failover->report_sequence |= 1;
 	pg_write_barrier();
 	if (!standby && failover->role != PGRAFT_SERVER_PRIMARY)
 		failover->first_record = (int64) GetFlushRecPtr(NULL);
@@ -235,6 +239,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	pgraft_delay_report();
 	failover->standbys_count = pgraft_slots_report(failover->standbys);
 	pg_write_barrier();
+	Assert(failover->report_sequence % 2 == 1);
 	failover->report_sequence++;
 }
 

@@ -293,6 +293,7 @@ pgraft_slots_report(PgraftStandby *standbys)
 	const PgraftFailover *failover = pgraft_failover();
 	int			count = 0;
 
+	Assert(failover->peers_count <= PGRAFT_STANDBYS_MAX);
 	for (int i = 0; i < failover->peers_count; i++)
 	{
 		pid_t		sender = user_of(failover->peers[i].slot);

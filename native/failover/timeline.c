@@ -57,6 +57,7 @@ pgraft_timeline_reserve(int64 epoch)
 	XLogRecPtr	end = GetXLogReplayRecPtr(&replayed);
 	List	   *history = readTimeLineHistory(replayed);
 
+	Assert(epoch > replayed && epoch <= PG_UINT32_MAX);
 	/* PostgreSQL would choose a later number, which another server can use, too. */
 	if (existsTimeLineHistory((TimeLineID) epoch))
 		ereport(ERROR,

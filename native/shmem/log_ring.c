@@ -39,6 +39,7 @@ static int	dropped = 0;
 static void
 copy_in(const void *from, int len)
 {
+	Assert(write_pos - read_pos + len <= RING_BYTES);
 	for (int i = 0; i < len; i++)
 		ring[write_pos++ % RING_BYTES] = ((const char *) from)[i];
 }
@@ -46,6 +47,7 @@ copy_in(const void *from, int len)
 static void
 copy_out(void *to, int len)
 {
+	Assert(len >= 0 && len < MESSAGE_MAX && (uint32) len <= write_pos - read_pos);
 	for (int i = 0; i < len; i++)
 		((char *) to)[i] = ring[read_pos++ % RING_BYTES];
 }

@@ -145,6 +145,8 @@ pgraft_shared_install_hooks(void)
 static char *
 part_at(uint64 offset)
 {
+	Assert(pgraft_shared != NULL && pgraft_shared->magic == PGRAFT_SHARED_MAGIC);
+	Assert(offset <= pgraft_shared->total);
 	return (char *) pgraft_shared + offset;
 }
 
@@ -157,18 +159,21 @@ pgraft_status(void)
 PgraftMember *
 pgraft_member(int number)
 {
+	Assert(number >= 0 && number < PGRAFT_MEMBERS_MAX);
 	return (PgraftMember *) part_at(pgraft_shared->off_members) + number;
 }
 
 PgraftSlot *
 pgraft_slot(uint32 number)
 {
+	Assert(number < pgraft_shared->nslots);
 	return (PgraftSlot *) part_at(pgraft_shared->off_slots) + number;
 }
 
 char *
 pgraft_large(int number)
 {
+	Assert(number >= 0 && number < (int) pgraft_shared->nlarge);
 	return part_at(pgraft_shared->off_large + (uint64) number * PGRAFT_LARGE_SIZE);
 }
 
@@ -295,6 +300,7 @@ pgraft_large_claim(int number, PgraftSlot *slot)
 	uint32		slot_number = (uint32) (slot - pgraft_slot(0));
 	uint32		generation = PGRAFT_SLOT_GENERATION(pg_atomic_read_u64(&slot->word));
 
+	Assert(slot_number < pgraft_shared->nslots);
 	if (current != 0)
 	{
 		PgraftSlot *owning_slot = pgraft_slot((uint32) current - 1);

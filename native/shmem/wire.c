@@ -34,6 +34,7 @@ pgraft_wire_begin(StringInfo request, PgraftOp op)
 void
 pgraft_wire_put_bytes(StringInfo request, PgraftBytes bytes)
 {
+	Assert(bytes.len == 0 || (bytes.len > 0 && bytes.data != NULL));
 	pq_sendint32(request, (uint32) bytes.len);
 	appendBinaryStringInfo(request, bytes.data, bytes.len);
 }

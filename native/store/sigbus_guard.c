@@ -151,6 +151,8 @@ pgraft_guarded(PgraftGuarded body, void *argument, int *result,
 	int64		now = pgraft_boottime();
 	volatile bool finished = false;
 
+	/* There is only one place to jump to. */
+	Assert(!guard_armed);
 	if (now - checked_ns >= CHECK_INTERVAL_NS)
 	{
 		checked_ns = now;

@@ -24,6 +24,7 @@
 #include <jni.h>
 #include <malloc.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include "guc.h"
 #include "shmem/log_ring.h"
@@ -71,6 +72,9 @@ enter_jvm(sigset_t *before)
 	static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
 	sigset_t	block;
 
+	/* Java can take long, or crash.  Each lightweight lock would hold off interrupts. */
+	Assert(InterruptHoldoffCount == 0 && CritSectionCount == 0);
+	Assert(gettid() == MyProcPid);
 	sigfillset(&block);
 	for (int i = 0; i < (int) lengthof(own); i++)
 		sigdelset(&block, own[i]);
