@@ -25,6 +25,7 @@ TARGET := target/pg$(or $(PG_MAJOR),none)
 SOURCES := pom.xml $(shell find native java -type f 2>/dev/null)
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never \
 	-Dpgraft.build.directory=$(CURDIR)/$(TARGET) \
+	$(if $(SANITIZE),-Dpgraft.sanitize=-fsanitize=$(SANITIZE)) \
 	-Dpgraft.libjvm=$(LIBJVM) $(if $(LIBLMDB),-Dpgraft.liblmdb=$(LIBLMDB))
 PGXS_MAKE = $(MAKE) --no-print-directory -f native/pgxs.mk srcdir=. PG_CONFIG=$(PG_CONFIG) TARGET=$(TARGET)
 
@@ -33,17 +34,17 @@ export PG_CONFIG
 export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
-.PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress it guard long chaos mutations bench \
+.PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress it guard long chaos assertions mutations bench \
 	panels check site demo demo-picture deb sbom dist matrix lint clean help FORCE require-server require-jdk
 
 ##@ Build and install
 
 all: $(TARGET)/pgraft.so ## build the extension and the engine (default)
 
-# Rebuild everything if the server, the JDK or libjvm has changed.
+# Rebuild everything if the server, the JDK, libjvm or the sanitizers have changed.
 $(TARGET)/configured: FORCE | require-server require-jdk
 	@mkdir -p $(TARGET)
-	@current='$(PG_VERSION) $(PG_INCLUDE) $(JAVA_HOME) $(LIBJVM)'; \
+	@current='$(PG_VERSION) $(PG_INCLUDE) $(JAVA_HOME) $(LIBJVM) $(SANITIZE)'; \
 	if [ "$$(cat $@ 2>/dev/null)" != "$$current" ]; then \
 		rm -rf $(TARGET)/nar $(TARGET)/classes $(TARGET)/jni $(TARGET)/maven-status; \
 		printf '%s\n' "$$current" > $@; \
@@ -139,6 +140,10 @@ chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,
 		-Dpgraft.chaos.seconds=$(or $(SECONDS),600) -Dpgraft.chaos.nodes=$(or $(NODES),3) \
 		$(if $(SEED),-Dpgraft.chaos.seed=$(SEED)) $(if $(FAULTS),-Dpgraft.chaos.faults=$(FAULTS)) \
 		$(if $(RECOVERY),-Dpgraft.chaos.recovery=$(RECOVERY))
+
+# Options: PARTS=regress,it,chaos TEST=Name FORKS=2 CHAOS_SECONDS=180 ASSERTING_PG_CONFIG=/path/to/pg_config
+assertions: ## run regress, it and chaos on PostgreSQL with assertions, with sanitizers (TEST=Name)
+	@scripts/assertions
 
 mutations: all ## check that the fault tests detect known bugs (MUTATION=name, see tests/mutations)
 	@rm -rf $(TARGET)/mutations

@@ -30,6 +30,8 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
+    <!-- an option for the C compiler and the linker, which "make assertions" changes -->
+    <pgraft.sanitize>-fno-sanitize=all</pgraft.sanitize>
 
     <!-- what the engine runs on -->
     <ratis.version>3.3.0</ratis.version>
@@ -387,6 +389,7 @@
                   <option>-std=gnu11</option>
                   <option>-O2</option>
                   <option>-g</option>
+                  <option>${pgraft.sanitize}</option>
                   <option>-fPIC</option>
                   <option>-fvisibility=hidden</option>
                   <!-- PostgreSQL 15 leaves it empty; later versions define the same -->
@@ -405,6 +408,9 @@
                 </options>
               </c>
               <linker>
+                <options>
+                  <option>${pgraft.sanitize}</option>
+                </options>
                 <sysLibs>
                   <sysLib>
                     <name>lmdb</name>

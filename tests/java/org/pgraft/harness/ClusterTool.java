@@ -40,6 +40,9 @@ public record ClusterTool(List<String> options) {
   }
 
   public Output run(String... arguments) {
+    if (options.contains("--dir") && Arrays.asList(arguments).contains("destroy")) {
+      KeptLogs.keep(Path.of(options.get(options.indexOf("--dir") + 1)));
+    }
     List<String> command = new ArrayList<>(List.of(SCRIPT.toString()));
     command.addAll(options);
     command.addAll(Arrays.asList(arguments));

@@ -69,6 +69,7 @@ final class ProcessBackend implements Backend {
   public void close() {
     stopServers(directory);
     network.close();
+    KeptLogs.keep(directory);
     delete(directory);
   }
 
