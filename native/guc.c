@@ -210,7 +210,7 @@ define_times(void)
 	define_number("pgraft.heartbeat_interval", "Interval at which the leader sends heartbeats, which renew its lease.",
 				  "The leader sends at least three per lease, and four per pgraft.election_timeout.",
 				  NULL, 100, 10, 10000, PGC_SIGHUP, GUC_UNIT_MS);
-	define_number("pgraft.fsync_timeout", "A leader gives up leadership if writing its log to disk takes longer.", NULL,
+	define_number("pgraft.fsync_timeout", "A leader hands over to a faster member if an fsync takes longer.", NULL,
 				  NULL, 1000, 10, 60000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_number("pgraft.hang_timeout", "The worker restarts if its engine hangs for longer.", NULL,
 				  &pgraft_hang_timeout, 10000, 1000, 600000, PGC_SIGHUP, GUC_UNIT_MS);

@@ -125,7 +125,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} is slow'
-          description: A leader whose fsync takes longer than pgraft.fsync_timeout gives up leadership.
+          description: A leader whose fsync takes longer than pgraft.fsync_timeout hands over to a faster member.
       - alert: PgraftWorkerPauses
         expr: sum by (job, instance) (increase(pgraft_round_delay_seconds_count[10m])) - sum by (job, instance) (increase(pgraft_round_delay_seconds_bucket{le="0.25"}[10m])) > 3
         labels: {severity: warning}

@@ -7,7 +7,7 @@
  *
  *	  ERROR CALLS BYTES PATH
  *
- *	  ERROR		ENOSPC, EIO, EROFS, KILL or STALL
+ *	  ERROR		ENOSPC, EIO, EROFS, KILL, STALL or SLOW
  *	  CALLS		any of w (write), t (truncate and allocate), s (fsync),
  *				c (create a file or directory), r (rename), o (open for writing)
  *	  BYTES		bytes that can still be written before calls fail; the last
@@ -18,6 +18,8 @@
  * call, and the fault ends.
  *
  * With STALL, calls wait until the fault ends.
+ *
+ * With SLOW, BYTES is the time in milliseconds that each call takes.
  *
  * Each failed call adds a line to POWERCUT_FAULT.hits. After a failed fsync,
  * the file is never synced again. Linux behaves the same way: it discards the
@@ -38,6 +40,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 /* The active fault, and how much of its BYTES is used. */
@@ -78,6 +81,17 @@ stall(const char *control, char call, const char *path)
 		usleep(10000);
 }
 
+/* As with a real disk, a signal does not shorten the wait. */
+static void
+delay(const char *control, char call, const char *path, long millis)
+{
+	struct timespec left = {millis / 1000, millis % 1000 * 1000000};
+
+	log_failure(control, call, path);
+	while (nanosleep(&left, &left) != 0 && errno == EINTR)
+		continue;
+}
+
 ssize_t
 allowed(char call, const char *path, ssize_t bytes)
 {
@@ -103,6 +117,8 @@ allowed(char call, const char *path, ssize_t bytes)
 	fclose(file);
 	if (matches && strcmp(error, "STALL") == 0)
 		stall(control, call, path);
+	else if (matches && strcmp(error, "SLOW") == 0)
+		delay(control, call, path, after);
 	else if (matches)
 	{
 		pthread_mutex_lock(&faults);

@@ -59,6 +59,9 @@ public final class PeerMessageDecoder implements PeerService.Handler {
      * @param announced the members, if a leader tells them
      */
     Answer members(Map<Integer, String> announced);
+
+    /** Called when a node reports that its disk is slow. Only a node that participates needs to know. */
+    default void slowDisk(int from) {}
   }
 
   private final UUID cluster;
@@ -107,6 +110,10 @@ public final class PeerMessageDecoder implements PeerService.Handler {
       case FORWARD -> receiver.forwarded(message.from(), body);
       case EXECUTE -> receiver.execute(message.from(), body);
       case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
+      case SLOW_DISK -> {
+        receiver.slowDisk(message.from());
+        yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));
+      }
     };
   }
 }

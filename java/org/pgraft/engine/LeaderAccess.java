@@ -26,7 +26,7 @@ import org.pgraft.store.Store;
  * The leader lease, and the proposals of this node to the node that holds it.
  *
  * @param voter confirms the leases of other nodes
- * @param stall detects that the log is not flushed, which costs the leader its lease
+ * @param stall detects that the disk of the leader is slow, or hangs
  * @param internal proposes entries of the engine
  * @param log the log of the node with the lease
  * @param queue proposes the writes of sessions
@@ -59,7 +59,7 @@ record LeaderAccess(
             parts.latencies());
     final InternalProposals internal = new InternalProposals(batches, raft, threads.routing());
     final LeaseVoter voter = new LeaseVoter(clock);
-    final LogStall stall = new LogStall(settings.fsyncTimeoutMillis());
+    final LogStall stall = new LogStall(settings.fsyncTimeoutMillis(), settings.hangTimeoutMillis());
     final RaftLeaseQuorum quorum =
         new RaftLeaseQuorum(
             self, cluster, raft, parts.network().clients(), store, internal::appendAsLeader, stall, clock, peerStatus,

@@ -22,6 +22,7 @@ import org.pgraft.failover.service.NodeNames;
 import org.pgraft.failover.service.RestoreWatch;
 import org.pgraft.peer.ConnectionFailure;
 import org.pgraft.peer.KnownPeers;
+import org.pgraft.peer.SlowDisks;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.store.Store;
 
@@ -46,6 +47,7 @@ record LocalFailover(
       Supplier<Optional<Store>> store,
       LeaderAccess access,
       KnownPeers knownPeers,
+      SlowDisks slowDisks,
       MemberView members,
       Leader leader,
       IntConsumer transferLeadership)
@@ -69,7 +71,7 @@ record LocalFailover(
             restores,
             store,
             access.lease(),
-            new Group(raft, access, knownPeers, members, leader),
+            new Group(raft, access, knownPeers, slowDisks, members, leader),
             transferLeadership,
             parts.host().clock(),
             settings.leaseMillis(),
@@ -78,7 +80,9 @@ record LocalFailover(
     return new LocalFailover(service, names, rebuild, archive, restores);
   }
 
-  private record Group(RaftGroup raft, LeaderAccess access, KnownPeers knownPeers, MemberView memberView, Leader leaderNode)
+  private record Group(
+      RaftGroup raft, LeaderAccess access, KnownPeers knownPeers, SlowDisks disks, MemberView memberView,
+      Leader leaderNode)
       implements ClusterAccess {
     @Override
     public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
@@ -117,6 +121,11 @@ record LocalFailover(
     @Override
     public Set<Integer> silent() {
       return knownPeers.silent();
+    }
+
+    @Override
+    public Set<Integer> slowDisks() {
+      return disks.nodes();
     }
 
     @Override

@@ -28,6 +28,7 @@ import org.pgraft.membership.MemberRegistration;
 import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.PeerMessage.Answer;
 import org.pgraft.peer.PeerMessage.Verdict;
+import org.pgraft.peer.SlowDisks;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.store.MemberRecord;
 import org.slf4j.Logger;
@@ -53,6 +54,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
   private final RaftGroup raft;
   private final CurrentStore store;
   private final KnownPeers knownPeers;
+  private final SlowDisks slowDisks;
   private final LeaderAccess access;
   private final LeaderRequestHandler leaderRequests;
   private final MemberRegistration memberRegistration;
@@ -65,6 +67,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
       RaftGroup raft,
       CurrentStore store,
       KnownPeers knownPeers,
+      SlowDisks slowDisks,
       LeaderAccess access,
       LeaderRequestHandler leaderRequests,
       MemberRegistration memberRegistration) {
@@ -77,6 +80,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     this.raft = raft;
     this.store = store;
     this.knownPeers = knownPeers;
+    this.slowDisks = slowDisks;
     this.access = access;
     this.leaderRequests = leaderRequests;
     this.memberRegistration = memberRegistration;
@@ -201,6 +205,11 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
   @Override
   public Answer members(Map<Integer, String> announced) {
     return new Answer(Verdict.ANSWERED, KnownPeers.encode(raft.members().keySet()));
+  }
+
+  @Override
+  public void slowDisk(int from) {
+    slowDisks.reported(from);
   }
 
   /** Rejects removed nodes, which may not know yet that they were removed. */

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import org.pgraft.command.Responses;
 import org.pgraft.common.BootClock;
 import org.pgraft.membership.MemberRegistration;
+import org.pgraft.peer.SlowDisks;
 import org.pgraft.raft.RaftHealth;
 import org.pgraft.store.Store;
 import org.slf4j.Logger;
@@ -18,6 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tasks that a running engine repeats. They compact the store, detect a copied data directory, compare the term on disk with
  * the one in memory, clear stale readers, remove incomplete snapshot transfers, and show a rebuilt store to sessions.
+ * They also report a slow disk.
  *
  * <p>Runs on the engine's thread for slow work.
  */
@@ -33,6 +35,7 @@ final class PeriodicTasks {
   private final AutoCompactor autoCompactor;
   private final MemberRegistration memberRegistration;
   private final RaftHealth health;
+  private final SlowDisks slowDisks;
   private final ReadBarrier barrier;
   private final BootClock clock;
   private final ScheduledExecutorService slow;
@@ -49,6 +52,7 @@ final class PeriodicTasks {
       AutoCompactor autoCompactor,
       MemberRegistration memberRegistration,
       RaftHealth health,
+      SlowDisks slowDisks,
       ReadBarrier barrier,
       BootClock clock,
       ScheduledExecutorService slow,
@@ -59,6 +63,7 @@ final class PeriodicTasks {
     this.autoCompactor = autoCompactor;
     this.memberRegistration = memberRegistration;
     this.health = health;
+    this.slowDisks = slowDisks;
     this.barrier = barrier;
     this.clock = clock;
     this.slow = slow;
@@ -81,6 +86,7 @@ final class PeriodicTasks {
   private void check() {
     checkStore();
     health.termFailure().filter(found -> running.getAsBoolean()).ifPresent(failed);
+    slowDisks.check();
   }
 
   private void checkStore() {

@@ -20,6 +20,7 @@ import org.pgraft.common.DataDirectory;
 import org.pgraft.config.HostPort;
 import org.pgraft.config.Settings;
 import org.pgraft.disk.DirectorySync;
+import org.pgraft.disk.DiskSpeed;
 import org.pgraft.failover.FailoverOverview;
 import org.pgraft.failover.ServerHealth;
 import org.pgraft.lease.LeaderEvents;
@@ -33,12 +34,15 @@ import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.PeerClients;
 import org.pgraft.peer.PeerStatusTable;
 import org.pgraft.peer.PortProbe;
+import org.pgraft.peer.SlowDisks;
 import org.pgraft.proposal.LeaderClient;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.raft.ratis.RatisServer;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.files.StoreDirectory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This node's replica of the Raft group: log, store, leader lease, and request handling. An {@link Engine} creates it once,
@@ -52,6 +56,7 @@ import org.pgraft.store.files.StoreDirectory;
  * not block. The class has no locks.
  */
 final class Replica {
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
   private static final long TRANSFER_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
   /**
@@ -84,6 +89,8 @@ final class Replica {
   private final RatisServer server;
   private final RaftGroup raft;
   private final KnownPeers knownPeers;
+  private final DiskSpeed disk;
+  private final SlowDisks slowDisks;
   private final LeaderAccess access;
   private final Membership membership;
   private final MemberRegistration memberRegistration;
@@ -118,17 +125,19 @@ final class Replica {
               host.storeChanged().run();
               host.wakeWorker().run();
             });
+    disk = new DiskSpeed(settings.fsyncTimeoutMillis());
     server =
         new RatisServer(
             new RatisServer.Parts(
                 settings, parts.files(), new StoreDirectory(parts.files().store(), parts.limits()), parts.run().storage(), applied,
                 parts.network().credentials().clientContext(), clock, parts.latencies(), host.eventSink(), parts.sync(),
-                threads.routing(), threads.slow()));
+                disk, threads.routing(), threads.slow()));
     raft = server.group();
 
     // the other members, and the leader
     final PeerStatusTable peerStatus = new PeerStatusTable();
     knownPeers = new KnownPeers(self, cluster, raft::members, clients, clock, this::reconnectForVotes);
+    slowDisks = new SlowDisks(self, cluster, disk, parts.files().root(), raft::members, clients, clock);
     final MemberView members =
         new MemberView(self, raft, store::get, applied, peerStatus, clock, settings.electionTimeoutMillis());
     access = LeaderAccess.create(parts, raft, store::get, applied, peerStatus);
@@ -146,6 +155,7 @@ final class Replica {
             access::propose,
             new LeadershipTransfer(self, raft, access.lease(), members::asLeader, transferTimeoutNanos()),
             clock);
+    access.stall().onSlowDisk(node -> threads.routing().execute(() -> leaveSlowDisk(node)));
     memberRegistration =
         new MemberRegistration(
             self, parts.run().identity(), parts.run().previous(), parts.run().number(), settings, access.internal(), access.log(),
@@ -154,8 +164,7 @@ final class Replica {
     // failover, and what only the leader does
     failover =
         LocalFailover.create(
-            parts, raft, store::get, access, knownPeers, members, this::askLeader,
-            node -> membership.transferLeadership(node, transferTimeoutNanos()));
+            parts, raft, store::get, access, knownPeers, slowDisks, members, this::askLeader, this::transferIfLeader);
     final Lessor lessor =
         new Lessor(
             store::get, () -> access.lease().heldTerm(clock.nanos()), access.internal()::appendAsLeader, clock, threads.routing());
@@ -176,7 +185,7 @@ final class Replica {
             parts, raft, store, applied, access, leaderClient, operators, memberRegistration, waiter, barrier);
     peerRequests =
         new PeerRequestHandler(
-            parts, raft, store, knownPeers, access, leaderRequests, memberRegistration);
+            parts, raft, store, knownPeers, slowDisks, access, leaderRequests, memberRegistration);
     leaders = new LeaderEvents(host.eventSink());
     reporter =
         new StatusReporter(
@@ -191,6 +200,18 @@ final class Replica {
   /** The leader can be this node. Then its own failover answers, so the two refer to each other. */
   private CompletableFuture<ByteBuffer> askLeader(Request request, long timeoutNanos) {
     return leaderClient.execute(request.encode(), parts.host().clock().nanos() + timeoutNanos, LeaderClient.Policy.read());
+  }
+
+  private void leaveSlowDisk(int node) {
+    LOG.warn("transferring leadership to node {}, because an fsync takes longer than pgraft.fsync_timeout", node);
+    transferIfLeader(node);
+  }
+
+  /** A leader that has released its lease is already transferring the leadership. */
+  private void transferIfLeader(int node) {
+    if (access.lease().isRenewing()) {
+      membership.transferLeadership(node, transferTimeoutNanos());
+    }
   }
 
   /** Enough for a repeated election. */
@@ -231,8 +252,8 @@ final class Replica {
         .scheduleWithFixedDelay(this::contactWithoutLeader, contactMillis, contactMillis, TimeUnit.MILLISECONDS);
     failover.service().begin(parts.threads().leasing());
     new PeriodicTasks(
-            self, store, autoCompactor, memberRegistration, raft.health(), barrier, parts.host().clock(), parts.threads().slow(),
-            parts.running(), parts.failed())
+            self, store, autoCompactor, memberRegistration, raft.health(), slowDisks, barrier, parts.host().clock(),
+            parts.threads().slow(), parts.running(), parts.failed())
         .begin();
   }
 
@@ -304,7 +325,8 @@ final class Replica {
   /** Applies the settings that can change while the engine runs. */
   void reload(Settings changed) {
     watchdog.setLimit(changed.hangTimeoutMillis());
-    access.stall().setLimit(changed.fsyncTimeoutMillis());
+    access.stall().setLimits(changed.fsyncTimeoutMillis(), changed.hangTimeoutMillis());
+    disk.setTimeout(changed.fsyncTimeoutMillis());
     raft.snapshots().setInterval(changed.snapshotInterval());
     access.lease().setInterval(changed.heartbeatIntervalMillis());
     autoCompactor.setHistory(changed.compactionThreshold(), changed.compactionAgeMillis());

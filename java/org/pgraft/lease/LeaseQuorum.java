@@ -42,6 +42,6 @@ interface LeaseQuorum {
   /** Appends a lease release. Returns true when it is committed and applied on this node. */
   CompletableFuture<Boolean> release(long term);
 
-  /** Whether an fsync of the log has been running for longer than {@code pgraft.fsync_timeout}. */
+  /** Whether the disk of the log hangs, see {@link LogStall}. */
   boolean logIsStalled();
 }

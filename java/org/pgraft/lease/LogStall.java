@@ -1,35 +1,82 @@
 package org.pgraft.lease;
 
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import org.pgraft.raft.Follower;
 import org.pgraft.raft.LogReader;
+import org.pgraft.raft.RaftGroup;
 
 /**
- * Detects a hanging fsync of the log: entries wait to be flushed, and none was flushed within the limit. A leader with a
- * hanging disk still responds from memory, but must not keep its lease.
+ * Watches how long the entries of the leader wait for its disk. No entry is committed before the leader has it on disk.
  *
- * <p>Not thread-safe, except for {@link #setLimit}. Guarded by the lock of the leader lease.
+ * <p>If the disk is slow, and a majority of the members is at least twice as fast, one of them shall become the leader.
+ * Otherwise the leader stays and keeps its lease: another leader would not be faster, and without a lease, no write and
+ * no election of a primary could finish. A leader whose disk hangs still responds from memory, but loses its lease.
+ *
+ * <p>Not thread-safe, except for the setters. Guarded by the lock of the leader lease.
  */
 public final class LogStall {
-  private volatile long limitNanos;
+  private volatile long slowNanos;
+  private volatile long hangNanos;
+  private volatile IntConsumer handOver = node -> {};
   private long flushedSeen = Long.MIN_VALUE;
   private long sinceNanos;
 
-  public LogStall(long limitMillis) {
-    setLimit(limitMillis);
+  /** The followers that had the waiting entry after half of the timeout; null before that. */
+  private List<Follower> faster;
+
+  /** See {@link #setLimits}. */
+  public LogStall(long fsyncTimeoutMillis, long hangTimeoutMillis) {
+    setLimits(fsyncTimeoutMillis, hangTimeoutMillis);
   }
 
-  public void setLimit(long limitMillis) {
-    limitNanos = TimeUnit.MILLISECONDS.toNanos(limitMillis);
+  /** Sets the timeouts. The lease ends after half of the second one, before the engine restarts. */
+  public void setLimits(long fsyncTimeoutMillis, long hangTimeoutMillis) {
+    slowNanos = TimeUnit.MILLISECONDS.toNanos(fsyncTimeoutMillis);
+    hangNanos = Math.max(slowNanos, TimeUnit.MILLISECONDS.toNanos(hangTimeoutMillis) / 2);
   }
 
-  /** Checks the log. Call this regularly. */
-  public boolean stalled(LogReader log, long nowNanos) {
+  /** Sets the receiver of the member that shall become the leader. It must not block. */
+  public void onSlowDisk(IntConsumer receiver) {
+    handOver = receiver;
+  }
+
+  /** Returns whether the disk hangs. Call this regularly. */
+  boolean stalled(RaftGroup raft, LogReader log, long nowNanos) {
     final long flushed = log.flushedIndex();
     if (flushed >= log.lastIndex() || flushed != flushedSeen) {
       flushedSeen = flushed;
       sinceNanos = nowNanos;
+      faster = null;
       return false;
     }
-    return nowNanos - sinceNanos > limitNanos;
+    final long waited = nowNanos - sinceNanos;
+    if (faster == null && waited > slowNanos / 2) {
+      faster = votersAhead(raft, flushed);
+    }
+    if (faster != null && waited > slowNanos) {
+      faster.stream()
+          .max(Comparator.comparingLong(Follower::matchIndex))
+          .ifPresent(next -> handOver.accept(next.member().node()));
+      faster = List.of();
+    }
+    return waited > hangNanos;
+  }
+
+  /** The voters that have more entries on disk than this node; none if they are not a majority. */
+  private static List<Follower> votersAhead(RaftGroup raft, long flushed) {
+    final List<Set<Integer>> configurations = raft.configurations();
+    if (configurations.size() != 1) {
+      return List.of();
+    }
+    final Set<Integer> voters = configurations.get(0);
+    final List<Follower> ahead =
+        raft.followers().stream()
+            .filter(follower -> voters.contains(follower.member().node()) && follower.matchIndex() > flushed)
+            .toList();
+    return ahead.size() > voters.size() / 2 ? ahead : List.of();
   }
 }

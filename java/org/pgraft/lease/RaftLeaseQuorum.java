@@ -194,6 +194,6 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
 
   @Override
   public boolean logIsStalled() {
-    return raft.log().map(log -> stall.stalled(log, clock.nanos())).orElse(true);
+    return raft.log().map(log -> stall.stalled(raft, log, clock.nanos())).orElse(true);
   }
 }

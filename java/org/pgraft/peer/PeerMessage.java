@@ -36,7 +36,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
     /** Sends a read or an administrative request to the leader. */
     EXECUTE(5),
     /** Asks for the list of members. From a leader to a node that does not participate yet, it contains that list. */
-    MEMBERS(6);
+    MEMBERS(6),
+    /** Reports that the disk of the sender is slow. */
+    SLOW_DISK(7);
 
     private final byte code;
 

@@ -34,6 +34,9 @@ public interface ClusterAccess {
   /** Without a leader: the members that have not responded to this node for an election timeout. */
   Set<Integer> silent();
 
+  /** The members whose disks are slow, in ascending order. */
+  Set<Integer> slowDisks();
+
   /** Whether the last request to a member has failed because its machine refuses connections. Usually, its engine has ended. */
   boolean refusesConnections(int node);
 

@@ -42,6 +42,9 @@ final class Explainer {
   private static final Set<Activity> BEFORE_STREAMING =
       Set.of(Activity.AWAITING_FIRST_PRIMARY, Activity.REPLAYING, Activity.STREAMING);
 
+  private static final String SLOW_DISK =
+      "A slow disk delays elections. Check its load and its limits; the server log there shows the time of an fsync.";
+
   private final ServerReport.Member self;
   private final PostgresServer server;
   private final ServerRebuild rebuild;
@@ -101,12 +104,22 @@ final class Explainer {
     }
     final int leader = group.leader();
     final Map<Integer, Obstacle> silent = group.silent().stream().collect(Collectors.toMap(node -> node, group::silence));
-    return NoLeader.explain(leader == self.node() ? 0 : leader, silent, group.members().size(), names);
+    return withSlowDisks(NoLeader.explain(leader == self.node() ? 0 : leader, silent, group.members().size(), names));
+  }
+
+  /** Each step of an election waits for the disks of a majority. */
+  private Obstacle withSlowDisks(Obstacle waiting) {
+    if (waiting.isNone()) {
+      return waiting;
+    }
+    final String slow = group.slowDisks().stream().map(names::apply).collect(Collectors.joining(", "));
+    return slow.isEmpty() ? waiting
+        : new Obstacle(waiting.cause() + "; slow disk on " + slow, (waiting.hint() + " " + SLOW_DISK).strip());
   }
 
   /** Reports to operators who connect to this server what does not work. */
   Found explain(ServerReport own, LeaderView seen) {
-    final Obstacle noPrimary = isLeaderSilent() ? withoutLeader() : seen.obstacle();
+    final Obstacle noPrimary = isLeaderSilent() ? withoutLeader() : withSlowDisks(seen.obstacle());
     final boolean relevant = !own.condition().isNormal() && (noPrimary.isNone() || own.hasOwnObstacle());
     final Obstacle obstacle = relevant ? own.condition().obstacle().of(names.apply(self.node())) : Obstacle.NONE;
     final List<Obstacle> all = new ArrayList<>();

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;
@@ -52,6 +53,12 @@ final class FailoverLeader {
   /** How long the target of a switchover may take until it can be elected. */
   private static final long PREPARATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /**
+   * A server with a slow disk gets this many times as long for its promotion, which takes about 16 fsyncs. To replace
+   * it, the server must restart. That takes much longer, and the cluster can need its vote meanwhile.
+   */
+  private static final int SLOW_PROMOTION_FACTOR = 6;
+
   /** An ordered switchover that takes longer is canceled. The checkpoint before it can take a minute. */
   private static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(90);
 
@@ -77,6 +84,7 @@ final class FailoverLeader {
   private final PrimaryDecision decision;
   private final IntFunction<String> names;
   private final IntPredicate ended;
+  private final Supplier<Set<Integer>> slowDisks;
   private final BootClock clock;
   private final long leaseNanos;
   private final long expiryNanos;
@@ -139,13 +147,16 @@ final class FailoverLeader {
   /**
    * @param names the names of the nodes
    * @param ended whether the engine of a node seems to have ended
+   * @param slowDisks the members whose disks are slow
    * @param requestRound runs {@link #next} soon
    */
   FailoverLeader(
-      PrimaryDecision decision, IntFunction<String> names, IntPredicate ended, BootClock clock, Timeouts timeouts, Runnable requestRound) {
+      PrimaryDecision decision, IntFunction<String> names, IntPredicate ended, Supplier<Set<Integer>> slowDisks,
+      BootClock clock, Timeouts timeouts, Runnable requestRound) {
     this.decision = decision;
     this.names = names;
     this.ended = ended;
+    this.slowDisks = slowDisks;
     this.clock = clock;
     this.leaseNanos = timeouts.leaseNanos();
     this.expiryNanos = (long) (leaseNanos * (1 + CLOCK_RATE_TOLERANCE));
@@ -397,6 +408,11 @@ final class FailoverLeader {
     return fresh;
   }
 
+  private long promotionNanos(FailoverState state) {
+    final int factor = slowDisks.get().contains(state.primary()) ? SLOW_PROMOTION_FACTOR : 1;
+    return TimeUnit.SECONDS.toNanos(factor * state.promotionSeconds());
+  }
+
   private boolean isExpired(FailoverState state, long now) {
     final long silent = now - renewedNanos;
     if (silent <= expiryNanos || silent <= silenceNanos && !hasEnded(state)) {
@@ -407,7 +423,7 @@ final class FailoverLeader {
       final ServerReport primary = fresh.get(state.primary());
       final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
       final long firstReport = waited ? 0 : hasEnded(state) ? FIRST_REPORT_NANOS : firstReportNanos;
-      if (now - epochNanos < (promoting ? TimeUnit.SECONDS.toNanos(state.promotionSeconds()) : firstReport)) {
+      if (now - epochNanos < (promoting ? promotionNanos(state) : firstReport)) {
         return false;
       }
     }

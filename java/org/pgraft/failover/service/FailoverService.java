@@ -159,9 +159,9 @@ public final class FailoverService {
     decision = new ServerDecision(rules);
     primary = new FailoverPrimary(settings, server, rules, names, clock);
     handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere, transferLeadership, clock);
-    placement = new LeaderPlacement(self.node(), transferLeadership);
-    final PrimaryDecision election = new PrimaryDecision(rules, settings.afterShutdown());
-    leader = new FailoverLeader(election, names, group::refusesConnections, clock, timeouts, rounds::request);
+    placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
+    leader = new FailoverLeader(new PrimaryDecision(rules, settings.afterShutdown()), names, group::refusesConnections,
+        group::slowDisks, clock, timeouts, rounds::request);
   }
 
   /** Starts the rounds on a thread. */

@@ -11,6 +11,7 @@ import org.pgraft.failover.PostgresServer.Action;
 /**
  * Decides when the primary of this node may hand over to another server. The engine stops with the server, so another node must
  * lead the Raft group first. Otherwise writers would also wait for the election of a leader.
+ * A switchover waits for that leader until it is canceled. A shutdown cannot be refused, so it waits only briefly.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
@@ -22,7 +23,7 @@ final class HandOver {
 
   private static final long SHUTDOWN_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** How long the server waits for another leader. */
+  /** How long a shutdown waits for another leader. A switchover waits this much longer after each transfer. */
   private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final boolean afterShutdown;
@@ -35,6 +36,7 @@ final class HandOver {
   private int successor;
   private long requestedNanos;
   private long transferNanos;
+  private int transfers;
   private boolean begun;
 
   /**
@@ -58,7 +60,25 @@ final class HandOver {
 
   /** What the primary does after the order of a switchover. */
   Action forSwitchover(FailoverState state) {
-    return mayBegin(state, state.orders().successor(), SWITCHOVER_PATIENCE_NANOS) ? Action.HAND_OVER : Action.NONE;
+    final int wanted = state.orders().successor();
+    if (!mayBegin(state, wanted, SWITCHOVER_PATIENCE_NANOS)) {
+      return Action.NONE;
+    }
+    if (ledElsewhere.getAsBoolean()) {
+      return Action.HAND_OVER;
+    }
+    final long now = clock.nanos();
+    if (now - transferNanos > TRANSFER_NANOS * transfers) {
+      // The successor can be the reason of the failure.
+      transfer(ANY_MEMBER, now);
+    }
+    return Action.NONE;
+  }
+
+  private void transfer(int node, long now) {
+    transferNanos = now;
+    transfers++;
+    transferLeadership.accept(node);
   }
 
   /** What the primary does if somebody stops it. */
@@ -93,7 +113,7 @@ final class HandOver {
       epoch = state.epoch();
       successor = wanted;
       requestedNanos = now;
-      transferNanos = 0;
+      transfers = 0;
     }
     // Otherwise no server can take over before another member, or this one, has returned.
     if (!(othersSuffice.getAsBoolean() && othersCount(state)) && now - requestedNanos < patienceNanos) {
@@ -102,9 +122,8 @@ final class HandOver {
     if (ledElsewhere.getAsBoolean()) {
       return true;
     }
-    if (transferNanos == 0) {
-      transferNanos = now;
-      transferLeadership.accept(wanted);
+    if (transfers == 0) {
+      transfer(wanted, now);
     }
     return now - transferNanos > TRANSFER_NANOS;
   }

@@ -1,11 +1,14 @@
 package org.pgraft.failover.service;
 
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import org.pgraft.failover.FailoverState;
 
 /**
  * Moves the Raft leadership to the node of the primary. There, the leader renews the primary lease without a network round trip.
+ * A node with a slow disk is left out: the transfer would take seconds without a lease, and all writes would be slow.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
@@ -22,15 +25,20 @@ final class LeaderPlacement {
   private static final long INTERRUPTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final int self;
+  private final Supplier<Set<Integer>> slowDisks;
   private final IntConsumer transferLeadership;
   private long transferNanos;
   private long epoch;
   private long servedSinceNanos;
   private long servedNanos;
 
-  /** @param transferLeadership transfers the Raft leadership to a node */
-  LeaderPlacement(int self, IntConsumer transferLeadership) {
+  /**
+   * @param slowDisks the members whose disks are slow
+   * @param transferLeadership transfers the Raft leadership to a node
+   */
+  LeaderPlacement(int self, Supplier<Set<Integer>> slowDisks, IntConsumer transferLeadership) {
     this.self = self;
+    this.slowDisks = slowDisks;
     this.transferLeadership = transferLeadership;
   }
 
@@ -40,7 +48,8 @@ final class LeaderPlacement {
    * @param ledNanos how long this node has been the leader
    */
   void follow(FailoverState state, long ledNanos, long now) {
-    if (epoch != state.epoch() || now - servedNanos > INTERRUPTION_NANOS) {
+    if (epoch != state.epoch() || now - servedNanos > INTERRUPTION_NANOS
+        || slowDisks.get().contains(state.primary())) {
       epoch = state.epoch();
       servedSinceNanos = now;
     }

@@ -102,6 +102,9 @@ public final class RatisProperties {
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, min);
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, max);
+    // By default, a vote request fails after 3 s, however long the candidate would wait for a slow disk.
+    RaftServerConfigKeys.Rpc.setRequestTimeout(
+        properties, TimeDuration.valueOf(GrowingElectionTimeout.MILLIS_MAX, TimeUnit.MILLISECONDS));
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
     // A leader that has lost the majority requests votes after its second election timeout, so that members with a better
     // connection can be elected first.

@@ -35,6 +35,7 @@ import org.pgraft.common.EngineThreads;
 import org.pgraft.common.EventSink;
 import org.pgraft.config.Settings;
 import org.pgraft.disk.DirectorySync;
+import org.pgraft.disk.DiskSpeed;
 import org.pgraft.metrics.Latencies;
 import org.pgraft.peer.MessageCheck;
 import org.pgraft.peer.PeerServerLimits;
@@ -83,6 +84,7 @@ public final class RatisServer implements AutoCloseable {
    * @param applied the last applied entry
    * @param clientTls TLS configuration for connections to other members; empty if they are not encrypted
    * @param sync makes files durable
+   * @param disk receives the durations of fsyncs
    * @param timer runs timeouts, see {@link RatisGroup}
    * @param slow writes snapshots; may be busy for a long time
    */
@@ -97,6 +99,7 @@ public final class RatisServer implements AutoCloseable {
       Latencies latencies,
       EventSink eventSink,
       DirectorySync sync,
+      DiskSpeed disk,
       ScheduledExecutorService timer,
       Executor slow) {}
 
@@ -156,14 +159,14 @@ public final class RatisServer implements AutoCloseable {
   public void start(RaftEvents receiver, Peers peers) throws IOException {
     disableExit();
     events = receiver;
-    final DurableVotes votes = new DurableVotes(parts.sync(), receiver::failed);
+    final DurableVotes votes = new DurableVotes(parts.sync(), parts.disk()::fsynced, receiver::failed);
     final NewMemberVotes newMemberVotes = new NewMemberVotes(this::division);
     final RatisStateMachine stateMachine =
         new RatisStateMachine(
             node, parts.store(), parts.applied(), votes, segments, receiver, snapshots, parts.latencies(), commitNotifier, voterChanges,
             newMemberVotes, this::openLog, System::nanoTime);
     health = new RatisHealth(this, stateMachine, newMemberVotes, new TermCheck(votes, group::currentTerm, parts.files().root()));
-    RaftMetrics.observeFsync(memberId(), parts.latencies()::fsynced);
+    RaftMetrics.observeFsync(memberId(), this::fsynced);
     final RaftProperties properties =
         RatisProperties.of(
             parts.files().raft(), settings.listenHost(), settings.port(), settings.electionTimeoutMillis(), settings.maxLogEntries());
@@ -178,10 +181,20 @@ public final class RatisServer implements AutoCloseable {
             .build();
     server.start();
     PauseMonitor.stop(server);
+    letElectionTimeoutGrow();
     final ElectionTimer elections = new ElectionTimer(this::division, properties, parts.timer());
     elections.start();
     transport.onDisconnect(new LeaderProcess(this::division, elections.silenceMillis(), elections::leaderEnded)::disconnected);
     voterChanges.begun(group.configurations());
+  }
+
+  private void fsynced(long nanos) {
+    parts.latencies().fsynced(nanos);
+    parts.disk().fsynced(nanos);
+  }
+
+  private void letElectionTimeoutGrow() {
+    division().ifPresent(member -> GrowingElectionTimeout.install(member, parts.disk()::lastMillis));
   }
 
   /** Prevents Ratis from ending the process. The host's handler for uncaught exceptions stays in place. */
@@ -239,6 +252,7 @@ public final class RatisServer implements AutoCloseable {
     return server
         .groupManagementAsync(requests.open(RatisPeers.peers(members)))
         .thenAccept(RatisRequests::requireSuccess)
+        .thenRun(this::letElectionTimeoutGrow)
         .thenRun(this::confirmMember)
         .whenComplete(
             (nothing, failure) -> {

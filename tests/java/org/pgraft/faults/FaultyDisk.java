@@ -112,6 +112,11 @@ public final class FaultyDisk {
         """, "sh", fault(), node.data(), Double.toString(length.toMillis() / 1e3)).orFail("stalling the disk");
   }
 
+  /** Lets each fsync of PostgreSQL and pgraft take this long, as on a cloud disk without credits. */
+  public void slowDown(Duration fsync) {
+    inject("SLOW s " + fsync.toMillis() + " " + node.data());
+  }
+
   /** Lets only PostgreSQL wait, in each fsync of its WAL. */
   public void stallWal() {
     inject("STALL s 0 /pg_wal/");

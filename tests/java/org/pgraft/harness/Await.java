@@ -9,6 +9,9 @@ public final class Await {
   /** Long enough for a busy machine with two cores. */
   public static final Duration DEADLINE = Duration.ofSeconds(90);
 
+  /** For a change of the primary on slow disks, which takes about a hundred fsyncs, one after the other. */
+  public static final Duration SLOW_DEADLINE = Duration.ofMinutes(3);
+
   private static final long PAUSE_MILLIS = 50;
 
   private Await() {}
@@ -34,7 +37,13 @@ public final class Await {
    * @throws AssertionError if the probe returns no expected value before the deadline
    */
   public static <T> T value(String what, Callable<T> probe, Predicate<? super T> good) throws InterruptedException {
-    long end = System.nanoTime() + DEADLINE.toNanos();
+    return value(what, DEADLINE, probe, good);
+  }
+
+  /** As above, with another deadline. */
+  public static <T> T value(String what, Duration deadline, Callable<T> probe, Predicate<? super T> good)
+      throws InterruptedException {
+    long end = System.nanoTime() + deadline.toNanos();
     T last = null;
     Exception failure = null;
     do {
@@ -52,6 +61,6 @@ public final class Await {
       Thread.sleep(PAUSE_MILLIS);
     } while (System.nanoTime() < end);
     throw new AssertionError(
-        "timed out after " + DEADLINE.toSeconds() + " s: " + what + "; last value: " + last, failure);
+        "timed out after " + deadline.toSeconds() + " s: " + what + "; last value: " + last, failure);
   }
 }

@@ -131,6 +131,17 @@ public class FailoverCluster {
     return nodes().stream().filter(node -> node.host().clientAddress().equals(address)).findFirst().orElseThrow();
   }
 
+  /** Waits until another server admits clients as the primary, also if disks are slow, and returns it. */
+  public TestNode successorOf(TestNode former) throws InterruptedException {
+    String old = former.host().clientAddress();
+    Await.value("another server is the primary", Await.SLOW_DEADLINE, () -> {
+      try (Session session = connect(5)) {
+        return session.text("SELECT host(inet_server_addr()) || ':' || inet_server_port()");
+      }
+    }, found -> !found.equals(old));
+    return primary();
+  }
+
   /** Waits until there is a primary, and returns all other servers, including those that are not running. */
   public List<TestNode> standbys() throws InterruptedException {
     return cluster.others(primary());

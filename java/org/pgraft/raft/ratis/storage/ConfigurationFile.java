@@ -42,8 +42,9 @@ public final class ConfigurationFile {
     if (!contains(file, entry)) {
       DurableFile.replace(file, entry.toByteArray(), DirectorySync.FSYNC);
     }
-    LastGoodCopy.save(file, DirectorySync.FSYNC);
-    DirectorySync.FSYNC.sync(directory);
+    if (!LastGoodCopy.save(file, DirectorySync.FSYNC)) {
+      DirectorySync.FSYNC.sync(directory);
+    }
   }
 
   private static boolean contains(Path file, LogEntryProto entry) throws IOException {

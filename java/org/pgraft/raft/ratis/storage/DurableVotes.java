@@ -7,7 +7,10 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -41,6 +44,7 @@ public final class DurableVotes implements ServerInterceptor {
   static final String REQUEST_VOTE = "ratis.grpc.RaftServerProtocolService/requestVote";
 
   private final DirectorySync sync;
+  private final LongConsumer fsynced;
   private final Consumer<Throwable> failed;
   private final AtomicReference<Path> metadataDirectory = new AtomicReference<>();
 
@@ -50,9 +54,13 @@ public final class DurableVotes implements ServerInterceptor {
   private FileTime readFileTime;
   private long readTerm;
 
-  /** @param failed receives the reason if a vote cannot be made durable; the node must then stop participating */
-  public DurableVotes(DirectorySync sync, Consumer<Throwable> failed) {
+  /**
+   * @param fsynced receives the duration of an fsync for a vote, in nanoseconds
+   * @param failed receives the reason if a vote cannot be made durable; the node must then stop participating
+   */
+  public DurableVotes(DirectorySync sync, LongConsumer fsynced, Consumer<Throwable> failed) {
     this.sync = sync;
+    this.fsynced = fsynced;
     this.failed = failed;
   }
 
@@ -96,15 +104,21 @@ public final class DurableVotes implements ServerInterceptor {
 
   /** Synchronized, because the copy is replaced. */
   private synchronized void makeDurable(Path directory) throws IOException {
-    saveCopy(directory);
-    sync.sync(directory);
+    if (!saveCopy(directory)) {
+      syncTimed(directory);
+    }
   }
 
-  private void saveCopy(Path directory) throws IOException {
-    if (Files.exists(VoteFile.in(directory))) {
-      // VoteFile.read() fails for an empty file, so it never replaces the copy.
-      LastGoodCopy.save(VoteFile.read(directory).file(), sync);
-    }
+  /** Returns whether the directory was synced. */
+  private boolean saveCopy(Path directory) throws IOException {
+    // VoteFile.read() fails for an empty file, so it never replaces the copy.
+    return Files.exists(VoteFile.in(directory)) && LastGoodCopy.save(VoteFile.read(directory).file(), this::syncTimed);
+  }
+
+  private void syncTimed(Path directory) throws IOException {
+    final long begin = System.nanoTime();
+    sync.sync(directory);
+    fsynced.accept(System.nanoTime() - begin);
   }
 
   @Override
@@ -113,11 +127,21 @@ public final class DurableVotes implements ServerInterceptor {
     if (!REQUEST_VOTE.equals(call.getMethodDescriptor().getFullMethodName())) {
       return next.startCall(call, headers);
     }
-    return next.startCall(new SyncedResponse<>(call), headers);
+    final SyncedResponse<Q, R> response = new SyncedResponse<>(call);
+    return new SimpleForwardingServerCallListener<>(next.startCall(response, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        response.preVote = message instanceof RequestVoteRequestProto request && request.getPreVote();
+        super.onMessage(message);
+      }
+    };
   }
 
   private final class SyncedResponse<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private boolean withheld;
+
+    /** A pre-vote promises nothing, so it need not wait for the disk. */
+    private boolean preVote;
 
     SyncedResponse(ServerCall<Q, R> call) {
       super(call);
@@ -126,7 +150,9 @@ public final class DurableVotes implements ServerInterceptor {
     @Override
     public void sendMessage(R response) {
       try {
-        beforeActingAsLeader();
+        if (!preVote) {
+          beforeActingAsLeader();
+        }
       } catch (IOException e) {
         LOG.error("could not make a vote durable; rejecting the vote request", e);
         withheld = true;

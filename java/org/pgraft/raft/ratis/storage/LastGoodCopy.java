@@ -17,13 +17,19 @@ import org.pgraft.disk.DurableFile;
 public final class LastGoodCopy {
   private LastGoodCopy() {}
 
-  /** Updates the copy if the file has changed. */
-  public static void save(Path file, DirectorySync sync) throws IOException {
+  /**
+   * Updates the copy if the file has changed.
+   *
+   * @return whether it has, so that the directory was synced
+   */
+  public static boolean save(Path file, DirectorySync sync) throws IOException {
     final byte[] content = Files.readAllBytes(file);
     final Path copy = of(file);
-    if (!Files.exists(copy) || !Arrays.equals(content, Files.readAllBytes(copy))) {
+    final boolean changed = !Files.exists(copy) || !Arrays.equals(content, Files.readAllBytes(copy));
+    if (changed) {
       DurableFile.replace(copy, content, sync);
     }
+    return changed;
   }
 
   /** Restores the file from its copy if it is empty and the copy exists. */

@@ -60,6 +60,8 @@ final class FailoverLeaderTest {
   /** The node that refuses connections, 0 for none. */
   private int ended;
 
+  private Set<Integer> slowDisks = Set.of();
+
   /** Why clients cannot use the primary. */
   private Fault fault = Fault.NONE;
 
@@ -79,8 +81,8 @@ final class FailoverLeaderTest {
 
   private FailoverLeader leader(long electionTimeout) {
     return new FailoverLeader(
-        new PrimaryDecision(new Rules(), true), node -> "n" + node, node -> node == ended, () -> nanos(now),
-        FailoverLeader.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT), () -> {});
+        new PrimaryDecision(new Rules(), true), node -> "n" + node, node -> node == ended, () -> slowDisks,
+        () -> nanos(now), FailoverLeader.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT), () -> {});
   }
 
   private static long nanos(long millis) {
@@ -278,6 +280,20 @@ final class FailoverLeaderTest {
     next();
     now += PROMOTION + STEP;
     state = election(null, "10.0.0.1:5432");
+    ALL.forEach(node -> report(node, Role.STANDBY, LEASE));
+    assertEquals(Optional.empty(), next());
+
+    now += PROMOTION;
+    ALL.forEach(node -> report(node, Role.STANDBY, LEASE));
+    assertEquals(Optional.of(Reason.RESTARTED), next().flatMap(FailoverState::electing));
+  }
+
+  @Test
+  void when_theDiskOfTheWinnerIsSlow_then_itsPromotionHasMoreTime() {
+    slowDisks = Set.of(1);
+    state = election(null, "10.0.0.1:5432");
+    next();
+    now += 5 * PROMOTION;
     ALL.forEach(node -> report(node, Role.STANDBY, LEASE));
     assertEquals(Optional.empty(), next());
 

@@ -78,6 +78,33 @@ final class HandOverTest {
   }
 
   @Test
+  void when_theTransferFails_then_aSwitchoverRepeatsItAndThePrimaryContinues() {
+    final HandOver handOver = handOver(true);
+    final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+
+    for (int second = 0; second < 10; second++) {
+      assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+      now += TimeUnit.SECONDS.toNanos(1);
+    }
+    assertEquals(List.of(3, 0, 0), transfers);
+
+    ledElsewhere = true;
+    assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+  }
+
+  @Test
+  void when_theNewLeaderFailsDuringTheCheckpoint_then_aSwitchoverWaitsForAnotherOne() {
+    final HandOver handOver = handOver(true);
+    final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+    ledElsewhere = true;
+    assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+
+    ledElsewhere = false;
+
+    assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+  }
+
+  @Test
   void when_noOtherServerCanTakeOver_then_aShutdownIsNotDelayed() {
     final FailoverState alone = state(new CommitQuorum(Set.of(1), 0), Orders.NONE);
     assertEquals(Action.STOP, handOver(true).forShutdown(alone));

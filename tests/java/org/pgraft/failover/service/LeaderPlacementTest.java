@@ -20,7 +20,8 @@ final class LeaderPlacementTest {
   private static final long STEP = 50;
 
   private final List<Integer> transfers = new ArrayList<>();
-  private final LeaderPlacement placement = new LeaderPlacement(2, transfers::add);
+  private Set<Integer> slowDisks = Set.of();
+  private final LeaderPlacement placement = new LeaderPlacement(2, () -> slowDisks, transfers::add);
   private long now = 1_000_000;
 
   private void serve(long epoch, long millis) {
@@ -31,6 +32,18 @@ final class LeaderPlacementTest {
     for (long end = now + millis; now < end; now += STEP) {
       placement.follow(state, TimeUnit.HOURS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(now));
     }
+  }
+
+  @Test
+  void when_theDiskOfThePrimaryIsSlow_then_theLeadershipMovesThereOnlyAfterItHasRecovered() {
+    slowDisks = Set.of(1);
+    serve(2, 20 * DELAY);
+    slowDisks = Set.of(3);
+    serve(2, DELAY / 2);
+    assertEquals(List.of(), transfers);
+
+    serve(2, DELAY);
+    assertEquals(List.of(1), transfers);
   }
 
   @Test

@@ -23,6 +23,11 @@ final class ReportSenderTest {
       new ReportSender(
           new ClusterAccess() {
             @Override
+            public Set<Integer> slowDisks() {
+              throw new UnsupportedOperationException();
+            }
+
+            @Override
             public boolean refusesConnections(int node) {
               throw new UnsupportedOperationException();
             }

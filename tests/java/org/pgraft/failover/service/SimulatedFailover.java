@@ -6,6 +6,7 @@ import static org.pgraft.lease.LeaseSimulation.MS;
 
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
@@ -90,8 +91,8 @@ final class SimulatedFailover {
     final long silence = mutation == Mutation.REPLACE_AT_EXPIRY ? 0 : ELECTION_MILLIS;
     leader =
         new FailoverLeader(
-            new PrimaryDecision(new Rules(), true), node -> "n" + node, cluster::refusesConnections, member::nanos,
-            FailoverLeader.Timeouts.ofMillis(lease, silence, FENCE_WAIT_MILLIS), () -> {});
+            new PrimaryDecision(new Rules(), true), node -> "n" + node, cluster::refusesConnections, Set::of,
+            member::nanos, FailoverLeader.Timeouts.ofMillis(lease, silence, FENCE_WAIT_MILLIS), () -> {});
     view = LeaderView.NONE;
     proposingUntil = 0;
     waitingUntil = 0;

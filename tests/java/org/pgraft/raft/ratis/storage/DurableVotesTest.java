@@ -12,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -35,6 +36,7 @@ class DurableVotesTest {
             }
             events.add("fsync " + directory);
           },
+          nanos -> {},
           failure -> failures.add(failure.getMessage()));
 
   @BeforeEach
@@ -46,6 +48,32 @@ class DurableVotesTest {
   void when_aVoteIsSent_then_theDirectoryIsSyncedFirst() {
     requestVote(DurableVotes.REQUEST_VOTE);
     assertEquals(List.of("fsync /current", "response", "close OK"), events);
+  }
+
+  @Test
+  void when_theCandidateAsksForAPreVote_then_nothingIsSynced() {
+    answer(RequestVoteRequestProto.newBuilder().setPreVote(true).build());
+    assertEquals(List.of("response"), events);
+
+    answer(RequestVoteRequestProto.getDefaultInstance());
+    assertEquals(List.of("response", "fsync /current", "response"), events);
+  }
+
+  @SuppressWarnings("unchecked")
+  private void answer(RequestVoteRequestProto request) {
+    final ServerCall<Object, String> recorded =
+        (ServerCall<Object, String>) (ServerCall<?, String>) new RecordedCall(DurableVotes.REQUEST_VOTE);
+    votes.interceptCall(
+            recorded,
+            new Metadata(),
+            (call, headers) ->
+                new ServerCall.Listener<Object>() {
+                  @Override
+                  public void onMessage(Object message) {
+                    call.sendMessage("granted");
+                  }
+                })
+        .onMessage(request);
   }
 
   @Test

@@ -1,0 +1,148 @@
+package org.pgraft.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.pgraft.faults.FaultyDisk;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Session;
+import org.pgraft.harness.TestNode;
+
+/** Slow disks delay elections, but do not prevent them. The disks stay slow until each test ends. */
+final class SlowDiskTest extends ClusterTest {
+  private static final Duration SLOW = Duration.ofMillis(400);
+  private static final Duration VERY_SLOW = Duration.ofMillis(1200);
+
+  private FailoverCluster cluster;
+
+  /** Starts a cluster with one row, and returns its primary, which is also the leader. */
+  private TestNode start() throws Exception {
+    cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("fsync", "on", "pgraft.log_level", "info"));
+    closeAfterTest(cluster.cluster());
+    for (TestNode node : cluster.nodes()) {
+      FaultyDisk.installForServer(node);
+    }
+    cluster.form();
+    TestNode primary = cluster.primary();
+    primary.rows("CREATE TABLE item AS SELECT 1 AS number");
+    cluster.makeLeader(primary);
+    cluster.awaitRecordedQuorum();
+    checkpoint();
+    return primary;
+  }
+
+  /** Each file that the next checkpoint has to sync would prolong the test. */
+  private void checkpoint() throws Exception {
+    cluster.primary().rows("CHECKPOINT");
+    cluster.awaitReplay();
+    for (TestNode standby : cluster.standbys()) {
+      standby.rows("CHECKPOINT");
+    }
+  }
+
+  private static void slowDown(List<TestNode> nodes, Duration fsync) {
+    nodes.forEach(node -> FaultyDisk.of(node).slowDown(fsync));
+  }
+
+  /** The first standby requests votes first, so the election waits for the vote of the second one. */
+  private TestNode slowDownVoter(Duration fsync) throws InterruptedException {
+    TestNode voter = cluster.standbys().get(1);
+    slowDown(List.of(voter), fsync);
+    return voter;
+  }
+
+  private void assertReplaced(TestNode former) throws Exception {
+    cluster.successorOf(former);
+    Await.value("the new primary has the row, and commits", () -> {
+      try (Session session = cluster.connect(30)) {
+        return session.number("INSERT INTO item SELECT count(*) FROM item RETURNING number");
+      }
+    }, rows -> rows > 0);
+  }
+
+  @Test
+  void when_the_disk_of_one_standby_is_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
+    TestNode primary = start();
+    slowDownVoter(SLOW);
+
+    cluster.kill(primary);
+
+    assertReplaced(primary);
+  }
+
+  @Test
+  @Tag("long")
+  void when_one_disk_is_very_slow_and_the_primary_is_killed_then_it_is_named_and_a_standby_takes_over()
+      throws Exception {
+    TestNode primary = start();
+    TestNode fast = cluster.standbys().get(0);
+    TestNode slow = slowDownVoter(VERY_SLOW);
+
+    try (Session operator = fast.connect()) {
+      cluster.kill(primary);
+      Await.value("the other standby names the disk", () -> operator.text("SHOW pgraft.problem"),
+          problem -> problem.contains("slow disk on " + slow.name()));
+    }
+
+    assertReplaced(primary);
+  }
+
+  @Test
+  @Tag("long")
+  void when_all_disks_are_very_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
+    TestNode primary = start();
+    slowDown(cluster.nodes(), VERY_SLOW);
+
+    cluster.kill(primary);
+
+    assertReplaced(primary);
+  }
+
+  /** How often these nodes have become the leader. */
+  private static long leaders(List<TestNode> nodes) {
+    return nodes.stream().mapToLong(node -> node.logged("this node is the leader in term")).sum();
+  }
+
+  private void writeUntilOneLeads(List<TestNode> standbys) throws InterruptedException {
+    Await.until("a standby is the leader", () -> {
+      standbys.get(0).put("key", "value");
+      return standbys.get(0).leads() || standbys.get(1).leads();
+    });
+  }
+
+  @Test
+  void when_the_disk_of_the_leader_is_very_slow_then_another_member_leads_and_the_primary_stays() throws Exception {
+    TestNode primary = start();
+    long epoch = cluster.epoch();
+    List<TestNode> standbys = cluster.standbys();
+
+    slowDown(List.of(primary), VERY_SLOW);
+
+    writeUntilOneLeads(standbys);
+    assertEquals(primary, cluster.primary());
+    assertEquals(epoch, cluster.epoch());
+  }
+
+  @Test
+  @Tag("long")
+  void when_a_slow_primary_has_handed_over_the_leadership_then_that_returns_only_after_the_disk_has_recovered()
+      throws Exception {
+    TestNode primary = start();
+    List<TestNode> standbys = cluster.standbys();
+    long led = leaders(List.of(primary));
+    slowDown(List.of(primary), VERY_SLOW);
+    writeUntilOneLeads(standbys);
+
+    // longer than a return takes; there is nothing to wait for if nothing happens
+    standbys.get(0).rows("SELECT pg_sleep(35)");
+    assertEquals(led, leaders(List.of(primary)));
+
+    FaultyDisk.of(primary).repair();
+    Await.until("the primary is the leader again", primary::leads);
+  }
+}
