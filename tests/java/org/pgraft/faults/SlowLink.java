@@ -58,6 +58,11 @@ public final class SlowLink {
     return link;
   }
 
+  /** The link of a node that was prepared with {@link #install}. */
+  public static SlowLink of(TestNode node) {
+    return new SlowLink(node);
+  }
+
   /** Delays all data by a fixed time and a random part of the jitter. */
   public void delay(int millis, int jitterMillis) {
     configure(millis + " " + jitterMillis + " 0");

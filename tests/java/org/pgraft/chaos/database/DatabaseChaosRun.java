@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assertions;
@@ -27,8 +28,9 @@ public final class DatabaseChaosRun {
   private final Build build;
   private final Random random;
   private final Report report;
-  private final List<DatabaseFault> scheduled = new ArrayList<>();
+  private final List<RoundFaults> scheduled = new ArrayList<>();
   private FailoverCluster cluster;
+  private boolean hasRelays;
   private final List<RoundResult> results = new ArrayList<>();
 
   private DatabaseChaosRun(Options options, Build build) {
@@ -55,7 +57,7 @@ public final class DatabaseChaosRun {
     Files.createDirectories(options.directory());
     long end = System.nanoTime() + options.time().toNanos();
     schedule();
-    List<String> names = scheduled.stream().map(DatabaseFault::toString).toList();
+    List<String> names = scheduled.stream().map(RoundFaults::toString).toList();
     try {
       while (!scheduled.isEmpty() && System.nanoTime() < end) {
         runRound(scheduled.remove(0));
@@ -73,20 +75,26 @@ public final class DatabaseChaosRun {
   }
 
   private void schedule() {
-    scheduled.addAll(DatabaseFault.named(options.faults()));
+    scheduled.addAll(RoundFaults.named(options.faults(), random));
     Collections.shuffle(scheduled, random);
   }
 
-  private void runRound(DatabaseFault fault) throws Exception {
+  private void runRound(RoundFaults fault) throws Exception {
+    if (hasRelays != fault.needsRelays()) {
+      close();
+      hasRelays = fault.needsRelays();
+    }
     if (cluster == null) {
       cluster = FailoverCluster.prepared(options.nodes(), FailoverCluster.Data.SAME, SETTINGS, build);
       for (TestNode node : cluster.nodes()) {
         FaultyDisk.installForServer(node);
       }
+      LastingFault.prepare(cluster.nodes(), hasRelays);
       cluster.form();
     }
-    if (fault.cutsNetwork() && cluster.cluster().isolationObstacle().isPresent()) {
-      System.out.println("skipped: " + fault + ": " + cluster.cluster().isolationObstacle().get());
+    Optional<String> obstacle = fault.obstacle(cluster);
+    if (obstacle.isPresent()) {
+      System.out.println("skipped: " + fault + ": " + obstacle.get());
       return;
     }
     RoundResult result = new DatabaseRound(results.size() + 1, cluster, fault, options.recovery(), new Random(random.nextLong())).run();

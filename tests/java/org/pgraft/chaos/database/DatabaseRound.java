@@ -25,6 +25,7 @@ final class DatabaseRound {
 
   private final int number;
   private final FailoverCluster cluster;
+  private final RoundFaults faults;
   private final DatabaseFault fault;
   private final Duration recoveryLimit;
   private final Random random;
@@ -34,10 +35,11 @@ final class DatabaseRound {
   private OptionalDouble recovery = OptionalDouble.empty();
 
   /** @param recoveryLimit time limit for the first commit after the fault */
-  DatabaseRound(int number, FailoverCluster cluster, DatabaseFault fault, Duration recoveryLimit, Random random) {
+  DatabaseRound(int number, FailoverCluster cluster, RoundFaults faults, Duration recoveryLimit, Random random) {
     this.number = number;
     this.cluster = cluster;
-    this.fault = fault;
+    this.faults = faults;
+    this.fault = faults.fault();
     this.recoveryLimit = recoveryLimit;
     this.random = random;
   }
@@ -53,7 +55,7 @@ final class DatabaseRound {
       DatabaseWorkload workload = new DatabaseWorkload(cluster, random, history);
       try {
         awaitWrites(WARM_UP);
-        evidence = fault.inject(cluster, random);
+        evidence = faults.lasting().isPresent() ? injectDuring(faults.lasting().get()) : fault.inject(cluster, random);
         cluster.repair();
         long repaired = System.nanoTime();
         awaitWrites(1);
@@ -77,7 +79,29 @@ final class DatabaseRound {
       violations.addAll(LogChecker.check(node.name(), node.log().substring(checkedLength.get(node)), fault == DatabaseFault.FULL_DISK));
     }
     history.unexpectedErrors().stream().distinct().forEach(error -> violations.add(new Violation("unexpected error", error)));
-    return new RoundResult(number, fault.toString(), true, evidence, recovery, List.copyOf(violations), history);
+    return new RoundResult(number, faults.toString(), true, evidence, recovery, List.copyOf(violations), history);
+  }
+
+  /** Injects the fault while another one lasts. Clients must commit again before anything is repaired. */
+  private String injectDuring(LastingFault lasting) throws Exception {
+    LastingFault.Active active = lasting.begin(cluster, random);
+    try {
+      awaitWrites(1);
+      TestNode before = cluster.primary();
+      String evidence = active.description() + ", " + fault.inject(cluster, random);
+      try {
+        if (fault != DatabaseFault.KILL_STANDBY) {
+          cluster.successorOf(before);
+        }
+        // Each client can still have an answer from before the fault.
+        awaitWrites(DatabaseWorkload.writers(cluster) + 1);
+      } catch (AssertionError e) {
+        violations.add(new Violation(LIVENESS, "no commits while the fault lasts (" + evidence + "): " + e));
+      }
+      return evidence;
+    } finally {
+      active.end().close();
+    }
   }
 
   /** Clients continue meanwhile, and their answers are checked also if a server does not come back. */

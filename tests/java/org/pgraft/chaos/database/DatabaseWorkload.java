@@ -39,6 +39,11 @@ final class DatabaseWorkload {
     start(() -> cancel(cancels));
   }
 
+  /** The number of clients that write. */
+  static int writers(FailoverCluster cluster) {
+    return CLIENTS + cluster.nodes().size();
+  }
+
   private void start(Runnable task) {
     Thread thread = new Thread(task, "database client " + threads.size());
     thread.setDaemon(true);
