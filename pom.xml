@@ -126,11 +126,6 @@
     </dependency>
     <dependency>
       <groupId>io.prometheus</groupId>
-      <artifactId>simpleclient_httpserver</artifactId>
-      <version>${simpleclient.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.prometheus</groupId>
       <artifactId>simpleclient_hotspot</artifactId>
       <version>${simpleclient.version}</version>
     </dependency>
@@ -140,7 +135,7 @@
       <version>${slf4j.version}</version>
     </dependency>
     <dependency>
-      <!-- gRPC and Prometheus' HTTP server log through java.util.logging -->
+      <!-- gRPC logs through java.util.logging -->
       <groupId>org.slf4j</groupId>
       <artifactId>jul-to-slf4j</artifactId>
       <version>${slf4j.version}</version>

@@ -225,9 +225,6 @@ static const char *const fixed[] = {
 	"--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
 	"-Dfile.encoding=UTF-8",
 	"-Djava.awt.headless=true",
-	/* Close connections to the metrics port that send no request. */
-	"-Dsun.net.httpserver.maxReqTime=30",
-	"-Dsun.net.httpserver.maxRspTime=60",
 	/* The host of a member can get another address. */
 	"-Dsun.net.inetaddr.ttl=5",
 	"-Djna.nosys=true",

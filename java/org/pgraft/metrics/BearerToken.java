@@ -1,12 +1,8 @@
 package org.pgraft.metrics;
 
-import com.sun.net.httpserver.Authenticator;
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpPrincipal;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
-import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -15,12 +11,15 @@ import java.util.function.Supplier;
  *
  * <p>Thread-safe.
  */
-final class BearerToken extends Authenticator {
-  private static final int UNAUTHORIZED = 401;
+final class BearerToken {
+  /** The response to a request that is not accepted. */
+  static final PageResponse CHALLENGE =
+      PageResponse.of(PageResponse.UNAUTHORIZED)
+          .with("WWW-Authenticate", "Bearer realm=\"pgraft\"")
+          .with("WWW-Authenticate", "Basic realm=\"pgraft\"");
+
   private static final String BEARER = "Bearer ";
   private static final String BASIC = "Basic ";
-  private static final List<String> CHALLENGES = List.of("Bearer realm=\"pgraft\"", "Basic realm=\"pgraft\"");
-  private static final HttpPrincipal READER = new HttpPrincipal("bearer", "pgraft");
 
   private final Supplier<String> token;
 
@@ -29,15 +28,9 @@ final class BearerToken extends Authenticator {
     this.token = token;
   }
 
-  @Override
-  public Result authenticate(HttpExchange exchange) {
+  boolean accepts(PageRequest request) {
     final String wanted = token.get();
-    final String shown = exchange.getRequestHeaders().getFirst("Authorization");
-    if (wanted.isEmpty() || shown != null && isSame(tokenIn(shown), wanted)) {
-      return new Success(READER);
-    }
-    exchange.getResponseHeaders().put("WWW-Authenticate", CHALLENGES);
-    return new Failure(UNAUTHORIZED);
+    return wanted.isEmpty() || isSame(tokenIn(request.authorization()), wanted);
   }
 
   /** The token in a header; empty if there is none. */

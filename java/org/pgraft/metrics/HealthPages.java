@@ -1,10 +1,9 @@
 package org.pgraft.metrics;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -19,12 +18,6 @@ import java.util.regex.Pattern;
  * <p>Thread-safe. Each response is computed from the current state of the engine.
  */
 final class HealthPages {
-  private static final int OK = 200;
-  private static final int BAD_REQUEST = 400;
-  private static final int NOT_FOUND = 404;
-  private static final int METHOD_NOT_ALLOWED = 405;
-  private static final int UNAVAILABLE = 503;
-  private static final int NO_BODY = -1;
   private static final String ALLOWED = "GET, HEAD, OPTIONS";
   private static final Set<String> METHODS = Set.of(ALLOWED.split(", "));
 
@@ -41,83 +34,62 @@ final class HealthPages {
   private static final long INVALID = -2;
 
   private final Supplier<Health> health;
+  private final Map<String, Predicate<Health>> checks = new HashMap<>();
 
-  private HealthPages(Supplier<Health> health) {
+  HealthPages(Supplier<Health> health) {
     this.health = health;
-  }
-
-  /** Adds the pages to a server. */
-  static void addTo(HttpServer server, Supplier<Health> health) {
-    final HealthPages pages = new HealthPages(health);
     // Any response means that the worker is alive.
-    pages.add(server, now -> true, "/live", "/liveness");
-    pages.add(server, Health::isHealthy, "/health");
-    pages.add(server, Health::isReady, "/ready");
-    pages.add(server, Health::isLeader, "/leader");
-    pages.add(server, Health::isPrimary, "/", "/primary", "/read-write", "/master");
-    pages.add(server, Health::isReplica, "/replica");
-    pages.add(server, Health::isReadable, "/read-only", "/readiness");
-    pages.add(server, Health::isSynchronous, "/synchronous", "/sync", "/quorum");
-    pages.add(server, Health::isAsynchronous, "/asynchronous", "/async");
-    pages.add(
-        server, now -> now.isPrimary() || now.isSynchronous(), "/read-only-sync", "/read-only-synchronous", "/read-only-quorum");
+    add(now -> true, "/live", "/liveness");
+    add(Health::isHealthy, "/health");
+    add(Health::isReady, "/ready");
+    add(Health::isLeader, "/leader");
+    add(Health::isPrimary, "/", "/primary", "/read-write", "/master");
+    add(Health::isReplica, "/replica");
+    add(Health::isReadable, "/read-only", "/readiness");
+    add(Health::isSynchronous, "/synchronous", "/sync", "/quorum");
+    add(Health::isAsynchronous, "/asynchronous", "/async");
+    add(
+        now -> now.isPrimary() || now.isSynchronous(),
+        "/read-only-sync", "/read-only-synchronous", "/read-only-quorum");
   }
 
-  private void add(HttpServer server, Predicate<Health> good, String... paths) {
+  private void add(Predicate<Health> good, String... paths) {
     for (String path : paths) {
-      server.createContext(path, exchange -> respond(exchange, path, good));
+      checks.put(path, good);
     }
   }
 
-  private void respond(HttpExchange exchange, String path, Predicate<Health> good) throws IOException {
-    try (exchange) {
-      if (!METHODS.contains(exchange.getRequestMethod())) {
-        exchange.getResponseHeaders().set("Allow", ALLOWED);
-        exchange.sendResponseHeaders(METHOD_NOT_ALLOWED, NO_BODY);
-        return;
-      }
-      if (!exchange.getRequestURI().getPath().equals(path)) {
-        exchange.sendResponseHeaders(NOT_FOUND, NO_BODY);
-        return;
-      }
-      final long maximumLag = maximumLag(exchange.getRequestURI().getQuery());
-      if (maximumLag == INVALID) {
-        exchange.sendResponseHeaders(BAD_REQUEST, NO_BODY);
-        return;
-      }
-      final Health now = health.get();
-      // The primary has no tags either. Only the pages that look for a primary ignore them.
-      final boolean lacksTag = maximumLag == NO_STANDBY && path.startsWith("/read-only");
-      final int status = !lacksTag && good.test(now.withMaximumLag(maximumLag)) ? OK : UNAVAILABLE;
-      switch (exchange.getRequestMethod()) {
-        case "GET" -> {
-          final byte[] body = now.toJson().getBytes(StandardCharsets.UTF_8);
-          exchange.getResponseHeaders().set("Content-Type", "application/json");
-          exchange.sendResponseHeaders(status, body.length);
-          exchange.getResponseBody().write(body);
-        }
-        case "OPTIONS" -> {
-          exchange.getResponseHeaders().set("Allow", ALLOWED);
-          exchange.sendResponseHeaders(status, NO_BODY);
-        }
-        default -> exchange.sendResponseHeaders(status, NO_BODY);
-      }
+  /** Does not block. */
+  PageResponse respond(PageRequest request) {
+    if (!METHODS.contains(request.method())) {
+      return PageResponse.of(PageResponse.METHOD_NOT_ALLOWED).with("Allow", ALLOWED);
     }
+    final Predicate<Health> good = checks.get(request.path());
+    if (good == null) {
+      return PageResponse.of(PageResponse.NOT_FOUND);
+    }
+    final long maximumLag = maximumLag(request.parameters());
+    if (maximumLag == INVALID) {
+      return PageResponse.of(PageResponse.BAD_REQUEST);
+    }
+    final Health now = health.get();
+    // The primary has no tags either. Only the pages that look for a primary ignore them.
+    final boolean lacksTag = maximumLag == NO_STANDBY && request.path().startsWith("/read-only");
+    final boolean passes = !lacksTag && good.test(now.withMaximumLag(maximumLag));
+    final int status = passes ? PageResponse.OK : PageResponse.UNAVAILABLE;
+    return request.method().equals("OPTIONS")
+        ? PageResponse.of(status).with("Allow", ALLOWED)
+        : PageResponse.of(status, "application/json", now.toJson());
   }
 
   /** Returns the highest lag that the load balancer accepts for a standby, in bytes. */
-  private static long maximumLag(String query) {
-    long maximumLag = Health.ANY_LAG;
-    for (String parameter : query == null ? new String[0] : query.split("&")) {
-      if (parameter.startsWith("tag_")) {
-        // Nodes have no tags. Patroni excludes servers that lack a wanted tag.
-        return NO_STANDBY;
-      }
-      if (parameter.startsWith("lag=")) {
-        maximumLag = bytes(parameter.substring("lag=".length()));
-      }
+  private static long maximumLag(Map<String, List<String>> parameters) {
+    if (parameters.keySet().stream().anyMatch(name -> name.startsWith("tag_"))) {
+      // Nodes have no tags. Patroni excludes servers that lack a wanted tag.
+      return NO_STANDBY;
     }
-    return maximumLag;
+    final List<String> lags = parameters.getOrDefault("lag", List.of());
+    return lags.isEmpty() ? Health.ANY_LAG : bytes(lags.get(lags.size() - 1));
   }
 
   private static long bytes(String size) {

@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EngineStatus;
+import org.pgraft.common.ProcessLimits;
 import org.pgraft.config.ConfigException;
 import org.pgraft.config.MetricsSettings;
 import org.pgraft.engine.Engine;
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
  */
 final class HttpPages implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpPages.class);
+
+  private static final int CONNECTIONS_MAX = 128;
+  private static final int DESCRIPTORS_PER_CONNECTION = 8;
 
   private MetricsSettings settings;
   private final StatusPage page;
@@ -70,7 +74,8 @@ final class HttpPages implements AutoCloseable {
               new MetricsServer.Access(
                   new InetSocketAddress(settings.address(), settings.port()),
                   Optional.ofNullable(certificate).map(HttpsCertificate::context),
-                  () -> token),
+                  () -> token,
+                  connectionsMax()),
               new EngineMetrics(engine, failover, poolers, clock, () -> settingsRefused),
               this::health,
               new StatusData(engine, poolers)::json,
@@ -83,6 +88,13 @@ final class HttpPages implements AutoCloseable {
       LOG.warn("could not open the metrics page on {}: {}", where, e.toString());
       page.metrics(MetricsState.FAILED, "could not listen on " + where + ": " + e.getMessage());
     }
+  }
+
+  /** Connections may use an eighth of the file descriptors. */
+  private static int connectionsMax() {
+    return ProcessLimits.openFiles()
+        .map(most -> (int) Math.min(CONNECTIONS_MAX, most / DESCRIPTORS_PER_CONNECTION))
+        .orElse(CONNECTIONS_MAX);
   }
 
   /**

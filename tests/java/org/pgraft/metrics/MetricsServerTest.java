@@ -49,7 +49,7 @@ class MetricsServerTest {
 
   /** Plain text, without a token. */
   private static MetricsServer.Access open(InetSocketAddress address) {
-    return new MetricsServer.Access(address, Optional.empty(), () -> "");
+    return new MetricsServer.Access(address, Optional.empty(), () -> "", 128);
   }
 
   private MetricsServer server(MetricsServer.Access access) throws IOException {
@@ -226,7 +226,7 @@ class MetricsServerTest {
   void when_aTokenIsSet_then_onlyTheMetricsPageRequiresIt() throws Exception {
     final AtomicReference<String> token = new AtomicReference<>("secret");
     final InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
-    try (MetricsServer server = server(new MetricsServer.Access(address, Optional.empty(), token::get))) {
+    try (MetricsServer server = server(new MetricsServer.Access(address, Optional.empty(), token::get, 128))) {
       assertEquals(401, ask(server, "GET", "/metrics").statusCode());
       assertEquals(401, ask(server, "GET", "/metrics", "Authorization", "Bearer secre").statusCode());
       assertEquals(401, ask(server, "GET", "/metrics", "Authorization", "Basic secret").statusCode());
@@ -242,7 +242,7 @@ class MetricsServerTest {
   @Test
   void when_aBrowserShowsTheTokenAsAPassword_then_itIsAccepted() throws Exception {
     final InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
-    try (MetricsServer server = server(new MetricsServer.Access(address, Optional.empty(), () -> "secret"))) {
+    try (MetricsServer server = server(new MetricsServer.Access(address, Optional.empty(), () -> "secret", 128))) {
       final HttpResponse<String> refused = ask(server, "GET", "/status");
       assertEquals(401, refused.statusCode());
       assertTrue(refused.headers().allValues("WWW-Authenticate").contains("Basic realm=\"pgraft\""), "browsers ask for a password");
@@ -308,7 +308,7 @@ class MetricsServerTest {
     final TestAuthority.Member member = authority.sign("m", "IP:127.0.0.1");
     final SSLContext tls = new HttpsCertificate(member.certificate(), member.key()).context();
     final InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
-    try (MetricsServer server = server(new MetricsServer.Access(address, Optional.of(tls), () -> ""))) {
+    try (MetricsServer server = server(new MetricsServer.Access(address, Optional.of(tls), () -> "", 128))) {
       final HttpResponse<String> page =
           HttpClient.newBuilder()
               .sslContext(authority.trusting())
