@@ -8,9 +8,13 @@
  * has written data uses at least synchronous_commit = on, and delays these signals
  * until the commit is complete.  Only a shutdown of the server ends the wait.
  *
- * After the wait, the session checks the fence again.  If it remains closed, another
- * server may have been elected without this commit.  The session then closes the
- * connection, so that the client does not receive an acknowledgement.
+ * Before the commit record, a commit can still wait for a lock or for its client, for
+ * example in an ON COMMIT action.  A request to end the session, or a handover, aborts
+ * it there; see abort_if_possible().
+ *
+ * After the wait for the standbys, the session checks the fence again.  If it remains
+ * closed, another server may have been elected without this commit.  The session then
+ * closes the connection, so that the client does not receive an acknowledgement.
  *
  * The same applies to background workers, for example those of subscriptions (see
  * subscription.c) and extensions.  They have no client that could connect to another
@@ -32,7 +36,9 @@
 #include "libpq/libpq-be.h"
 #include "replication/logicalworker.h"
 #include "replication/syncrep.h"
+#include "replication/walsender_private.h"
 #include "storage/pmsignal.h"
+#include "utils/wait_event.h"
 #if PG_VERSION_NUM >= 160000
 #include "utils/guc_hooks.h"
 #endif
@@ -53,6 +59,9 @@ static volatile sig_atomic_t committing = false;
 /* Signals that arrived in that time. */
 static volatile sig_atomic_t cancel_later = false;
 static volatile sig_atomic_t terminate_later = false;
+
+/* A handover has asked this commit to end. */
+static volatile sig_atomic_t yielded = false;
 
 /* True until the client has the result of a statement that orders a handover. */
 static bool result_awaited = false;
@@ -88,6 +97,55 @@ disconnect_client(void)
 		shutdown(MyProcPort->sock, SHUT_RDWR);
 }
 
+/*
+ * Ends the process unless it writes the commit record first.  PostgreSQL processes no
+ * interrupts from then until the commit is complete.  ProcDiePending would also end the
+ * wait for standbys, but that wait ignores a lost connection.
+ */
+static void
+abort_if_possible(void)
+{
+	ClientConnectionLost = true;
+	InterruptPending = true;
+	SetLatch(MyLatch);
+}
+
+/* A cancel is then processed before the session continues, so it cannot reach the wait for standbys. */
+static bool
+waits_for_lock(void)
+{
+	return MyProcPort != NULL && PGRAFT_WAIT_CLASS(MyProc) == PG_WAIT_LOCK && INTERRUPTS_CAN_BE_PROCESSED();
+}
+
+/* With remote_apply, enough standbys can have the commit on disk, while their sessions block its replay. */
+static bool
+waits_only_for_replay(void)
+{
+	return PGRAFT_WAIT_EVENT(MyProc) == WAIT_EVENT_SYNC_REP && synchronous_commit == SYNCHRONOUS_COMMIT_REMOTE_APPLY &&
+		MyProc->waitLSN <= *(volatile XLogRecPtr *) &WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH];
+}
+
+/*
+ * Ends a commit that delays a handover, unless it waits until its record is on the disks
+ * of this server and of the standbys.  Returns whether there is a commit.  Called by a
+ * signal handler.
+ */
+bool
+pgraft_commit_yield(void)
+{
+	if (!committing)
+		return false;
+	yielded = true;
+	if (waits_only_for_replay())
+	{
+		disconnect_client();
+		end_process();
+	}
+	else
+		abort_if_possible();
+	return true;
+}
+
 /* The postmaster also ends background workers that another session no longer needs. */
 static bool
 is_shutdown(pid_t sender)
@@ -114,6 +172,8 @@ delay_signal(int signal_number, pid_t sender)
 		return false;
 	if (signal_number == SIGINT)
 	{
+		if (waits_for_lock())
+			return false;
 		cancel_later = true;
 		return true;
 	}
@@ -127,6 +187,7 @@ delay_signal(int signal_number, pid_t sender)
 		count_fenced_commit();
 	terminate_later = true;
 	disconnect_client();
+	abort_if_possible();
 	return true;
 }
 
@@ -298,6 +359,13 @@ pgraft_commit_end(bool committed)
 	restore_signal_handlers();
 	Assert(pg_atomic_read_u32(&pgraft_failover()->committing) > 0);
 	pg_atomic_fetch_sub_u32(&pgraft_failover()->committing, 1);
+	/* The commit was faster than abort_if_possible().  If the connection is really lost, the next write fails. */
+	if (committed && (yielded || terminate_later))
+		ClientConnectionLost = false;
+	if (yielded && !committed)
+		ereport(LOG_SERVER_ONLY,
+				(errmsg("aborted a commit of process %d, because it delayed the handover to another server", MyProcPid),
+				 errdetail("It had not written its commit record yet, for example because it waited for a lock.")));
 	if (terminate_later || !acknowledge)
 		disconnect_client();
 	/* The wait for the standbys can have reset the latch for which a background worker waits next. */
@@ -316,6 +384,7 @@ pgraft_commit_end(bool committed)
 	}
 	terminate_later = false;
 	cancel_later = false;
+	yielded = false;
 }
 
 /*

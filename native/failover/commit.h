@@ -6,6 +6,7 @@ extern void pgraft_commit_install(void);
 extern bool pgraft_commits_user_data(void);
 extern void pgraft_commit_await_result(void);
 extern void pgraft_commit_begin(void);
+extern bool pgraft_commit_yield(void);
 extern void pgraft_commit_end(bool committed);
 
 #endif							/* PGRAFT_COMMIT_H */

@@ -8,6 +8,9 @@
  * the commits in progress have their answers, and restarts as a standby.  If somebody
  * has requested a shutdown, it stops instead.
  *
+ * Commits that wait for anything but a disk or a standby are ended, because any role could
+ * otherwise prevent a switchover.
+ *
  * If the standbys do not confirm these commits in time, a switchover is postponed,
  * because a restart would end the sessions without an answer.  The same happens if no
  * standby receives WAL, if the postmaster does not restart the server, or if the server
@@ -30,11 +33,14 @@
 #include "failover/poolers.h"
 #include "failover/restart.h"
 #include "failover/sessions.h"
+#include "failover/stalled.h"
 #include "shmem/shared.h"
 
 #define CHECKPOINT_LIMIT_NS	(60 * PGRAFT_NS_PER_S)
 #define STOPPING_LIMIT_NS	(3 * PGRAFT_NS_PER_S)
 #define COMMITS_LIMIT_NS	(2 * PGRAFT_NS_PER_S)
+#define YIELD_AFTER_NS		PGRAFT_NS_PER_S
+#define YIELD_AGAIN_NS		(200 * PGRAFT_NS_PER_MS)
 #define ANSWERS_LIMIT_NS	PGRAFT_NS_PER_S
 #define RESTART_LIMIT_NS	(5 * PGRAFT_NS_PER_S)
 #define POSTPONE_NS			(5 * PGRAFT_NS_PER_S)
@@ -54,6 +60,7 @@ static Step step = NOT_STARTED;
 static int64 step_ends;
 static XLogRecPtr checkpoint_start;
 static int64 flushed_before;
+static int64 yield_due;
 static TimestampTz commits_ended;
 
 static void
@@ -80,12 +87,12 @@ postpone(const char *reason)
 	begin(POSTPONED, POSTPONE_NS);
 }
 
-/* Only the checkpointer reports this event, while it waits for the next checkpoint. */
+/* Whether any process waits for this event. */
 static bool
-checkpointer_is_idle(void)
+is_awaited(uint32 event)
 {
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
-		if (*(volatile uint32 *) &ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_CHECKPOINTER_MAIN)
+		if (PGRAFT_WAIT_EVENT(&ProcGlobal->allProcs[i]) == event)
 			return true;
 	return false;
 }
@@ -103,7 +110,7 @@ is_complete(XLogRecPtr requested)
 	bool		recorded = valid && control->checkPointCopy.redo >= requested;
 
 	pfree(control);
-	return recorded && checkpointer_is_idle();
+	return recorded && is_awaited(WAIT_EVENT_CHECKPOINTER_MAIN);
 }
 
 /*
@@ -129,6 +136,26 @@ flushed_by_standbys(const PgraftFailover *failover)
 	for (int i = 0; i < failover->standbys_count; i++)
 		end = Max(end, failover->standbys[i].flushed);
 	return end;
+}
+
+/* Ends the commits that other sessions or clients hold up; see pgraft_commit_yield(). */
+static void
+end_blocked_commits(void)
+{
+	if (pgraft_boottime() < yield_due)
+		return;
+	pgraft_stalled_signal_all(PGRAFT_STALLED_COMMIT);
+	yield_due = pgraft_boottime() + YIELD_AGAIN_NS;
+}
+
+/* Why the step COMMITS is not complete. */
+static const char *
+explain_late_commits(const PgraftFailover *failover)
+{
+	if (is_awaited(WAIT_EVENT_SYNC_REP) || pg_atomic_read_u32(&pgraft_failover()->committing) == 0 ||
+		(failover->stopping == 0 && flushed_by_standbys(failover) <= flushed_before))
+		return "The standbys have not confirmed the latest WAL in time.";
+	return "Commits in progress have not ended in time. The disk of this server is slow, or a process is stopped.";
 }
 
 /* Whether the postmaster has begun to stop this process, or may still do so. */
@@ -189,20 +216,22 @@ pgraft_hand_over(void)
 			if (failover->stopping == 0)
 				write_record();
 			begin(COMMITS, COMMITS_LIMIT_NS);
+			yield_due = pgraft_boottime() + YIELD_AFTER_NS;
 			/* FALLTHROUGH */
 		case COMMITS:
 			if (pg_atomic_read_u32(&failover->committing) > 0 ||
 				(failover->stopping == 0 && flushed_by_standbys(failover) <= flushed_before))
 			{
+				end_blocked_commits();
 				if (pgraft_boottime() <= step_ends)
 					break;
 				if (failover->stopping == 0)
 				{
-					postpone("The standbys have not confirmed the latest WAL in time.");
+					postpone(explain_late_commits(failover));
 					break;
 				}
 				ereport(LOG, (errmsg("ending sessions that are still committing"),
-							  errdetail("The standbys have not confirmed these commits in time.")));
+							  errdetail_internal("%s", explain_late_commits(failover))));
 			}
 			/* A session ends its transaction first, and then counts it as ended. */
 			pg_memory_barrier();

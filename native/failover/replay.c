@@ -3,30 +3,30 @@
  *	  Replay of WAL on a standby.
  *
  * A standby can be elected only when it has replayed all of its WAL.  A user can
- * have paused replay, sessions can block it, and it pauses if the primary uses
- * higher settings.
+ * have paused replay, sessions can block it (blockers.c), and it pauses if the
+ * primary uses higher settings.
  *
- * Threads: the worker's main thread.  Locks: ProcArrayLock, and the spinlock of
- * the recovery state.
+ * Threads: the worker's main thread.  Locks: the spinlock of the recovery state.
  */
 #include "prelude.h"
 
-#include "access/transam.h"
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "replication/walreceiver.h"
-#include "storage/procarray.h"
-#include "storage/procsignal.h"
-#include "storage/standby.h"
 
+#include "failover/blockers.h"
 #include "failover/delay.h"
 #include "failover/limits.h"
 #include "failover/replay.h"
+#include "failover/sessions.h"
 #include "shmem/shared.h"
 
 /* Replay that makes no progress for this time is blocked. */
 #define BLOCKED_NS			(200 * PGRAFT_NS_PER_MS)
+
+/* After this time, operators learn which process delays an election or a promotion. */
+#define DELAYED_NS			PGRAFT_NS_PER_S
 
 /* Whether the server can be read and replays WAL.  Clients must not be sent to the old data of a delayed standby. */
 bool
@@ -69,22 +69,6 @@ pgraft_replay_is_consistent(void)
 	return consistent;
 }
 
-/*
- * Cancels the queries of all sessions, and ends the sessions that are idle in a
- * transaction.  It is not known which of them block replay.
- */
-static void
-cancel_transactions(void)
-{
-	for (VirtualTransactionId *transaction = GetConflictingVirtualXIDs(InvalidTransactionId, InvalidOid);
-		 VirtualTransactionIdIsValid(*transaction); transaction++)
-#if PG_VERSION_NUM >= 190000
-		(void) SignalRecoveryConflictWithVirtualXID(*transaction, RECOVERY_CONFLICT_SNAPSHOT);
-#else
-		(void) CancelVirtualTransaction(*transaction, PROCSIG_RECOVERY_CONFLICT_SNAPSHOT);
-#endif
-}
-
 /* At the start of the server, it is not known how much WAL was received. */
 static bool
 is_complete(XLogRecPtr replayed)
@@ -114,13 +98,59 @@ pgraft_replay_complete(void)
 	if (replayed != last)
 	{
 		last = replayed;
+		pgraft_blockers_forget();
 		blocked_at = now + BLOCKED_NS;
 	}
 	else if (now > blocked_at && HotStandbyActive() && !is_complete(replayed))
 	{
-		cancel_transactions();
+		pgraft_blockers_end();
 		blocked_at = now + BLOCKED_NS;
 	}
+}
+
+/* Whether the WAL receiver would have to end, or to report that replay is complete. */
+static bool
+awaits_receiver(bool promoting)
+{
+	const PgraftFailover *failover = pgraft_failover();
+
+	if (promoting)
+		return *(volatile WalRcvState *) &WalRcv->walRcvState == WALRCV_STOPPING;
+	return PGRAFT_READ(failover->receiver_epoch) < PGRAFT_READ(failover->promised) ||
+		is_complete(GetXLogReplayRecPtr(NULL));
+}
+
+/*
+ * Names the process for which this server waits for long, while it completes its replay or
+ * is being promoted.  Called in each round.
+ */
+void
+pgraft_replay_name_delay(bool completing, bool promoting)
+{
+	static int64 due = 0;
+	PgraftFailover *failover = pgraft_failover();
+	char		name[sizeof(failover->delayed_by)] = "";
+	int			pid;
+
+	if (!completing && !promoting)
+	{
+		due = 0;
+		failover->delayed_by[0] = '\0';
+		pgraft_blockers_forget();
+		return;
+	}
+	if (due == 0)
+		due = pgraft_boottime() + DELAYED_NS;
+	if (pgraft_boottime() < due)
+		return;
+	due = pgraft_boottime() + BLOCKED_NS;
+	if (completing && (pid = pgraft_blockers_remaining()) != 0)
+		snprintf(name, sizeof(name), "a session with process id %d", pid);
+	else if ((pid = *(volatile pid_t *) &WalRcv->pid) != 0 && awaits_receiver(!completing))
+		snprintf(name, sizeof(name), "the WAL receiver with process id %d", pid);
+	else if ((pid = pgraft_sessions_find(B_STARTUP)) != 0)
+		snprintf(name, sizeof(name), "the startup process with process id %d", pid);
+	memcpy(failover->delayed_by, name, sizeof(name));
 }
 
 /* Whether replay is paused until a restart raises the settings; see limits.c. */

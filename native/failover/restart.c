@@ -15,6 +15,9 @@
  * done this (hand_over.c).  A standby waits in the same way for poolers (poolers.c).  A
  * second request has an effect at once.
  *
+ * Clients that do not read would hold up the shutdown, and with it the next primary.  So
+ * the postmaster looks for them once per second (stalled.c).
+ *
  * Threads: the postmaster and its signal handlers; the worker's main thread for
  * the request.  Locks: none.
  */
@@ -33,6 +36,7 @@
 #include "failover/poolers.h"
 #include "failover/recovery.h"
 #include "failover/restart.h"
+#include "failover/stalled.h"
 #include "shmem/shared.h"
 
 #define ARGUMENTS_MAX		256
@@ -71,6 +75,7 @@ static bool executed_again = false;
 static volatile sig_atomic_t restart_requested = false;
 static volatile sig_atomic_t stop_requested = false;
 static volatile sig_atomic_t stop_delayed = false;
+static volatile sig_atomic_t shutdown_seconds = 0;
 static struct sigaction original_actions[NSIG];
 
 /*
@@ -127,6 +132,8 @@ handle_stop(int signal_number, siginfo_t *info, void *context)
 	/* A smart shutdown would wait for sessions that can do nothing any more. */
 	if (signal_number == SIGTERM && stop_delayed && pgraft_shared != NULL && pgraft_failover()->closing != 0)
 		signal_number = SIGINT;
+	if (stop_delayed)
+		(void) alarm(pgraft_shared != NULL && pgraft_failover()->closing != 0 ? 1 : 0);
 	if (pgraft_shared != NULL && pgraft_recovery_has_failed())
 		signal_number = SIGQUIT;
 	call_original(signal_number, info, context);
@@ -153,7 +160,7 @@ handle_restart(int signal_number, siginfo_t *info, void *context)
 	restart_requested = true;
 	if (notify_socket != NULL)
 		notify_socket[0] = 'X';
-	(void) alarm(SHUTDOWN_LIMIT_S);
+	(void) alarm(1);
 	call_original(demote ? SIGQUIT : SIGINT, info, context);
 }
 
@@ -161,10 +168,19 @@ handle_restart(int signal_number, siginfo_t *info, void *context)
 static void
 handle_limit(int signal_number, siginfo_t *info, void *context)
 {
-	if (restart_requested)
+	int			saved_errno = errno;
+
+	if (restart_requested && ++shutdown_seconds >= SHUTDOWN_LIMIT_S)
 		call_original(SIGQUIT, info, context);
-	else if (stop_delayed && !stop_requested)
+	else if (restart_requested || (stop_delayed && stop_requested))
+	{
+		if (pgraft_shared != NULL)
+			pgraft_stalled_signal_all(PGRAFT_STALLED_SHUTDOWN);
+		(void) alarm(1);
+	}
+	else if (stop_delayed)
 		handle_stop(SIGINT, info, context);
+	errno = saved_errno;
 }
 
 static void
@@ -330,6 +346,7 @@ pgraft_restart_install(void)
 	install_handler(SIGQUIT, handle_stop);
 	install_handler(SIGUSR2, handle_restart);
 	install_handler(SIGALRM, handle_limit);
+	pgraft_stalled_install();
 }
 
 /* Stops the server as somebody has requested.  Called by the worker. */

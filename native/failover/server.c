@@ -438,6 +438,8 @@ pgraft_server_round(void)
 	pgraft_guard_maintain();
 	failover->problem = find_problem(standby);
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
+	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && failover->kept_promise < promised,
+							 failover->role == PGRAFT_SERVER_STANDBY && action == PGRAFT_FAILOVER_PROMOTE);
 	if (failover->role == PGRAFT_SERVER_FAILED)
 		return failed_round(failover, action);
 	pgraft_sessions_end_expired();

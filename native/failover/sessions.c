@@ -336,6 +336,17 @@ session(int number)
 #endif
 }
 
+/* Returns the id of a process of this type, or 0. */
+int
+pgraft_sessions_find(BackendType type)
+{
+	pgstat_clear_backend_activity_snapshot();
+	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
+		if (session(i)->backendStatus.st_backendType == type)
+			return session(i)->backendStatus.st_procpid;
+	return 0;
+}
+
 /* Whether a session sleeps in a function of an extension, such as pgraft_kv_watch(), which releases its snapshot. */
 static bool
 is_sleeping(int pid)

@@ -393,6 +393,9 @@ typedef struct PgraftFailover
 	/* Written by the engine. */
 	char		problems[4096]; /* see explain.c */
 
+	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
+	char		delayed_by[64];
+
 	/* Not used by the engine. */
 	int64		probe_pid;
 	int64		closing;		/* no new transactions, because another server takes over */

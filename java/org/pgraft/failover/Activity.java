@@ -87,6 +87,13 @@ public enum Activity {
     return condition.obstacle().isNone() ? condition.state().word() : condition.obstacle().cause();
   }
 
+  /** What operators see if this takes long because of a process. */
+  public Condition delayedBy(String process) {
+    final String hint = " If nothing changes, check on {server} whether this process is stopped, or waits for a disk.";
+    return new Condition(
+        condition.state(), new Obstacle(text() + ", delayed by " + process, condition.obstacle().hint() + hint));
+  }
+
   /** What operators see. */
   public Condition condition() {
     return condition;

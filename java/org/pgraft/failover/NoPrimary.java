@@ -133,11 +133,22 @@ public final class NoPrimary {
           .map(found -> new Obstacle(found.cause(), sentences(found.hint(), alternative)))
           .orElseGet(() -> new Obstacle("electing a primary", "Wait a few seconds."));
     }
+    final List<Integer> absent = missing.stream().filter(node -> !isReplaying(node)).toList();
+    if (lossless ? needed(absent) == 0 : absent.isEmpty()) {
+      // The election completes without an operator, and loses nothing.
+      return new Obstacle(waitingFor(missing), hint(missing, needed));
+    }
     return new Obstacle(
         waitingFor(missing) + (lossless ? "" : "; the others may lack more than pgraft.maximum_lag"),
         sentences(
             hint(missing, needed),
             candidate().map(name -> acceptLoss(missing, name)).orElseGet(this::withoutCandidate)));
+  }
+
+  /** Whether a server takes part in the election as soon as it has replayed its WAL. */
+  private boolean isReplaying(int node) {
+    final ServerReport server = cluster.reports().get(node);
+    return server != null && server.role() == Role.STANDBY && canWin(server);
   }
 
   /** How many of the missing servers an election needs at least. See {@link CommitQuorum#isCoveredBy}. */
@@ -245,6 +256,10 @@ public final class NoPrimary {
     }
     if (server.promotable() && server.outdated()) {
       return OUTDATED;
+    }
+    if (server.promotable() && server.condition().state() == Activity.REPLAYING.condition().state()) {
+      // The server names the process for which it waits.
+      return server.condition().obstacle();
     }
     return server.promotable()
         ? Activity.REPLAYING.condition().obstacle()

@@ -161,6 +161,9 @@ public interface PostgresServer {
   /** Why the standby could not stream from the current primary; empty if it has not failed yet. */
   String replicationError();
 
+  /** The process for which the end of replay or a promotion has waited for long, with its id; empty if none. */
+  String delayedBy();
+
   /** Sets what does not work here, for operators who connect to this server. */
   void explain(List<Obstacle> obstacles);
 

@@ -90,6 +90,8 @@ final class FailoverPage implements PostgresServer {
     static final int REPLICATION_ERROR_BYTES = 1024;
     static final int PROBLEMS = REPLICATION_ERROR + REPLICATION_ERROR_BYTES;
     static final int PROBLEMS_BYTES = 4096;
+    static final int DELAYED_BY = PROBLEMS + PROBLEMS_BYTES;
+    static final int DELAYED_BY_BYTES = 64;
 
     private Offsets() {}
   }
@@ -242,6 +244,11 @@ final class FailoverPage implements PostgresServer {
   @Override
   public String replicationError() {
     return line(memory.readText(page + Offsets.REPLICATION_ERROR, Offsets.REPLICATION_ERROR_BYTES));
+  }
+
+  @Override
+  public String delayedBy() {
+    return memory.readText(page + Offsets.DELAYED_BY, Offsets.DELAYED_BY_BYTES);
   }
 
   /** Writes two lines for each problem. Any thread. */

@@ -162,6 +162,10 @@ final class Explainer {
     if (own.leads(state.epoch())) {
       return primary.isNormal() ? desired.condition() : primary;
     }
+    final String delay = server.delayedBy();
+    if (!delay.isEmpty() && (desired == Activity.PROMOTING || desired == Activity.AWAITING_ELECTION && !own.ready())) {
+      return (desired == Activity.PROMOTING ? desired : Activity.REPLAYING).delayedBy(delay);
+    }
     final String upstream = names.apply(state.primary());
     final boolean follows = desired == Activity.STREAMING && own.upstream().receiving();
     if (progress.isPresent()) {

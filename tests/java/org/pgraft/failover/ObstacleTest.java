@@ -125,6 +125,9 @@ final class ObstacleTest {
     reports.computeIfPresent(3, (node, server) -> new ServerReport(
         server.member(), 7, 0, UserData.NONE, Role.STANDBY, state.epoch(), false, true, server.end(), Upstream.NONE, Serving.NONE));
     assertEquals("waiting for n1, n3; n3: replaying its WAL", obstacle().cause());
+    assertEquals(-1, obstacle().hint().indexOf("accept_data_loss"), obstacle().hint());
+    reports.computeIfPresent(3, (node, server) -> server.withCondition(Activity.REPLAYING.delayedBy("process 12")));
+    assertEquals("waiting for n1, n3; n3: replaying its WAL, delayed by process 12", obstacle().cause());
   }
 
   /** A new server with the same name, as after {@code pg_createcluster}. */

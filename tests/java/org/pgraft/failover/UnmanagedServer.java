@@ -46,6 +46,11 @@ public final class UnmanagedServer implements PostgresServer {
   }
 
   @Override
+  public String delayedBy() {
+    return "";
+  }
+
+  @Override
   public String replicationError() {
     return "";
   }

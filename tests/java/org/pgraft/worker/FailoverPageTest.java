@@ -49,6 +49,7 @@ final class FailoverPageTest {
     assertField("user_data", Offsets.USER_DATA);
     assertField("quorum_applied", Offsets.QUORUM_APPLIED);
     assertField("problem", Offsets.PROBLEM);
+    assertField("delayed_by", Offsets.DELAYED_BY);
     assertField("guarded", Offsets.GUARDED);
     assertField("standbys", Offsets.STANDBYS);
     assertField("stopping", Offsets.STOPPING);

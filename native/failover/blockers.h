@@ -1,0 +1,9 @@
+/* Ends the sessions that block replay during an election; see blockers.c. */
+#ifndef PGRAFT_BLOCKERS_H
+#define PGRAFT_BLOCKERS_H
+
+extern void pgraft_blockers_end(void);
+extern void pgraft_blockers_forget(void);
+extern int	pgraft_blockers_remaining(void);
+
+#endif							/* PGRAFT_BLOCKERS_H */
