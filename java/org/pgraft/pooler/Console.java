@@ -3,6 +3,8 @@ package org.pgraft.pooler;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -17,6 +19,13 @@ final class Console implements Closeable {
 
   /** The connections of PgBouncer to servers: in a login, in a transaction, and in a transaction on a server of an earlier route. */
   record Servers(long starting, long active, long obsolete) {}
+
+  /** The clients of one role in one database, and their connections to servers. */
+  record Pool(String name, int waitingClients, Duration longestWait, boolean connected, boolean loggingIn) {
+    boolean lacksConnections() {
+      return waitingClients > 0 && !connected;
+    }
+  }
 
   Console(Path path) throws IOException {
     this.path = path;
@@ -77,14 +86,27 @@ final class Console implements Closeable {
     return socket.query("SHOW VERSION").get(0).get("version");
   }
 
-  int waitingClients() throws IOException {
-    return socket.query("SHOW POOLS").stream().mapToInt(pool -> Integer.parseInt(pool.get("cl_waiting"))).sum();
+  List<Pool> pools() throws IOException {
+    return socket.query("SHOW POOLS").stream()
+        .map(pool -> new Pool(
+            "role \"" + pool.get("user") + "\" in database \"" + pool.get("database") + "\"",
+            Integer.parseInt(pool.get("cl_waiting")),
+            Duration.ofSeconds(Long.parseLong(pool.get("maxwait")), 1000 * Long.parseLong(pool.get("maxwait_us"))),
+            Stream.of("sv_active", "sv_idle", "sv_used", "sv_tested").anyMatch(column -> !pool.get(column).equals("0")),
+            !pool.get("sv_login").equals("0")))
+        .toList();
   }
 
-  /** Whether clients wait in a pool that has no connection to a server. */
-  boolean lacksConnections() throws IOException {
-    return socket.query("SHOW POOLS").stream().anyMatch(pool -> !pool.get("cl_waiting").equals("0")
-        && Stream.of("sv_active", "sv_idle", "sv_used", "sv_tested").allMatch(column -> pool.get(column).equals("0")));
+  /** Returns the values of all settings. */
+  Map<String, String> settings() throws IOException {
+    final Map<String, String> values = new HashMap<>();
+    socket.query("SHOW CONFIG").forEach(row -> values.put(row.get("key"), row.get("value")));
+    return values;
+  }
+
+  /** Clients that have waited for more seconds than this get an error. Lasts until the next {@link #reload}. */
+  void limitWaits(String seconds) throws IOException {
+    socket.query("SET query_wait_timeout = '" + seconds + "'");
   }
 
   /** Disconnects the clients that have a transaction on a server of an earlier route. Does nothing before PgBouncer 1.24. */

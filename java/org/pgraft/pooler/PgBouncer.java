@@ -5,14 +5,17 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.pgraft.pooler.Console.Pool;
 
 /**
  * Makes one PgBouncer follow a route. Each call compares what it shall do with what it does, so the agent and PgBouncer can restart at
@@ -27,6 +30,10 @@ final class PgBouncer {
   /** As {@code server_connect_timeout}. After {@code suspend_timeout}, which is 10 seconds, PgBouncer would disconnect waiting clients. */
   private static final long FIRST_LOGINS_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** PgBouncer looks for clients that have waited too long three times per second. */
+  private static final Duration TIMEOUT_CHECK = Duration.ofMillis(500);
+
+  private final RefusedPools refused = new RefusedPools();
   private final Path socket;
   private final Path file;
   private final Log log;
@@ -109,6 +116,7 @@ final class PgBouncer {
 
   private void apply(List<Address> route, boolean urgent) throws IOException {
     connect();
+    refused.clear();
     if (!urgent) {
       awaitLogins();
     }
@@ -137,7 +145,51 @@ final class PgBouncer {
 
   /** The last login of a pool can have failed with the old server. Only a successful one makes PgBouncer stop refusing its clients. */
   private void awaitFirstLogins() throws IOException {
-    waitWhile(console::lacksConnections, FIRST_LOGINS_NANOS);
+    waitWhile(
+        () -> observePools().stream().anyMatch(pool -> pool.lacksConnections() && !refused.contains(pool)),
+        FIRST_LOGINS_NANOS);
+  }
+
+  private List<Pool> observePools() throws IOException {
+    final List<Pool> pools = console.pools();
+    refused.see(pools, System.nanoTime());
+    return pools;
+  }
+
+  /**
+   * Sends an error to the clients that wait in pools whose logins fail. PgBouncer has no command for the clients of one
+   * pool. So their time limit is lowered for a moment, but not below the waits in other pools.
+   *
+   * @param working a server that has just answered. If logins fail because it is down, clients wait for the failover
+   */
+  void endRefusedWaits(Address working) {
+    if (applied == null || !applied.contains(working)) {
+      return;
+    }
+    try {
+      final List<Pool> pools = observePools();
+      final Duration limit = pools.stream().filter(pool -> !refused.contains(pool)).map(Pool::longestWait)
+          .reduce(Duration.ZERO, (one, other) -> one.compareTo(other) > 0 ? one : other)
+          .plus(TIMEOUT_CHECK.multipliedBy(2));
+      final Optional<Pool> first = pools.stream().filter(pool -> pool.longestWait().compareTo(limit) > 0).findFirst();
+      if (first.isPresent()) {
+        endWaits(first.get(), limit);
+      }
+    } catch (IOException e) {
+      failed(e);
+    }
+  }
+
+  private void endWaits(Pool pool, Duration limit) throws IOException {
+    final Map<String, String> settings = console.settings();
+    // With these limits, a pool can also lack connections because other pools have them all.
+    if (!settings.get("max_db_connections").equals("0") || !settings.get("max_user_connections").equals("0")) {
+      return;
+    }
+    log.change("the logins of " + pool.name() + " fail, so waiting clients get an error");
+    console.limitWaits(Double.toString(limit.toMillis() / 1000.0));
+    waitWhile(() -> observePools().stream().anyMatch(refused::contains), TIMEOUT_CHECK.toNanos());
+    console.limitWaits(settings.get("query_wait_timeout"));
   }
 
   private static void waitWhile(Condition condition, long limitNanos) throws IOException {
@@ -159,7 +211,8 @@ final class PgBouncer {
     try {
       connect();
       final Boolean paused = applied == null ? null : applied.isEmpty();
-      return Optional.of(new Status(version, paused, console.waitingClients(), closing.isPresent() && isDrained(closing.get())));
+      final int waiting = observePools().stream().mapToInt(Pool::waitingClients).sum();
+      return Optional.of(new Status(version, paused, waiting, closing.isPresent() && isDrained(closing.get())));
     } catch (IOException e) {
       failed(e);
       return Optional.empty();

@@ -31,6 +31,10 @@ final class Router {
     primary.ifPresent(route -> writes.follow(route, uses(writes, State.UNREACHABLE) || uses(writes, State.UNAVAILABLE)));
     // A standby is also unavailable during its promotion.
     routes.forReads(reads.servers(), primary).ifPresent(route -> reads.follow(route, uses(reads, State.UNREACHABLE)));
+    if (view.state() == State.PRIMARY || view.state() == State.STANDBY) {
+      writes.endRefusedWaits(server);
+      reads.endRefusedWaits(server);
+    }
 
     final Optional<Address> closing = Optional.of(server).filter(any -> view.state() == State.CLOSING);
     final Optional<Status> writing = writes.status(closing);

@@ -351,6 +351,34 @@ final class PoolerTest extends ClusterTest {
     }
   }
 
+  /** PgBouncer logs in to servers with the keys from the last login of a client, which no longer match. */
+  @Test
+  void when_a_password_has_changed_then_its_clients_get_an_error_after_a_switchover() throws Exception {
+    old.rows("CREATE ROLE rotated LOGIN PASSWORD 'before' IN ROLE app");
+    for (TestNode node : cluster.nodes()) {
+      node.host().run("sed", "-i", "1i host all rotated all scram-sha-256", node.data() + "/pg_hba.conf").orFail("sed");
+      node.reload();
+    }
+    try (Session stale = pooler.connect("rotated", "before", "postgres");
+        Session other = pooler.connect();
+        Session open = begin()) {
+      old.rows("ALTER ROLE rotated PASSWORD 'after'");
+      Future<Void> continues = pauseAndInsert(other);
+      Future<Void> fails = inBackground(() -> stale.run("SELECT 1"));
+      awaitReport(old, "waiting_clients = 2");
+      open.connection().commit();
+      pooler.await("the client with the old password has an answer", fails::isDone);
+      assertThrows(ExecutionException.class, fails::get);
+      continues.get();
+      other.run("SELECT 1");
+    }
+    pooler.await("the new password works", () -> {
+      try (Session fresh = pooler.connect("rotated", "after", "postgres")) {
+        return fresh.truth("SELECT NOT pg_is_in_recovery()");
+      }
+    });
+  }
+
   /** Something that a test does. */
   private interface Step {
     void run() throws Exception;
