@@ -21,6 +21,7 @@
 #include "failover/isolation.h"
 #include "failover/server.h"
 #include "failover/sessions.h"
+#include "failover/start_needs.h"
 #include "failover/subscription.h"
 #include "failover/tablespace.h"
 #include "failover/timeline.h"
@@ -54,6 +55,12 @@ _PG_init(void)
 	if (!process_shared_preload_libraries_in_progress)
 		return;
 	pgraft_define_settings();
+	if (pgraft_start_needs_install())
+	{
+		/* Another library can use the same id for its WAL records. */
+		pgraft_timeline_install();
+		return;
+	}
 	/* Servers started by pg_upgrade must change nothing. */
 	if (IsBinaryUpgrade)
 	{

@@ -66,7 +66,10 @@ check_catalog() {
 	while IFS='|' read -r kind found; do
 		case $kind in
 			files) add_problem "$node: the configuration files contain errors" "$found" ;; # the server ignores all changes
-			restart) add_problem "$node: changed settings have no effect yet: $found" "Restart PostgreSQL on $node." ;;
+			restart)
+				[[ ${PROBLEMS_OF[$node]:-} == *'would not start again'* ]] ||
+					add_problem "$node: changed settings have no effect yet: $found" "Restart PostgreSQL on $node."
+				;;
 			slots)
 				add_problem "$node: replication slots of other members are missing: $found" \
 					'Other slots may use all of max_replication_slots. Drop those that nobody needs, or increase the setting.'

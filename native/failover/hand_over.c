@@ -34,6 +34,7 @@
 #include "failover/restart.h"
 #include "failover/sessions.h"
 #include "failover/stalled.h"
+#include "failover/start_check.h"
 #include "shmem/shared.h"
 
 #define CHECKPOINT_LIMIT_NS	(60 * PGRAFT_NS_PER_S)
@@ -199,7 +200,7 @@ pgraft_hand_over(void)
 			begin(CHECKPOINT, failover->stopping != 0 ? STOPPING_LIMIT_NS : CHECKPOINT_LIMIT_NS);
 			break;
 		case CHECKPOINT:
-			if (!is_complete(checkpoint_start) && !expired)
+			if ((!is_complete(checkpoint_start) && !expired) || pgraft_start_check_is_pending())
 				break;
 			if (expired)
 				ereport(LOG, (errmsg("handing over before the checkpoint is complete"),

@@ -39,8 +39,6 @@
 #include "failover/stalled.h"
 #include "shmem/shared.h"
 
-#define ARGUMENTS_MAX		256
-
 /* Values of the signal with which the worker requests a restart. */
 #define RESTART_REQUEST		0x70677266
 #define DEMOTE_REQUEST		0x70677267
@@ -232,6 +230,19 @@ with_absolute_path(char *argument, const char *previous)
 	return strcmp(configuration, DataDir) == 0 ? DataDir : argument;
 }
 
+/* Copies the command line of the server, followed by NULL, to an array of PGRAFT_ARGUMENTS_MAX elements. */
+void
+pgraft_restart_arguments(char **arguments)
+{
+	int			count = 0;
+
+	for (char *at = command_line;
+		 at < command_line + command_line_length && count < PGRAFT_ARGUMENTS_MAX - 1;
+		 at += strlen(at) + 1, count++)
+		arguments[count] = with_absolute_path(at, count == 0 ? NULL : arguments[count - 1]);
+	arguments[count] = NULL;
+}
+
 /*
  * Replaces this process by a new server with the same arguments.  Requests to stop
  * the server remain blocked until the new server can handle them.
@@ -239,16 +250,10 @@ with_absolute_path(char *argument, const char *previous)
 void
 pgraft_restart_execute(void)
 {
-	char	   *arguments[ARGUMENTS_MAX];
-	int			count = 0;
+	char	   *arguments[PGRAFT_ARGUMENTS_MAX];
 	sigset_t	stop;
 
-	for (char *at = command_line;
-		 at < command_line + command_line_length && count < ARGUMENTS_MAX - 1;
-		 at += strlen(at) + 1, count++)
-		arguments[count] = with_absolute_path(at, count == 0 ? NULL : arguments[count - 1]);
-	arguments[count] = NULL;
-
+	pgraft_restart_arguments(arguments);
 	(void) alarm(0);
 	sigemptyset(&stop);
 	sigaddset(&stop, SIGINT);

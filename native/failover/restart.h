@@ -2,6 +2,9 @@
 #ifndef PGRAFT_RESTART_H
 #define PGRAFT_RESTART_H
 
+#define PGRAFT_ARGUMENTS_MAX	256
+
+extern void pgraft_restart_arguments(char **arguments);
 extern void pgraft_restart_install(void);
 extern void pgraft_restart_request(void);
 extern void pgraft_restart_demote(void);

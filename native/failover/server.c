@@ -43,6 +43,7 @@
 #include "failover/slot_sync.h"
 #include "failover/slots.h"
 #include "failover/standby.h"
+#include "failover/start_check.h"
 #include "failover/timeline.h"
 #include "failover/user_data.h"
 #include "shmem/shared.h"
@@ -131,15 +132,15 @@ oldest_wal(void)
 	return (int64) (oldest * wal_segment_size);
 }
 
-/* Reads the configuration files once per second. */
+/* Reads the configuration files once per second, and when a trial start has ended. */
 static PgraftServerProblem
-find_problem(bool standby)
+find_problem(bool standby, bool restarting)
 {
 	static int64 due = 0;
 	static PgraftServerProblem found = PGRAFT_PROBLEM_NONE;
-	static char reported[256] = "";
+	static char reported[1024] = "";
 
-	if (pgraft_boottime() > due)
+	if (pgraft_start_check_round(restarting) || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
 		const char *error;
@@ -351,7 +352,8 @@ failed_round(PgraftFailover *failover, PgraftFailoverAction action)
 {
 	failover->readable = 0;
 	pgraft_receiver_end();
-	if (action == PGRAFT_FAILOVER_RESTART && !PGRAFT_PREVENTS_START(failover->problem))
+	if (action == PGRAFT_FAILOVER_RESTART && !PGRAFT_PREVENTS_START(failover->problem) &&
+		!pgraft_start_check_is_pending())
 		pgraft_restart_demote();
 	return false;
 }
@@ -436,7 +438,8 @@ pgraft_server_round(void)
 	if (promised == PGRAFT_NO_CLUSTER && pgraft_standby_own_primary() == NULL)
 		action = PGRAFT_FAILOVER_NONE;
 	pgraft_guard_maintain();
-	failover->problem = find_problem(standby);
+	failover->problem = find_problem(standby, action == PGRAFT_FAILOVER_RESTART ||
+									 (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
 	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && failover->kept_promise < promised,
 							 failover->role == PGRAFT_SERVER_STANDBY && action == PGRAFT_FAILOVER_PROMOTE);
@@ -459,7 +462,7 @@ pgraft_server_round(void)
 	}
 	if (action == PGRAFT_FAILOVER_RESTART)
 	{
-		if (PGRAFT_PREVENTS_START(failover->problem))
+		if (PGRAFT_PREVENTS_START(failover->problem) || pgraft_start_check_is_pending())
 			return false;
 		if (standby)
 			pgraft_restart_request();

@@ -2,161 +2,239 @@
  * start_check.c
  *	  Finds errors with which this server would not start again.
  *
- * A reload only logs an invalid value and an error in pg_hba.conf, and the server
- * continues with the old ones.  But it does not start with them, and a switchover or a
- * failover restarts the old primary.  The permissions of the data directory also matter
- * only then.
+ * A reload only logs an invalid value, and a library can disappear without any reload.
+ * But a switchover or a failover restarts the old primary.  So the worker lets PostgreSQL
+ * try to start: "postgres -C shared_memory_size" reads the settings, loads the libraries
+ * and the certificates, and exits before it uses memory, ports or data.  It would refuse
+ * the data directory of a running server, so it gets a temporary one.  start_needs.c adds
+ * what PostgreSQL finds out only later.
+ *
+ * A trial runs after a change of the files, before a restart, and once per minute.  The
+ * worker never waits for it.  A trial that cannot be made prevents nothing.
  *
  * Threads: the worker's main thread.  Locks: none.
  */
 #include "prelude.h"
 
-#include <locale.h>
+#include <fcntl.h>
+#include <signal.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/file_perm.h"
-#include "libpq/hba.h"
-#include "storage/fd.h"
+#include "common/hashfn.h"
+#include "utils/guc.h"
 
+#include "failover/restart.h"
 #include "failover/start_check.h"
-#include "failover/start_needs.h"
+#include "guc.h"
+#include "shmem/shared.h"
 
-/* Only the last value of a setting counts. */
-static bool
-is_replaced(const ConfigVariable *setting)
+#define INTERVAL_NS			(60 * PGRAFT_NS_PER_S)
+
+/* The same after an error, whose correction need not change a file. */
+#define RETRY_NS			(5 * PGRAFT_NS_PER_S)
+
+/* After this time, a restart no longer waits for the result. */
+#define PATIENCE_NS			(10 * PGRAFT_NS_PER_S)
+
+/* The first character of the script's output.  Any other one means that there was no trial. */
+#define STARTS				'+'
+#define REFUSES				'-'
+
+/*
+ * Its arguments are the data directory, the pgraft directory, and the command line of the
+ * server.  The temporary directory has links to the files at the top, such as
+ * postgresql.auto.conf.  Its subdirectories are empty, so no library can change real data.
+ *
+ * The exit status is always 0.  If the worker exits meanwhile, the postmaster of a container
+ * inherits this process, and would take any other status for a crash.
+ */
+static const char script[] =
+	"data=$1 own=$2; shift 2\n"
+	"trap '[ -z \"$trial\" ] || rm -rf \"$trial\"; exit 0' EXIT\n"
+	"trap '' PIPE\n"
+	"trial=$(mktemp -d 2>/dev/null || mktemp -d -p \"$own/tmp\") || exit\n"
+	"files=() directories=()\n"
+	"for path in \"$data\"/*; do\n"
+	"  if [ -d \"$path\" ]; then directories+=(\"$trial/${path##*/}\")\n"
+	"  elif [[ ${path##*/} != postmaster.* ]]; then files+=(\"$path\"); fi\n"
+	"done\n"
+	"mkdir \"${directories[@]}\" && ln -s \"${files[@]}\" \"$trial\" || exit\n"
+	"cp \"$data/global/pg_control\" \"$trial/global\" || exit\n"
+	"output=$(" PGRAFT_TRIAL_VARIABLE "=$data timeout --foreground -s KILL 30 \"$@\" \\\n"
+	"  -c data_directory=\"$trial\" -c fsync=off -c log_destination=stderr -c log_line_prefix= \\\n"
+	"  -c log_min_messages=log -c log_error_verbosity=default -C shared_memory_size 2>&1)\n"
+	"case $? in\n"
+	"  0) echo + ;;\n"
+	"  137) echo 'it has not ended in time' ;;\n"
+	/* PostgreSQL may only have lacked the space for its lock file. */
+	"  *) cp \"$trial/global/pg_control\" \"$trial/space\" || exit\n"
+	"     output=${output//\"$trial\"/\"$data\"}\n"
+	"     [ ${#output} -le 900 ] || output=${output: -900}\n"
+	"     printf -- '-%s' \"${output//$'\\n'/ }\" ;;\n"
+	"esac\n";
+
+/* The trial that runs. */
+static pid_t process = 0;
+static int	output = -1;
+static int64 begun_ns;
+
+/* The last result: when its trial has begun, and the error. */
+static int64 result_ns = 0;
+static char error[2048] = "";
+
+static int64 due_ns = 0;
+
+/* Since when the server shall restart; 0 if it shall not. */
+static int64 restart_ns = 0;
+
+/* Runs in a copy of the worker, which has only one of its threads.  So it uses system calls only. */
+PGRAFT_NORETURN static void
+execute(char **arguments, const char *directory, int pipe_end)
 {
-	for (const ConfigVariable *later = setting->next; later != NULL; later = later->next)
-		if (strcmp(later->name, setting->name) == 0)
-			return true;
-	return false;
+	sigset_t	none;
+	bool		closed = false;
+
+	/* The server signals the process group of the worker. */
+	(void) setsid();
+	(void) dup2(pipe_end, STDOUT_FILENO);
+	(void) dup2(pipe_end, STDERR_FILENO);
+	/* Other members must notice at once when the worker's sockets close. */
+#ifdef SYS_close_range
+	closed = syscall(SYS_close_range, 3, ~0U, 0) == 0;
+#endif
+	for (int file = 3; !closed && file < 65536; file++)
+		(void) close(file);
+	for (int i = 1; i < NSIG; i++)
+		(void) signal(i, SIG_DFL);
+	sigemptyset(&none);
+	(void) sigprocmask(SIG_SETMASK, &none, NULL);
+	/* As in a restart, which also continues if the directory is gone. */
+	if (directory == NULL || chdir(directory) == 0 || chdir("/") == 0)
+		(void) execvp(arguments[0], arguments);
+	_exit(1);
 }
 
-/* PostgreSQL's check would change the locale of all threads for a moment, also of those of the JVM. */
-static bool
-is_locale(const char *name)
+static void
+report_no_trial(const char *reason)
 {
-	locale_t	locale = newlocale(LC_ALL_MASK, name, (locale_t) 0);
+	static bool reported = false;
 
-	if (locale == (locale_t) 0)
+	if (!reported)
+		ereport(WARNING,
+				(errmsg("could not check whether this server would start again"),
+				 errdetail_internal("%s", reason)));
+	reported = true;
+}
+
+static void
+begin_trial(void)
+{
+	char	   *arguments[PGRAFT_ARGUMENTS_MAX + 7] = {
+		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())
+	};
+	const char *directory = getenv("PWD");
+	int			ends[2];
+	sigset_t	all;
+	sigset_t	before;
+
+	pgraft_restart_arguments(&arguments[7]);
+	arguments[7] = my_exec_path;
+	begun_ns = pgraft_boottime();
+	due_ns = begun_ns + INTERVAL_NS;
+	process = -1;
+	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK) == 0)
+	{
+		sigfillset(&all);
+		(void) sigprocmask(SIG_SETMASK, &all, &before);
+		process = fork();
+		if (process == 0)
+			execute(arguments, directory, ends[1]);
+		(void) sigprocmask(SIG_SETMASK, &before, NULL);
+		(void) close(ends[1]);
+		output = ends[0];
+		if (process > 0)
+			return;
+		(void) close(output);
+	}
+	report_no_trial(psprintf("Could not create a process: %m."));
+	process = 0;
+	result_ns = begun_ns;
+	error[0] = '\0';
+}
+
+/* Returns false if the trial still runs. */
+static bool
+end_trial(void)
+{
+	char		text[sizeof(error)] = "";
+
+	if (waitpid(process, NULL, WNOHANG) == 0)
 		return false;
-	freelocale(locale);
+	if (read(output, text, sizeof(text) - 1) <= 0)
+		strlcpy(text, "Could not run bash.", sizeof(text));
+	(void) close(output);
+	process = 0;
+	result_ns = begun_ns;
+	strlcpy(error, text[0] == REFUSES ? (text[1] != '\0' ? text + 1 : "PostgreSQL has crashed.") : "", sizeof(error));
+	if (text[0] == REFUSES)
+		due_ns = Min(due_ns, pgraft_boottime() + RETRY_NS);
+	else if (text[0] != STARTS)
+		report_no_trial(text);
 	return true;
 }
 
 /*
- * Whether the server starts with a value.  One that is in use is not checked again.
- *
- * Extensions use their default instead of an invalid value.  Before PostgreSQL 17.7 and
- * 18.1, slots must exist, but not during a start.
+ * Called in each round of the worker.  "restarting" is true while the server shall restart.
+ * Returns true if there is a new result.
  */
-static bool
-is_valid(const ConfigVariable *setting)
+bool
+pgraft_start_check_round(bool restarting)
 {
-	const char *current = GetConfigOption(setting->name, true, false);
+	int64		now = pgraft_boottime();
 
-	if (current != NULL && strcmp(current, setting->value) == 0)
-		return true;
-	if (pg_strncasecmp(setting->name, "lc_", strlen("lc_")) == 0 && setting->value[0] != '\0')
-		return is_locale(setting->value);
-	return strchr(setting->name, '.') != NULL || pg_strcasecmp(setting->name, "synchronized_standby_slots") == 0 ||
-		set_config_option(setting->name, setting->value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, DEBUG5, false) != 0;
-}
-
-/* parse_hba_line() would resolve the names of these servers, which can take long. */
-static bool
-names_radius_servers(const TokenizedAuthLine *line)
-{
-#if PG_VERSION_NUM < 190000
-	static const char option[] = "radiusservers=";
-	ListCell   *field;
-	ListCell   *token;
-
-	foreach(field, line->fields)
-		foreach(token, (List *) lfirst(field))
-			if (strncmp(((const AuthToken *) lfirst(token))->string, option, strlen(option)) == 0)
-				return true;
-#endif
+	if (!restarting || restart_ns == 0)
+		restart_ns = restarting ? now : 0;
+	/* The server has just shown that it starts. */
+	if (due_ns == 0)
+		due_ns = now + INTERVAL_NS;
+	if (process != 0)
+		return end_trial();
+	if (now >= due_ns || result_ns < restart_ns)
+		begin_trial();
 	return false;
 }
 
-/* Returns the first error in pg_hba.conf, or NULL. */
-static char *
-find_hba_error(void)
+/* Whether a restart must wait, because the last result is older than its order. */
+bool
+pgraft_start_check_is_pending(void)
 {
-	List	   *lines = NIL;
-	ListCell   *cell;
-	char	   *error = NULL;
-#if PG_VERSION_NUM >= 160000
-	FILE	   *file = open_auth_file(HbaFileName, DEBUG5, 0, &error);
-#else
-	FILE	   *file = AllocateFile(HbaFileName, "r");
-#endif
-
-	if (file == NULL)
-		return psprintf("could not open file \"%s\"", HbaFileName);
-#if PG_VERSION_NUM >= 160000
-	tokenize_auth_file(HbaFileName, file, &lines, DEBUG5, 0);
-#else
-	(void) tokenize_auth_file(HbaFileName, file, &lines, DEBUG5);
-#endif
-	foreach(cell, lines)
-	{
-		TokenizedAuthLine *line = lfirst(cell);
-
-		if (line->err_msg == NULL && (names_radius_servers(line) || parse_hba_line(line, DEBUG5) != NULL))
-			continue;
-		error = psprintf("line %d of \"%s\": %s", line->line_num, HbaFileName, line->err_msg);
-		break;
-	}
-	if (lines == NIL)
-		error = psprintf("\"%s\" contains no entries", HbaFileName);
-#if PG_VERSION_NUM >= 160000
-	free_auth_file(file, 0);
-#else
-	FreeFile(file);
-#endif
-	return error;
+	return result_ns < restart_ns && pgraft_boottime() < restart_ns + PATIENCE_NS;
 }
 
-/* Reads pg_hba.conf only after a change, and as long as it has an error. */
-static const char *
-check_hba(void)
+static uint64
+add_text(uint64 hash, const char *text)
 {
-	static struct timespec checked = {0};
-	struct stat file = {0};
-	const char *error;
-
-	if (stat(HbaFileName, &file) == 0 && file.st_ctim.tv_sec == checked.tv_sec && file.st_ctim.tv_nsec == checked.tv_nsec)
-		return NULL;
-	error = find_hba_error();
-	if (error == NULL)
-		checked = file.st_ctim;
-	return error;
+	return hash_bytes_extended((const unsigned char *) text, (int) strlen(text) + 1, hash);
 }
 
-/* PostgreSQL checks this only at the start. */
-static bool
-is_private(const char *directory)
-{
-	struct stat status;
-
-	return stat(directory, &status) != 0 ||
-		(status.st_uid == geteuid() && (status.st_mode & PG_MODE_MASK_GROUP) == 0);
-}
-
-/* Returns the first error, or NULL.  All names in the list are known. */
+/* Returns the error of the last trial, or NULL.  If the settings or pg_hba.conf have changed, another one follows. */
 const char *
 pgraft_start_check(const ConfigVariable *settings)
 {
-	const char *error;
+	static uint64 last = 0;
+	struct stat rules = {0};
+	uint64		hash;
 
+	(void) stat(HbaFileName, &rules);
+	hash = (uint64) rules.st_ctim.tv_sec * PGRAFT_NS_PER_S + rules.st_ctim.tv_nsec;
 	for (const ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
-		if (!is_replaced(setting) && !is_valid(setting))
-			return psprintf("line %d of \"%s\": invalid value for parameter \"%s\": \"%s\"",
-							setting->sourceline, setting->filename, setting->name, setting->value);
-	if (!is_private(DataDir))
-		return psprintf("directory \"%s\" must belong to the server's user, with permissions 0700 or 0750", DataDir);
-	error = check_hba();
-	return error != NULL ? error : pgraft_start_needs(settings);
+		hash = add_text(add_text(hash, setting->name), setting->value);
+	/* A worker that has restarted does not know what has changed since the start of the server. */
+	if (last != 0 ? hash != last : pgraft_status()->worker_epoch > 1)
+		due_ns = pgraft_boottime();
+	last = hash;
+	return error[0] == '\0' ? NULL : error;
 }

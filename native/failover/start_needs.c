@@ -1,12 +1,15 @@
 /*
  * start_needs.c
- *	  Finds what this server lacks for another start: files, directories, addresses and memory.
+ *	  The part of pgraft that runs in a trial start; see start_check.c.
  *
- * PostgreSQL accepts settings whose effect it can only see at the next start.  It then ends,
- * for example because a certificate is missing.  The file can also have disappeared since the
- * last start.
+ * The trial ends before PostgreSQL reserves memory, opens ports and files, and reads
+ * pg_hba.conf.  The running server has the memory and the ports, so this file only looks
+ * whether they would be available.
  *
- * Threads: the worker's main thread.  Locks: none.
+ * The working directory must remain the temporary one.  PostgreSQL deletes the file
+ * postmaster.pid in it when it exits.
+ *
+ * Threads: the only one of the trial.  Locks: none.
  */
 #include "prelude.h"
 
@@ -15,81 +18,60 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "access/xlog.h"
+#include "common/file_perm.h"
+#include "libpq/hba.h"
 #include "storage/fd.h"
-#include "utils/builtins.h"
-#include "utils/guc_tables.h"
+#include "utils/guc.h"
 #include "utils/varlena.h"
 
-#include "failover/settings.h"
+#include "failover/start_check.h"
 #include "failover/start_needs.h"
 #include "guc.h"
 
-/* Returns the value with which the server would start. */
-static const char *
-next_value(const ConfigVariable *settings, const char *name)
+static const char *data_directory;
+
+/* Whether the real start uses TLS. */
+static bool uses_tls;
+
+static const char *const tls_files[] = {"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file"};
+
+static char *
+value_of(const char *name)
 {
-	const char *value = pgraft_settings_find(settings, name);
-
-	/* The command line takes precedence over the files. */
-	return value == NULL || pgraft_setting(name)->source == PGC_S_ARGV ? GetConfigOption(name, false, false) : value;
-}
-
-static int
-next_number(const ConfigVariable *settings, const char *name, int unit)
-{
-	int			number = 0;
-
-	(void) parse_int(next_value(settings, name), &number, unit, NULL);
-	return number;
+	return pstrdup(GetConfigOption(name, false, false));
 }
 
 static bool
-next_switch(const ConfigVariable *settings, const char *name)
+is_on(const char *name)
 {
-	bool		on;
-
-	return parse_bool(next_value(settings, name), &on) && on;
+	return strcmp(value_of(name), "on") == 0;
 }
 
-/* ---------- numbers ---------- */
-
-static const char *
-check_connections(const ConfigVariable *settings)
+/* Returns a path as the real start would resolve it. */
+static char *
+real_path(char *path)
 {
-	int			reserved = next_number(settings, "superuser_reserved_connections", 0);
-
-#if PG_VERSION_NUM >= 160000
-	reserved += next_number(settings, "reserved_connections", 0);
-#endif
-	return reserved < next_number(settings, "max_connections", 0) ? NULL :
-		"max_connections must be greater than the number of reserved connections";
+	return path[0] == '\0' || is_absolute_path(path) ? path : psprintf("%s/%s", data_directory, path);
 }
 
-static const char *
-check_wal_size(const ConfigVariable *settings)
-{
-	static const char *const names[] = {"min_wal_size", "max_wal_size"};
-
-	for (int i = 0; i < (int) lengthof(names); i++)
-		if (next_number(settings, names[i], GUC_UNIT_MB) < 2 * (wal_segment_size / (1024 * 1024)))
-			return psprintf("%s must be at least twice wal_segment_size", names[i]);
-	return NULL;
-}
+/* ---------- memory ---------- */
 
 /* PostgreSQL reserves shared memory at the start.  More than the machine has is a mistake. */
 static const char *
-check_memory(const ConfigVariable *settings)
+check_memory(void)
 {
 	struct sysinfo machine;
-	uint64		size = (uint64) next_number(settings, "shared_buffers", GUC_UNIT_BLOCKS) * BLCKSZ;
+	int			megabytes = atoi(value_of("shared_memory_size"));
 
-	if (sysinfo(&machine) != 0 || size <= ((uint64) machine.totalram + machine.totalswap) * machine.mem_unit)
+	if (sysinfo(&machine) != 0 ||
+		(uint64) megabytes << 20 <= ((uint64) machine.totalram + machine.totalswap) * machine.mem_unit)
 		return NULL;
-	return psprintf("shared_buffers = %s is more than the memory of this machine", next_value(settings, "shared_buffers"));
+	return psprintf("shared_buffers and other settings need %d MB, which is more than the memory of this machine",
+					megabytes);
 }
 
 /* Returns a number of pages that the kernel provides, 0 if it is unknown. */
@@ -112,18 +94,29 @@ read_pages(const char *path)
  * now are free then, so only their total number counts.
  */
 static const char *
-check_huge_pages(const ConfigVariable *settings)
+check_huge_pages(void)
 {
-	int			needed = atoi(GetConfigOption("shared_memory_size_in_huge_pages", false, false));
+	int			needed = atoi(value_of("shared_memory_size_in_huge_pages"));
 	int			pages;
 
-	if (pg_strcasecmp(next_value(settings, "huge_pages"), "on") != 0 || next_number(settings, "huge_page_size", GUC_UNIT_KB) != 0)
+	if (!is_on("huge_pages") || atoi(value_of("huge_page_size")) != 0)
 		return NULL;
 	pages = read_pages("/proc/sys/vm/nr_hugepages") + read_pages("/proc/sys/vm/nr_overcommit_hugepages");
 	return pages >= needed ? NULL : psprintf("huge_pages = on needs %d huge pages, but this machine has %d", needed, pages);
 }
 
-/* ---------- directories ---------- */
+/* ---------- files and directories ---------- */
+
+static const char *
+check_data_directory(void)
+{
+	struct stat status;
+
+	if (stat(data_directory, &status) != 0 ||
+		(status.st_uid == geteuid() && (status.st_mode & PG_MODE_MASK_GROUP) == 0))
+		return NULL;
+	return psprintf("directory \"%s\" must belong to the server's user, with permissions 0700 or 0750", data_directory);
+}
 
 static const char *
 check_directory(const char *name, const char *path)
@@ -132,45 +125,72 @@ check_directory(const char *name, const char *path)
 }
 
 static const char *
-check_sockets(const ConfigVariable *settings)
+check_file(const char *name)
+{
+	const char *path = value_of(name);
+
+	return path[0] == '\0' || access(path, R_OK) == 0 ? NULL : psprintf("%s: cannot read file \"%s\": %m", name, path);
+}
+
+static const char *
+check_sockets(void)
 {
 	List	   *directories;
 	ListCell   *cell;
 	const char *error = NULL;
 
-	if (!SplitDirectoriesString(pstrdup(next_value(settings, "unix_socket_directories")), ',', &directories))
-		return NULL;
+	if (!SplitDirectoriesString(value_of("unix_socket_directories"), ',', &directories))
+		return "unix_socket_directories: invalid list syntax";
 	foreach(cell, directories)
 		/* A name with @ is not in the file system. */
 		if (error == NULL && ((const char *) lfirst(cell))[0] != '@')
-			error = check_directory("unix_socket_directories", lfirst(cell));
+			error = check_directory("unix_socket_directories", real_path(lfirst(cell)));
 	return error;
 }
 
 /* PostgreSQL creates the directory, but not its parents.  With a fixed name, the file can exist. */
 static const char *
-check_log(const ConfigVariable *settings)
+check_log(void)
 {
-	char		path[MAXPGPATH];
+	char	   *path = real_path(psprintf("%s/%s", value_of("log_directory"), value_of("log_filename")));
 
-	if (!next_switch(settings, "logging_collector"))
-		return NULL;
-	snprintf(path, sizeof(path), "%s/%s", next_value(settings, "log_directory"), next_value(settings, "log_filename"));
-	if (access(path, W_OK) == 0)
+	if (!is_on("logging_collector") || access(path, W_OK) == 0)
 		return NULL;
 	get_parent_directory(path);
 	if (access(path, F_OK) != 0)
-	{
-		if (strchr(path, '/') == NULL)
-			return NULL;
 		get_parent_directory(path);
-	}
 	return check_directory("log_directory", path);
+}
+
+/* PostgreSQL has loaded these files, unless the key has a passphrase. */
+static const char *
+check_tls(void)
+{
+	const char *error = NULL;
+
+	for (int i = 0; i < (int) lengthof(tls_files) && uses_tls && error == NULL; i++)
+		error = check_file(tls_files[i]);
+	return error;
+}
+
+/* The server would start without Java, but not as a member of the cluster.  An update can remove its directory. */
+static const char *
+check_java(void)
+{
+	return strchr(pgraft_libjvm, '/') == NULL ? NULL : check_file("pgraft.libjvm");
+}
+
+/* PostgreSQL logs each error, but "postgres -C" has turned that off. */
+static const char *
+check_hba(void)
+{
+	SetConfigOption("log_min_messages", "log", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	return load_hba() ? NULL : psprintf("could not load \"%s\"", HbaFileName);
 }
 
 /* ---------- addresses ---------- */
 
-/* Host names are not resolved, because this can take long. */
+/* Host names are not resolved, because the name servers may only be down for a moment. */
 static bool
 may_listen(const char *host)
 {
@@ -191,50 +211,57 @@ may_listen(const char *host)
 
 /* One address is enough for a start. */
 static const char *
-check_addresses(const ConfigVariable *settings)
+check_addresses(void)
 {
-	const char *addresses = next_value(settings, "listen_addresses");
 	List	   *hosts;
 	ListCell   *cell;
 
-	if (!SplitGUCList(pstrdup(addresses), ',', &hosts) || hosts == NIL)
-		return NULL;
+	if (!SplitGUCList(value_of("listen_addresses"), ',', &hosts))
+		return "listen_addresses: invalid list syntax";
 	foreach(cell, hosts)
 		if (may_listen(lfirst(cell)))
 			return NULL;
-	return psprintf("listen_addresses: this machine does not have the address \"%s\"", addresses);
+	return hosts == NIL ? NULL :
+		psprintf("listen_addresses: this machine does not have the address \"%s\"", value_of("listen_addresses"));
 }
 
-/* ---------- TLS ---------- */
+/* ---------- the trial ---------- */
 
-/* Does not load the files, because PostgreSQL's function for that is only made for the postmaster. */
-static const char *
-check_tls(const ConfigVariable *settings)
+/* on_proc_exit callback.  With status 0, PostgreSQL has found no error. */
+static void
+check_at_exit(int code, Datum argument)
 {
-	static const char *const names[] = {"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file"};
-
-	if (!next_switch(settings, "ssl"))
-		return NULL;
-	for (int i = 0; i < (int) lengthof(names); i++)
-	{
-		const char *path = next_value(settings, names[i]);
-
-		if (path[0] != '\0' && access(path, R_OK) != 0)
-			return psprintf("%s: cannot read file \"%s\": %m", names[i], path);
-	}
-	return NULL;
-}
-
-/* Returns what is missing first, or NULL. */
-const char *
-pgraft_start_needs(const ConfigVariable *settings)
-{
-	static const char *(*const checks[]) (const ConfigVariable *) = {
-		check_connections, check_wal_size, check_memory, check_huge_pages, check_sockets, check_log, check_addresses, check_tls
+	static const char *(*const checks[]) (void) = {
+		check_data_directory, check_memory, check_huge_pages, check_sockets, check_log, check_addresses, check_tls,
+		check_java, check_hba
 	};
-	const char *error = NULL;
 
-	for (int i = 0; i < (int) lengthof(checks) && error == NULL; i++)
-		error = checks[i] (settings);
-	return error;
+	for (int i = 0; i < (int) lengthof(checks) && code == 0; i++)
+	{
+		const char *error = checks[i] ();
+
+		if (error != NULL)
+		{
+			write_stderr("%s\n", error);
+			_exit(1);
+		}
+	}
+}
+
+/* Called while the library is preloaded.  Returns true in a trial start, in which pgraft must change nothing. */
+bool
+pgraft_start_needs_install(void)
+{
+	data_directory = getenv(PGRAFT_TRIAL_VARIABLE);
+	if (data_directory == NULL)
+		return false;
+	uses_tls = is_on("ssl");
+	for (int i = 0; i < (int) lengthof(tls_files); i++)
+		SetConfigOption(tls_files[i], real_path(value_of(tls_files[i])), PGC_POSTMASTER, PGC_S_OVERRIDE);
+	SetConfigOption("ssl_crl_dir", real_path(value_of("ssl_crl_dir")), PGC_POSTMASTER, PGC_S_OVERRIDE);
+	/* The command can ask a person for the passphrase. */
+	if (value_of("ssl_passphrase_command")[0] != '\0')
+		SetConfigOption("ssl", "off", PGC_POSTMASTER, PGC_S_OVERRIDE);
+	on_proc_exit(check_at_exit, (Datum) 0);
+	return true;
 }

@@ -1,9 +1,7 @@
-/* Finds what this server lacks for another start; see start_needs.c. */
+/* The part of pgraft that runs in a trial start; see start_needs.c. */
 #ifndef PGRAFT_START_NEEDS_H
 #define PGRAFT_START_NEEDS_H
 
-#include "utils/guc.h"
-
-extern const char *pgraft_start_needs(const ConfigVariable *settings);
+extern bool pgraft_start_needs_install(void);
 
 #endif							/* PGRAFT_START_NEEDS_H */

@@ -3,6 +3,7 @@ package org.pgraft.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.sql.SQLException;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
@@ -214,11 +216,6 @@ final class ReplicationHazardsTest extends ClusterTest {
     }
 
     String rules = primary.data() + "/pg_hba.conf";
-    if (primary.number("SHOW server_version_num") < 190000) {
-      // the name servers can be down, so pgraft does not look for this host
-      String radius = "host all all 192.0.2.1/32 radius radiusservers=no.invalid radiussecrets=secret";
-      primary.host().run("sed", "-i", "$ a " + radius, rules).orFail("sed");
-    }
     primary.host().run("sed", "-i", "$ a hots all all all trust", rules).orFail("sed");
     Await.until("the status shows the error in pg_hba.conf", () -> !primary.truth(works));
     assertEquals(1, primary.logged("invalid connection type"));
@@ -226,7 +223,7 @@ final class ReplicationHazardsTest extends ClusterTest {
     run(cluster, "SELECT pgraft_switchover()");
     Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > 0);
     assertEquals(primary, cluster.primary());
-    primary.host().run("sed", "-i", "/^hots\\|radius/d", rules).orFail("sed");
+    primary.host().run("sed", "-i", "/^hots/d", rules).orFail("sed");
     Await.until("another server takes over", () -> !cluster.primary().equals(primary));
     cluster.awaitStreaming();
   }
@@ -236,13 +233,13 @@ final class ReplicationHazardsTest extends ClusterTest {
   void when_the_primary_lacks_what_a_start_needs_then_it_remains_the_primary(FailoverCluster cluster) throws Exception {
     TestNode primary = cluster.primary();
     Map<String, String> errors = Map.of(
-        "superuser_reserved_connections = 200", "max_connections must be greater than the number of reserved connections",
-        "min_wal_size = '2MB'", "min_wal_size must be at least twice wal_segment_size",
+        "superuser_reserved_connections = 200", "must be less than",
+        "min_wal_size = '2MB'", "must be at least twice",
         "huge_pages = on", "huge pages, but this machine has 0",
-        "shared_buffers = '4TB'", "shared_buffers = 4TB is more than the memory of this machine",
+        "shared_buffers = '4TB'", "which is more than the memory of this machine",
         "unix_socket_directories = '/no/such/directory'", "cannot write to directory \"/no/such/directory\"",
         "listen_addresses = '192.0.2.1'", "this machine does not have the address \"192.0.2.1\"",
-        "ssl = on", "ssl_cert_file: cannot read file \"server.crt\"");
+        "ssl = on", "could not load server certificate file");
     for (Map.Entry<String, String> error : errors.entrySet()) {
       primary.rows("ALTER SYSTEM RESET ALL");
       primary.rows("ALTER SYSTEM SET " + error.getKey());
@@ -254,6 +251,37 @@ final class ReplicationHazardsTest extends ClusterTest {
     assertEquals(primary, cluster.primary());
     primary.rows("ALTER SYSTEM RESET ALL");
     primary.reload();
+    Await.until("another server takes over", () -> !cluster.primary().equals(primary));
+    cluster.awaitStreaming();
+  }
+
+  /** First the setting changes without a reload. Later the library disappears, and the setting stays the same. */
+  @Test
+  void when_a_preloaded_library_is_not_installed_then_a_switchover_waits_and_the_doctor_advises_no_restart(
+      FailoverCluster cluster) throws Exception {
+    TestNode primary = cluster.primary();
+    String library = primary.host().directory() + "/extra.so";
+    String source = primary.text("SELECT setting || '/dict_snowball.so' FROM pg_config WHERE name = 'PKGLIBDIR'");
+    long postponed = primary.logged("This server would not start again");
+    primary.rows("ALTER SYSTEM SET shared_preload_libraries = pgraft, '" + library + "'");
+    run(cluster, "SELECT pgraft_switchover()");
+    Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > postponed);
+    assertEquals(1, primary.logged("could not access file \"" + library + "\""));
+    primary.reload();
+    Await.until("a restart is pending", () -> primary.truth("SELECT bool_or(pending_restart) FROM pg_settings"));
+    String findings = ClusterTool.through(primary).run("doctor").text();
+    assertTrue(findings.contains("would not start again") && !findings.contains("Restart PostgreSQL"), findings);
+
+    primary.host().run("cp", source, library).orFail("cp");
+    Await.until("another server takes over", () -> !cluster.primary().equals(primary));
+    cluster.awaitRecordedQuorum();
+    cluster.makePrimary(primary);
+    cluster.awaitRecordedQuorum();
+    primary.host().run("rm", library).orFail("rm");
+    long before = primary.logged("This server would not start again");
+    run(cluster, "SELECT pgraft_switchover()");
+    Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > before);
+    primary.rows("ALTER SYSTEM RESET shared_preload_libraries");
     Await.until("another server takes over", () -> !cluster.primary().equals(primary));
     cluster.awaitStreaming();
   }
