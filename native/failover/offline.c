@@ -45,6 +45,7 @@ execute_program(void)
 	char		class_path[MAXPGPATH];
 	char		programs[MAXPGPATH];
 	char	   *arguments[] = {java, "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+	"-Djdk.lang.Process.launchMechanism=FORK",	/* see jvm_options.c */
 	"-cp", class_path, "org.pgraft.failover.offline.Offline", programs, NULL};
 	sigset_t	none;
 
