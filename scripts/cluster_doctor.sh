@@ -338,16 +338,6 @@ check_cluster() {
 	fi
 }
 
-check_certificates() {
-	local node file
-	[ -d "$CERTIFICATES" ] || return 0
-	for node in "${NODES[@]}"; do
-		file=$DIR/$node/pgraft.crt
-		openssl x509 -in "$file" -noout -checkend $((30 * 86400)) >/dev/null 2>&1 ||
-			add_problem "$node: the certificate in $file expires within 30 days" 'Renew it with pgraft_cluster certificates.'
-	done
-}
-
 # identify_servers: sets SERVERS to the servers of --dsn that respond, and DSN_OF and SCHEMA_OF for each of them. A server is
 # identified by its node name, or by the position of its --dsn if it has no pgraft.
 identify_servers() {
@@ -451,6 +441,8 @@ command_doctor() {
 				"$OVERRIDES_QUERY" "${STANDBY_QUERIES[@]}"
 			begin "the service of $node" check_restart "$node"
 		else
+			# with failover, the leader knows the warnings of all servers
+			[[ ${PROBLEMS_OF[$node]} != 'the certificate '* ]] || report_own_problems "$node"
 			begin "the settings of $node" check_catalog "$node" "$(settings_query)" "$RESTART_QUERY" "$FILES_QUERY" \
 				"$OVERRIDES_QUERY"
 		fi
@@ -465,7 +457,6 @@ command_doctor() {
 	[ ${#answering[@]} -eq 0 ] || check_settings "${answering[@]}"
 	note_overrides ${answering[@]+"${answering[@]}"}
 	check_poolers ${answering[@]+"${answering[@]}"}
-	[ -n "$DSN" ] || check_certificates
 	if [ "$FORMAT" = json ]; then
 		jq -cn '{command: "doctor", findings: [$ARGS.positional | range(0; length; 2) as $i | {what: .[$i], hint: .[$i + 1]}],
 			notes: ($notes | split("\n"))}' --arg notes "$(printf '%s\n' ${NOTES[@]+"${NOTES[@]}"})" \

@@ -233,6 +233,18 @@ AS 'MODULE_PATHNAME', 'pgraft_archiving_failed'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_archiving_failed() IS 'whether this server is the primary and cannot archive its write-ahead log';
 
+CREATE FUNCTION pgraft_certificate_expiry() RETURNS timestamptz
+AS 'MODULE_PATHNAME', 'pgraft_certificate_expiry'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pgraft_certificate_expiry() IS
+    'when the first certificate that this server uses expires; null without TLS';
+
+CREATE FUNCTION pgraft_unused_slot() RETURNS text
+AS 'MODULE_PATHNAME', 'pgraft_unused_slot'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pgraft_unused_slot() IS
+    'the oldest unused replication slot of this server that holds back VACUUM, or null';
+
 CREATE FUNCTION pgraft_get_cluster_status() RETURNS TABLE (
     node_id integer,
     current_term bigint,
@@ -785,7 +797,15 @@ SELECT 'WORKER', s.node_id
 UNION ALL
 SELECT 'ARCHIVE', s.node_id
   FROM @extschema@.pgraft_node_status() s
- WHERE @extschema@.pgraft_archiving_failed();
+ WHERE @extschema@.pgraft_archiving_failed()
+UNION ALL
+SELECT 'CERTIFICATE', s.node_id
+  FROM @extschema@.pgraft_node_status() s
+ WHERE @extschema@.pgraft_certificate_expiry() < pg_catalog.clock_timestamp() + interval '720 hours'
+UNION ALL
+SELECT 'VACUUM', s.node_id
+  FROM @extschema@.pgraft_node_status() s
+ WHERE @extschema@.pgraft_unused_slot() IS NOT NULL;
 COMMENT ON VIEW pgraft.alarm_list IS 'current problems; no row if there are none';
 
 CREATE VIEW pgraft.lease_history AS
@@ -899,6 +919,8 @@ REVOKE ALL ON FUNCTION
     pgraft_member_health(),
     pgraft_store_usage(),
     pgraft_archiving_failed(),
+    pgraft_certificate_expiry(),
+    pgraft_unused_slot(),
     pgraft_get_cluster_status(),
     pgraft_get_nodes(),
     pgraft_get_nodes_from_raft(),
@@ -922,6 +944,8 @@ GRANT EXECUTE ON FUNCTION
     pgraft_member_health(),
     pgraft_store_usage(),
     pgraft_archiving_failed(),
+    pgraft_certificate_expiry(),
+    pgraft_unused_slot(),
     pgraft_get_cluster_status(),
     pgraft_get_nodes(),
     pgraft_get_nodes_from_raft(),

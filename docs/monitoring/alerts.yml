@@ -136,7 +136,7 @@ groups:
         expr: pgraft_certificate_expiry_timestamp_seconds - time() < 2592000
         labels: {severity: warning}
         annotations:
-          summary: 'The certificate of {{ $labels.instance }} expires within 30 days'
+          summary: 'A certificate of {{ $labels.instance }} expires within 30 days'
           description: 'Renew it and reload the server: see docs/how-to/tls.md.'
       - alert: PgraftSettingsRefused
         expr: pgraft_settings_refused == 1

@@ -45,6 +45,7 @@
 #include "failover/standby.h"
 #include "failover/start_check.h"
 #include "failover/timeline.h"
+#include "failover/unused_slots.h"
 #include "failover/user_data.h"
 #include "shmem/shared.h"
 
@@ -454,6 +455,7 @@ pgraft_server_round(void)
 	if (failover->promotable && pgraft_boottime() > slots_due)
 	{
 		(void) attempt(pgraft_slots_maintain, action == PGRAFT_FAILOVER_FOLLOW);
+		(void) attempt(pgraft_unused_slots_check, 0);
 		if (!standby)
 			(void) attempt(pgraft_archive_check, 0);
 		if (!standby && action == PGRAFT_FAILOVER_NONE)

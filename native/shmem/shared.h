@@ -392,6 +392,8 @@ typedef struct PgraftFailover
 
 	/* Written by the engine. */
 	char		problems[4096]; /* see explain.c */
+	int64		certificate_expiry; /* of the first certificate, in Unix time; 0: no TLS */
+	char		unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
 
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char		delayed_by[64];

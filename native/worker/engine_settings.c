@@ -59,6 +59,13 @@ add_setting(List *lines, const struct config_generic *setting)
 		add_text(lines, name, value);
 }
 
+/* Returns a file of PostgreSQL's TLS settings, or an empty string if it is not used. */
+static const char *
+tls_file(const char *name)
+{
+	return strcmp(GetConfigOption("ssl", false, false), "on") == 0 ? GetConfigOption(name, false, false) : "";
+}
+
 /* Returns the lines in the current memory context. */
 List *
 pgraft_engine_settings(void)
@@ -84,6 +91,8 @@ pgraft_engine_settings(void)
 	get_parent_directory(programs);
 	lines = add_text(lines, "server_programs", programs);
 	lines = add_number(lines, "server_port", PostPortNumber);
+	lines = add_text(lines, "server_certificate", tls_file("ssl_cert_file"));
+	lines = add_text(lines, "server_authorities", tls_file("ssl_ca_file"));
 	lines = add_text(lines, "restore_command",
 					 pgraft_failover_enabled && XLogArchivingActive() ? pgraft_config_restore_command() : "");
 	/* Maximum number of processes that use LMDB's reader table. */

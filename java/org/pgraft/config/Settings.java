@@ -113,6 +113,16 @@ public final class Settings {
     return raw.integer("role_command_timeout");
   }
 
+  /** The file in {@code ssl_cert_file}; a directory if PostgreSQL uses none. */
+  public Path serverCertificate() {
+    return pgdata().resolve(raw.text("server_certificate"));
+  }
+
+  /** The file in {@code ssl_ca_file}; a directory if PostgreSQL uses none. */
+  public Path serverAuthorities() {
+    return pgdata().resolve(raw.text("server_authorities"));
+  }
+
   /** PostgreSQL's data directory. */
   public Path pgdata() {
     return Path.of(raw.text("pgdata"));

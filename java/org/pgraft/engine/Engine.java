@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -404,11 +403,6 @@ public final class Engine {
 
   private boolean isOwn(InetSocketAddress address) {
     return address.getPort() == settings.port() && address.getHostString().equals(settings.ownHost());
-  }
-
-  /** When this node's TLS certificate expires; empty without TLS. */
-  public Optional<Instant> certificateExpiry() {
-    return network.credentials().expiry();
   }
 
   /**

@@ -119,6 +119,11 @@ public interface PostgresServer {
   /** What the server needs help with. */
   Problem problem();
 
+  /** What works now, but causes harm later. */
+  default List<Obstacle> warnings() {
+    return List.of();
+  }
+
   /** A file or directory that the server has lost; empty if there is none. The server is not promotable until it is back. */
   String missingFile();
 

@@ -11,6 +11,11 @@ public final class SlotName {
 
   private SlotName() {}
 
+  /** Whether a slot belongs to a member. */
+  static boolean isOfMember(String slot) {
+    return slot.startsWith(PREFIX);
+  }
+
   /**
    * Returns {@code pgraft_NAME}. PostgreSQL allows only lower-case letters, digits and underscores. If the name contains others or is
    * too long, it is changed, and the node id makes it unique.

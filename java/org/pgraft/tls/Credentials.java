@@ -7,6 +7,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
@@ -41,7 +42,7 @@ public final class Credentials {
   private final SslContext clientContext;
   private volatile List<String> allowedNames = List.of();
   private volatile SslContext serverContext;
-  private volatile Instant expiry;
+  private volatile List<Expiry> expiries = List.of();
 
   private Credentials(TlsSettings settings) throws ConfigException {
     mode = settings.mode();
@@ -93,7 +94,12 @@ public final class Credentials {
       keyManager.updateIdentityCredentials(own.chainArray(), own.key());
       trustManager.updateTrustCredentials(authorities);
       allowedNames = settings.allowedNames();
-      expiry = own.expiry();
+      expiries =
+          Stream.of(
+                  Expiry.ofChain("pgraft.tls_cert_file", settings.certificate(), own.chain()),
+                  Expiry.ofAuthorities("pgraft.tls_ca_file", settings.ca(), List.of(authorities), own.chain()))
+              .flatMap(Optional::stream)
+              .toList();
       serverContext =
           GrpcSslContexts.configure(SslContextBuilder.forServer(keyManager), SslProvider.JDK)
               .trustManager(trustManager)
@@ -123,7 +129,12 @@ public final class Credentials {
 
   /** When the certificate of this node, or an intermediate certificate, expires; empty without TLS. */
   public Optional<Instant> expiry() {
-    return Optional.ofNullable(expiry);
+    return expiries.stream().findFirst().map(Expiry::time);
+  }
+
+  /** When the certificate of this node and its authority expire, in this order; empty without TLS. */
+  public List<Expiry> expiries() {
+    return expiries;
   }
 
   /** Context for the next accepted connection; null if the mode does not accept TLS. */

@@ -15,6 +15,7 @@ import org.pgraft.config.ConfigException;
 public final class HttpsCertificate {
   private final AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
   private final SSLContext context;
+  private volatile Expiry expiry;
 
   /** @throws ConfigException if a file is missing or invalid, or if others can read the key */
   public HttpsCertificate(Path certificate, Path key) throws ConfigException {
@@ -35,6 +36,12 @@ public final class HttpsCertificate {
   public void reload(Path certificate, Path key) throws ConfigException {
     final KeyAndChain own = KeyAndChain.read(certificate, key);
     keyManager.updateIdentityCredentials(own.chainArray(), own.key());
+    expiry = Expiry.ofChain("pgraft.metrics_tls_cert_file", certificate, own.chain()).orElseThrow();
+  }
+
+  /** When the certificate in use expires. */
+  public Expiry expiry() {
+    return expiry;
   }
 
   public SSLContext context() {

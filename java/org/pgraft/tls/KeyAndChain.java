@@ -10,8 +10,6 @@ import java.security.PrivateKey;
 import java.security.Signature;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.time.Instant;
-import java.util.Date;
 import java.util.List;
 import org.apache.ratis.thirdparty.io.grpc.util.CertificateUtils;
 import org.pgraft.config.ConfigException;
@@ -96,10 +94,5 @@ record KeyAndChain(List<X509Certificate> chain, PrivateKey key) {
 
   X509Certificate[] chainArray() {
     return chain.toArray(X509Certificate[]::new);
-  }
-
-  /** When the first certificate of the chain expires. */
-  Instant expiry() {
-    return chain.stream().map(X509Certificate::getNotAfter).map(Date::toInstant).min(Instant::compareTo).orElseThrow();
   }
 }

@@ -2,6 +2,7 @@ package org.pgraft.worker;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
@@ -31,6 +32,7 @@ import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.tls.Credentials;
+import org.pgraft.tls.Expiry;
 import org.pgraft.worker.StatusPage.WorkerState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,6 +81,7 @@ final class EngineHost {
 
   private Settings settings;
   private Engine engine;
+  private CertificateWatch certificates;
   private HttpPages metrics;
   private PauseWatch pauses;
 
@@ -138,7 +141,9 @@ final class EngineHost {
         new Engine(
             settings, credentials, new Host(failover, lease, server::boottimeNanos, this::changed, bell::ring, this::reportEvent));
     pauses = PauseWatch.ofThisJvm(engine.latencies());
-    metrics = new HttpPages(settings.metrics(), page, engine, failover, poolers, server::boottimeNanos);
+    certificates = new CertificateWatch(credentials);
+    certificates.read(settings);
+    metrics = new HttpPages(settings.metrics(), page, engine, failover, poolers, certificates, server::boottimeNanos);
     EngineThreads.daemon("pgraft-boot", this::start).start();
   }
 
@@ -324,10 +329,11 @@ final class EngineHost {
     final String message = message(status.phase());
     page.engine(status);
     roles.follows(engine.followedPrimary());
+    failover.certificates(certificates.first().map(Expiry::time), certificates.warning(Instant.now()));
     if (status.phase() == EngineStatus.Phase.WAITING) {
       failover.explain(List.of(new Obstacle(message, engine.waitHint())));
     } else if (!settings.failover().enabled()) {
-      failover.explain(List.of());
+      failover.explain(failover.warnings().stream().map(warning -> warning.of("this server")).toList());
     }
     if (shownPhase != status.phase() || !message.equals(shownMessage)) {
       showPhase(status.phase(), message);
@@ -397,6 +403,7 @@ final class EngineHost {
     }
     ServerLog.instance().setThreshold(settings.logLevel());
     roles.reload(settings);
+    certificates.read(settings);
     final Reload reload = new Reload();
     reload.apply(() -> engine.reload(settings));
     metrics.reload(settings.metrics(), reload);

@@ -31,14 +31,18 @@ final class EngineMetrics extends Collector {
   private final Engine engine;
   private final FailoverPage failover;
   private final PoolerPage poolers;
+  private final CertificateWatch certificates;
   private final BootClock clock;
   private final BooleanSupplier settingsRefused;
 
   /** @param settingsRefused whether the last reload found an invalid setting */
-  EngineMetrics(Engine engine, FailoverPage failover, PoolerPage poolers, BootClock clock, BooleanSupplier settingsRefused) {
+  EngineMetrics(
+      Engine engine, FailoverPage failover, PoolerPage poolers, CertificateWatch certificates, BootClock clock,
+      BooleanSupplier settingsRefused) {
     this.engine = engine;
     this.failover = failover;
     this.poolers = poolers;
+    this.certificates = certificates;
     this.clock = clock;
     this.settingsRefused = settingsRefused;
   }
@@ -59,8 +63,8 @@ final class EngineMetrics extends Collector {
     addGauge(
         metrics,
         "pgraft_certificate_expiry_timestamp_seconds",
-        "Expiry of the certificate for TLS between members, in Unix time; NaN without TLS.",
-        engine.certificateExpiry().map(expiry -> (double) expiry.getEpochSecond()).orElse(Double.NaN));
+        "First expiry of a certificate or authority that this server uses, in Unix time; NaN without TLS.",
+        certificates.first().map(expiry -> (double) expiry.time().getEpochSecond()).orElse(Double.NaN));
     addGauge(
         metrics,
         "pgraft_settings_refused",

@@ -1,10 +1,12 @@
 package org.pgraft.worker;
 
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.pgraft.failover.Activity;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.Obstacle;
@@ -14,6 +16,7 @@ import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.UnusedSlot;
 import org.pgraft.failover.WalEnd;
 
 /**
@@ -90,7 +93,9 @@ final class FailoverPage implements PostgresServer {
     static final int REPLICATION_ERROR_BYTES = 1024;
     static final int PROBLEMS = REPLICATION_ERROR + REPLICATION_ERROR_BYTES;
     static final int PROBLEMS_BYTES = 4096;
-    static final int DELAYED_BY = PROBLEMS + PROBLEMS_BYTES;
+    static final int CERTIFICATE_EXPIRY = PROBLEMS + PROBLEMS_BYTES;
+    static final int UNUSED_SLOT = CERTIFICATE_EXPIRY + 8;
+    static final int DELAYED_BY = UNUSED_SLOT + SLOT_BYTES;
     static final int DELAYED_BY_BYTES = 64;
 
     private Offsets() {}
@@ -104,6 +109,7 @@ final class FailoverPage implements PostgresServer {
 
   private final SharedMemory memory;
   private final int page;
+  private volatile Obstacle certificateWarning = Obstacle.NONE;
   private final Runnable wakeWorker;
   private CommitQuorum quorum;
   private String standbyNames = "";
@@ -249,6 +255,18 @@ final class FailoverPage implements PostgresServer {
   @Override
   public String delayedBy() {
     return memory.readText(page + Offsets.DELAYED_BY, Offsets.DELAYED_BY_BYTES);
+  }
+
+  /** Sets when the first certificate expires, and the warning about that. */
+  void certificates(Optional<Instant> expiry, Obstacle warning) {
+    memory.write(page + Offsets.CERTIFICATE_EXPIRY, expiry.map(Instant::getEpochSecond).orElse(0L));
+    certificateWarning = warning;
+  }
+
+  @Override
+  public List<Obstacle> warnings() {
+    final Obstacle slot = UnusedSlot.explain(memory.readText(page + Offsets.UNUSED_SLOT, Offsets.SLOT_BYTES));
+    return Stream.of(certificateWarning, slot).filter(warning -> !warning.isNone()).toList();
   }
 
   /** Writes two lines for each problem. Any thread. */

@@ -36,6 +36,7 @@ final class HttpPages implements AutoCloseable {
   private final Engine engine;
   private final FailoverPage failover;
   private final PoolerPage poolers;
+  private final CertificateWatch certificates;
   private final BootClock clock;
   private volatile MetricsServer server;
   private volatile String token = "";
@@ -43,12 +44,15 @@ final class HttpPages implements AutoCloseable {
   private HttpsCertificate certificate;
   private boolean tried;
 
-  HttpPages(MetricsSettings settings, StatusPage page, Engine engine, FailoverPage failover, PoolerPage poolers, BootClock clock) {
+  HttpPages(
+      MetricsSettings settings, StatusPage page, Engine engine, FailoverPage failover, PoolerPage poolers,
+      CertificateWatch certificates, BootClock clock) {
     this.settings = settings;
     this.page = page;
     this.engine = engine;
     this.failover = failover;
     this.poolers = poolers;
+    this.certificates = certificates;
     this.clock = clock;
   }
 
@@ -68,6 +72,7 @@ final class HttpPages implements AutoCloseable {
           settings.isEncrypted()
               ? new HttpsCertificate(settings.certificate().orElseThrow(), settings.key().orElseThrow())
               : null;
+      Optional.ofNullable(certificate).map(HttpsCertificate::expiry).ifPresent(certificates::metricsUse);
       readToken(settings);
       server =
           new MetricsServer(
@@ -76,7 +81,7 @@ final class HttpPages implements AutoCloseable {
                   Optional.ofNullable(certificate).map(HttpsCertificate::context),
                   () -> token,
                   connectionsMax()),
-              new EngineMetrics(engine, failover, poolers, clock, () -> settingsRefused),
+              new EngineMetrics(engine, failover, poolers, certificates, clock, () -> settingsRefused),
               this::health,
               new StatusData(engine, poolers)::json,
               engine.latencies());
@@ -116,6 +121,7 @@ final class HttpPages implements AutoCloseable {
       LOG.warn("the metrics page stays {} TLS until the server restarts", certificate == null ? "without" : "on");
     } else if (certificate != null) {
       certificate.reload(now.certificate().orElseThrow(), now.key().orElseThrow());
+      certificates.metricsUse(certificate.expiry());
     }
   }
 

@@ -129,6 +129,10 @@ final class Explainer {
     if (relevant) {
       all.add(obstacle);
     }
+    // An expired certificate can be the reason of the other problems.
+    server.warnings().stream()
+        .filter(warning -> !obstacle.cause().contains(warning.cause()))
+        .forEach(warning -> all.add(warning.of(names.apply(self.node()))));
     server.explain(all);
     return new Found(noPrimary, obstacle, own.role() != Role.PRIMARY && !own.upstream().receiving() && !self.isWitness());
   }
@@ -149,8 +153,22 @@ final class Explainer {
     final Condition current = withoutProblem(own, desired, state, primary);
     final Problem problem = server.problem();
     // Most problems prevent only the next start or promotion.
-    return problem == Problem.NONE ? current
+    return problem == Problem.NONE ? withWarnings(current)
         : new Condition(problem.needsRestart() ? ServerState.WAITING : current.state(), problem.obstacle());
+  }
+
+  /** Warnings do not replace the description of a server that waits or has failed. */
+  private Condition withWarnings(Condition current) {
+    final List<Obstacle> warnings = server.warnings();
+    final boolean works = current.state() == ServerState.RUNNING || current.state() == ServerState.STREAMING;
+    if (warnings.isEmpty() || !works || !current.isNormal()) {
+      return current;
+    }
+    return new Condition(
+        current.state(),
+        new Obstacle(
+            warnings.stream().map(Obstacle::cause).collect(Collectors.joining("; ")),
+            warnings.stream().map(Obstacle::hint).collect(Collectors.joining(" "))));
   }
 
   private Condition withoutProblem(ServerReport own, Activity desired, FailoverState state, Condition primary) {

@@ -15,6 +15,7 @@ public final class TestSettings {
           "tls_ca_file=", "tls_allowed_names=", "allow_insecure=off", "failover=off", "server_port=5432", "server_programs=/usr/bin",
           "replication_options=user=postgres", "tablespace_mapping=", "durability=quorum", "maximum_lag=16777216",
           "standby_timeout=3000", "fence_wait=5000", "failover_priority=100", "witness=off", "failover_on_shutdown=on", "restore_command=",
+          "server_certificate=", "server_authorities=",
           "role_command=", "role_command_timeout=30000",
           "metrics_enabled=off", "metrics_port=9100", "metrics_address=127.0.0.1", "metrics_tls_cert_file=", "metrics_tls_key_file=",
           "metrics_token_file=",

@@ -158,7 +158,8 @@ final class ErrorCodesTest extends ClusterTest {
             JOIN pg_extension e ON e.oid = d.refobjid
            WHERE e.extname = 'pgraft' AND p.prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')
                  -- these need no cluster
-                 AND p.proname NOT IN ('pgraft_queue_prefix', 'pgraft_free_disk_space', 'pgraft_archiving_failed')""");
+                 AND p.proname NOT IN ('pgraft_queue_prefix', 'pgraft_free_disk_space', 'pgraft_archiving_failed',
+                                       'pgraft_certificate_expiry', 'pgraft_unused_slot')""");
       assertTrue(calls.size() > 50, "functions are missing");
       for (List<String> call : calls) {
         SQLException error = session.failure(call.get(0));

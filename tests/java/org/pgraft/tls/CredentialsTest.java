@@ -48,7 +48,8 @@ final class CredentialsTest {
   @Test
   void when_aCertificateIsLoaded_then_itsExpiryIsKnown() throws Exception {
     final Instant expiry = Credentials.load(authority.settings(TlsMode.ON, member), HOST).expiry().orElseThrow();
-    assertEquals(2, Duration.between(Instant.now(), expiry.plusSeconds(3600)).toDays(), expiry::toString);
+    assertEquals(TestAuthority.DAYS, Duration.between(Instant.now(), expiry.plusSeconds(3600)).toDays(),
+        expiry::toString);
   }
 
   @Test

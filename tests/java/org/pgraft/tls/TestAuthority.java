@@ -17,12 +17,20 @@ import org.pgraft.config.TlsSettings;
 
 /** A certificate authority that uses the program openssl. Its files are in one directory. */
 public final class TestAuthority {
+  /** By default, certificates are valid for so long that pgraft does not warn. */
+  public static final int DAYS = 100;
+
   private final Path directory;
 
   /** Creates the key and certificate of the authority. */
   public TestAuthority(Path directory) throws IOException {
+    this(directory, 2 * DAYS);
+  }
+
+  /** As above, for an authority that expires after some days. */
+  public TestAuthority(Path directory, int days) throws IOException {
     this.directory = Files.createDirectories(directory);
-    openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+    openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "" + days,
         "-subj", "/CN=" + directory.getFileName(), "-keyout", "ca.key", "-out", "ca.crt");
   }
 
@@ -49,7 +57,12 @@ public final class TestAuthority {
    * @param alternatives subject alternative names in openssl's syntax, for example {@code IP:127.0.0.1}
    */
   public Member sign(String name, String... alternatives) throws IOException {
-    return sign(name, List.of("-days", "2"), alternatives);
+    return sign(name, DAYS, alternatives);
+  }
+
+  /** As above, for a certificate that expires after some days. */
+  public Member sign(String name, int days, String... alternatives) throws IOException {
+    return sign(name, List.of("-days", "" + days), alternatives);
   }
 
   /** Creates a certificate that expired yesterday. */

@@ -46,6 +46,8 @@ final class FailoverPageTest {
     assertField("oldest_wal", Offsets.OLDEST_WAL);
     assertField("unarchived_wal", Offsets.UNARCHIVED_WAL);
     assertField("archiving_failed", Offsets.ARCHIVING_FAILED);
+    assertField("certificate_expiry", Offsets.CERTIFICATE_EXPIRY);
+    assertField("unused_slot", Offsets.UNUSED_SLOT);
     assertField("user_data", Offsets.USER_DATA);
     assertField("quorum_applied", Offsets.QUORUM_APPLIED);
     assertField("problem", Offsets.PROBLEM);

@@ -35,8 +35,10 @@ final class HttpPagesTest {
     final StatusPage status = new StatusPage(area.shared(), area.layout());
     final FailoverPage failover = new FailoverPage(area.shared(), area.layout(), () -> {});
     final PoolerPage poolers = new PoolerPage(area.shared(), area.layout());
-    try (HttpPages page = new HttpPages(settings, status, engine(), failover, poolers, () -> 0)) {
+    final CertificateWatch certificates = new CertificateWatch(TestAuthority.none());
+    try (HttpPages page = new HttpPages(settings, status, engine(), failover, poolers, certificates, () -> 0)) {
       page.open();
+      assertEquals(shown.certificate(), certificates.first().orElseThrow().file());
       assertEquals(MetricsState.SERVING.ordinal(), area.status("metrics_state"), area.statusText("metrics_message"));
       assertEquals("", errors(page, settings));
 

@@ -1,0 +1,45 @@
+package org.pgraft.tls;
+
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * When the certificates of a file can no longer be used.
+ *
+ * @param setting the setting that names the file
+ */
+public record Expiry(String setting, Path file, Instant time) {
+  private static final Comparator<X509Certificate> BY_END = Comparator.comparing(X509Certificate::getNotAfter);
+
+  /** A chain expires with the first of its certificates. Empty if the chain is. */
+  static Optional<Expiry> ofChain(String setting, Path file, List<X509Certificate> chain) {
+    return chain.stream().min(BY_END).map(first -> new Expiry(setting, file, first.getNotAfter().toInstant()));
+  }
+
+  /**
+   * Only the authorities that have signed the chain count, because a file can also contain former and unrelated ones.
+   * Of those with the same name, the latest counts. Empty if none of them has signed it.
+   */
+  static Optional<Expiry> ofAuthorities(
+      String setting, Path file, List<X509Certificate> authorities, List<X509Certificate> chain) {
+    final List<X509Certificate> signers = new ArrayList<>();
+    final List<X509Certificate> signed = new ArrayList<>(chain);
+    for (int i = 0; i < signed.size(); i++) {
+      final X509Certificate certificate = signed.get(i);
+      authorities.stream()
+          .filter(authority -> authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()))
+          .max(BY_END)
+          .filter(signer -> !signers.contains(signer))
+          .ifPresent(signer -> {
+            signers.add(signer);
+            signed.add(signer);
+          });
+    }
+    return ofChain(setting, file, signers);
+  }
+}
