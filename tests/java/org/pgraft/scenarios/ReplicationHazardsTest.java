@@ -239,7 +239,7 @@ final class ReplicationHazardsTest extends ClusterTest {
         "shared_buffers = '4TB'", "which is more than the memory of this machine",
         "unix_socket_directories = '/no/such/directory'", "cannot write to directory \"/no/such/directory\"",
         "listen_addresses = '192.0.2.1'", "this machine does not have the address \"192.0.2.1\"",
-        "ssl = on", "could not load server certificate file");
+        "ssl = on", "FATAL:  could not load server certificate file");
     for (Map.Entry<String, String> error : errors.entrySet()) {
       primary.rows("ALTER SYSTEM RESET ALL");
       primary.rows("ALTER SYSTEM SET " + error.getKey());

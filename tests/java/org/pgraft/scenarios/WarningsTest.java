@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +74,7 @@ final class WarningsTest extends ClusterTest {
   }
 
   @Test
+  @Tag("long")
   void when_a_certificate_expires_within_30_days_without_failover_then_it_is_reported() throws Exception {
     TestCluster single = closeAfterTest(TestCluster.prepared(1, Map.of()));
     TestNode node = single.node(1);
