@@ -68,7 +68,8 @@ static const char script[] =
 	"  -c log_min_messages=log -c log_error_verbosity=default -C shared_memory_size 2>&1)\n"
 	"case $? in\n"
 	"  0) echo + ;;\n"
-	"  137) echo 'it has not ended in time' ;;\n"
+	"  125) echo \"$output\" ;;\n"
+	"  137) echo 'The trial has not ended in time.' ;;\n"
 	/* PostgreSQL may only have lacked the space for its lock file. */
 	"  *) cp \"$trial/global/pg_control\" \"$trial/space\" || exit\n"
 	"     output=${output//\"$trial\"/\"$data\"}\n"
