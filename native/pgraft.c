@@ -25,6 +25,7 @@
 #include "failover/subscription.h"
 #include "failover/tablespace.h"
 #include "failover/timeline.h"
+#include "failover/unlogged.h"
 #include "guc.h"
 #include "notifier/notifier.h"
 #include "shmem/shared.h"
@@ -61,6 +62,8 @@ _PG_init(void)
 		pgraft_timeline_install();
 		return;
 	}
+	if (pgraft_failover_enabled)
+		pgraft_unlogged_install();
 	/* Servers started by pg_upgrade must change nothing. */
 	if (IsBinaryUpgrade)
 	{

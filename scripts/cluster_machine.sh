@@ -215,6 +215,27 @@ find_role() {
 	! awaits_primary || ROLE=empty
 }
 
+# warn_of_unlogged_tables: with failover, the server starts as a standby, which empties them. Any role can choose names.
+warn_of_unlogged_tables() {
+	local encoded database tables all=''
+	while IFS='|' read -r encoded database; do
+		# psql would run commands and connection parameters in a name. So it gets a URI in which each byte is encoded.
+		tables=$(sql "$SELF" "SELECT regexp_replace(string_agg(oid::regclass::text, ', ' ORDER BY relname),
+			'[[:cntrl:]]', '?', 'g') FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'" \
+			-c "\\connect -reuse-previous=on postgresql:///$encoded" \
+			-c 'SET search_path = pg_catalog, pg_temp; SET statement_timeout = 10000' 2>/dev/null </dev/null) ||
+			tables='(could not be checked)'
+		[ -z "$tables" ] || all+=$'\n'"  in the database $database: $tables"
+	done < <(quick "$SELF" "SET search_path = pg_catalog, pg_temp; SET standard_conforming_strings = on;
+		SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'),
+			regexp_replace(datname, '[[:cntrl:]]', '?', 'g') FROM pg_database WHERE datallowconn
+		AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pgraft.failover' AND setting = 'on') ORDER BY datname")
+	[ -n "$all" ] || return 0
+	text_field unlogged_tables "${all:1}"
+	say "${YELLOW}warning: the restart empties these unlogged tables, and so does each later restart or failover:$PLAIN$all"
+	say '  To keep the rows, run ALTER TABLE ... SET LOGGED on the primary before you restart it.'
+}
+
 request_restart() {
 	local missing=${MISSING[*]-} add='' id=1
 	missing=${missing// /, }

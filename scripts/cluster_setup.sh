@@ -456,6 +456,7 @@ command_setup() {
 		propose_secret
 		propose_service
 		[ -z "$EARLIER" ] || say "$BOLD$EARLIER$PLAIN"$'\n'"  is renamed to $MOVED"
+		warn_of_unlogged_tables
 	} >"$WORK/shown"
 	cat "$WORK/shown"
 	text_field node "$SELF"

@@ -52,10 +52,13 @@ final class ClusterSetupTest {
       	local name=${2#*name = ?}
       	if [[ $2 == *sourcefile* ]]; then
       		grep -ls "^${name%%[^a-z_]*} = " "$CONFIG"/{postgresql,pgraft,conf.d/*,later}.conf | tail -n 1
+      	elif [[ $2 == *datallowconn* ]]; then
+      		[ ! -e "$directory/unlogged" ] || echo '%61|a'
       	elif [[ $2 == *rolpassword* ]]; then
       		if [ -e "$directory/password" ]; then echo 'f|f'; else echo 'f|t'; fi
       	fi
       }
+      sql() { cat "$directory/unlogged"; }
       run() { echo "$*" >>"$directory/commands"; }
       password_file() { echo "$directory/pgpass"; }
       set_password() { echo "$PASSWORD" >"$directory/password"; }
@@ -141,6 +144,13 @@ final class ClusterSetupTest {
     Map<String, String> before = files("n1");
     assertEquals("n1 is set up already; nothing was changed\n", setup("n1", "--yes").orFail("setup").text());
     assertEquals(before, files("n1"));
+  }
+
+  @Test
+  void when_there_are_unlogged_tables_then_setup_warns_before_it_asks() throws Exception {
+    Files.writeString(parent.resolve("n1/unlogged"), "public.cache");
+    String shown = answer("n", "n1").text();
+    assertTrue(shown.matches("(?s).*empties these unlogged tables.*database a: public.cache.*y/N.*"), shown);
   }
 
   @Test

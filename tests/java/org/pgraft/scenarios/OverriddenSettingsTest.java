@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.ClusterTool;
+import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
@@ -132,5 +134,51 @@ final class OverriddenSettingsTest extends ClusterTest {
     assertEquals("max_locks_per_transaction max_prepared_transactions", standby.text("""
         SELECT string_agg(name, ' ' ORDER BY name) FROM pgraft_overridden_settings()
         WHERE reason = 'replay has failed with less'"""));
+  }
+
+  /** The part of {@code pgraft_cluster setup} that asks the server. {@link ClusterSetupTest} has the rest. */
+  @Test
+  void when_a_server_without_failover_has_unlogged_tables_then_setup_names_them() throws Exception {
+    TestNode node = cluster(1).node(1);
+    node.rows("CREATE DATABASE \"host=a `b`\"");
+    node.rows("CREATE UNLOGGED TABLE cache (key text PRIMARY KEY)");
+    node.rows("CREATE TABLE item ()");
+    node.host().run(node.host().binaries() + "/psql", "-X", "-h", node.host().address(), "-p",
+        Integer.toString(node.host().serverPort()), "-U", "postgres", "-d", "dbname='host=a `b`'", "-c",
+        "CREATE UNLOGGED TABLE \"two\nlines\" ()").orFail("psql");
+    String shown = Command.run(List.of("bash", "-euo", "pipefail", "-c", """
+        . "$2/lib.sh"
+        for part in output nodes machine; do . "$2/cluster_$part.sh"; done
+        DSN=$1 SELF=n1
+        find_psql
+        warn_of_unlogged_tables
+        """, "pgraft_cluster", ClusterTool.through(node).options().get(1),
+        Path.of("scripts").toAbsolutePath().toString())).orFail("setup").text();
+    assertEquals(
+        List.of("  in the database host=a `b`: public.\"two?lines\"", "  in the database postgres: public.cache"),
+        shown.lines().filter(line -> line.contains("in the database")).toList(), shown);
+  }
+
+  @Test
+  @Tag("long")
+  void when_pg_upgrade_reads_a_member_then_it_warns_of_unlogged_tables() throws Exception {
+    FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
+    closeAfterTest(cluster.cluster());
+    cluster.nodes().forEach(each -> each.set("unix_socket_directories", each.data()));
+    cluster.form();
+    TestNode node = cluster.primary();
+    node.rows("CREATE UNLOGGED TABLE cache AS SELECT 1 AS number");
+    String check = """
+        cd "$3"
+        [ -d next ] || "$1/initdb" -D next -U postgres -E UTF8 --no-locale --no-sync -A trust
+        "$1/pg_upgrade" --check -U postgres -b "$1" -B "$1" -d "$2" -D next -p "$4" -P 50999 2>&1""";
+    String[] command = {"sh", "-c", check, "sh", node.host().binaries(), node.data(), node.host().directory(),
+        Integer.toString(node.host().serverPort())};
+    String warning = "unlogged tables of database \"postgres\" will be empty after the upgrade: public.cache";
+    String whileRunning = node.host().run(command).text();
+    assertTrue(whileRunning.contains(warning), whileRunning);
+    cluster.stop(node, "fast");
+    String whileStopped = node.host().run(command).text();
+    assertTrue(whileStopped.contains(warning), whileStopped);
   }
 }
