@@ -77,6 +77,7 @@ nav:
           - Monitoring: how-to/monitoring.md
           - Back up the database: how-to/back-up-the-database.md
           - pgBackRest: how-to/pgbackrest.md
+          - Start a copy outside the cluster: how-to/use-a-copy.md
           - Run a delayed standby: how-to/delayed-standby.md
           - Back up and restore keys: how-to/back-up-and-restore.md
           - Recover from a lost majority: how-to/recover-from-a-lost-majority.md

@@ -31,13 +31,13 @@ _pgraft_cluster_files() { # _pgraft_cluster_files OPTION-OF-COMPGEN WORD
 _pgraft_cluster() {
 	local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]} command='' subcommand='' arguments=0 words='' i
 	local everywhere='--dir --dsn --json --timeout'
-	local commands='setup init start stop restart kill status certificates psql logs destroy list watch doctor add remove replace
+	local commands='setup detach init start stop restart kill status certificates psql logs destroy list watch doctor add remove replace
 		transfer snapshot switchover failover pause resume reinit history help'
 	local new='--nodes --failover --tls --pg-config --port --raft-port --set'
 	COMPREPLY=()
 
 	case $before in
-		--dir | --pgdata)
+		--dir | --pgdata | detach)
 			_pgraft_cluster_files -d "$word"
 			return
 			;;

@@ -5,11 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Output;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
@@ -114,5 +118,87 @@ final class StartWithoutPgraftTest extends ClusterTest {
       assertEquals("", node.host().run("sh", "-c", "find " + copy + " -name guard -o -name recovery.conf").text());
       node.host().run("rm", "-r", copy);
     }
+  }
+
+  /** Runs {@code pgraft_cluster detach} on the host of a node. */
+  private static Output detach(TestNode node, String directory) {
+    String scripts = Command.run(List.of("sh", "-c",
+        "cd \"$1\" && tar -cz scripts/pgraft_cluster scripts/*.sh | base64 -w 0", "sh",
+        Path.of("").toAbsolutePath().toString())).orFail("tar").text();
+    return node.host().run("sh", "-ec", """
+        cd "$1"
+        echo "$2" | base64 -d | tar -xz
+        PG_CONFIG=$3/pg_config scripts/pgraft_cluster detach "$4" 2>&1
+        """, "sh", node.host().directory(), scripts, node.host().binaries(), directory);
+  }
+
+  /** Detaches a copy, starts it next to the member, checks it, and deletes it. */
+  private static void assertSeparateServer(TestNode node, String copy) {
+    detach(node, copy).orFail("detach");
+    String shown = node.host().run("sh", "-c", """
+        "$1/pg_ctl" -D "$2" -o "-k $2" -l "$2/log" -s -w start || { cat "$2/log"; exit 1; }
+        ask() { "$1/psql" -XAt -h "$2" -p "$3" -U postgres -c "$4"; }
+        for attempt in $(seq 300); do
+          [ "$(ask "$@" 'SELECT pg_is_in_recovery()')" != f ] || break
+          sleep 0.2
+        done
+        ask "$@" "INSERT INTO item VALUES (2); SELECT sum(number), (SELECT count(*) FROM pg_replication_slots),
+          current_setting('shared_preload_libraries') || current_setting('listen_addresses'),
+          current_setting('archive_mode'), current_setting('max_logical_replication_workers') FROM item"
+        "$1/pg_ctl" -D "$2" -s -m immediate stop
+        rm -r "$2"
+        """, "sh", node.host().binaries(), copy, Integer.toString(node.host().serverPort())).text();
+    assertEquals("INSERT 0 1\n3|0||off|0", shown.strip(), copy + " of " + node);
+  }
+
+  /** Barman adds recovery.signal and restore_command. A backup of a standby contains standby.signal. */
+  @Test
+  void when_a_backup_is_detached_then_it_is_a_separate_server(FailoverCluster cluster) throws Exception {
+    TestNode primary = cluster.primary();
+    primary.rows("CREATE TABLE item AS SELECT 1 AS number");
+    cluster.awaitReplay();
+    for (TestNode node : List.of(primary, cluster.standbys().get(0))) {
+      String copy = node.host().directory() + "/backup";
+      node.host().run(node.host().binaries() + "/pg_basebackup", "-D", copy, "-c", "fast", "-N", "-h",
+          node.host().address(), "-p", Integer.toString(node.host().serverPort()), "-U", "postgres").orFail("backup");
+      if (node == primary) {
+        node.host().run("sh", "-ec", """
+            mkdir "$1/barman_wal"
+            mv "$1"/pg_wal/0* "$1/barman_wal"
+            echo "restore_command = 'cp barman_wal/%f %p'" >>"$1/postgresql.auto.conf"
+            touch "$1/recovery.signal"
+            """, "sh", copy).orFail("restore");
+      }
+      assertSeparateServer(node, copy);
+    }
+    assertEquals(1, cluster.primary().number("SELECT sum(number) FROM item"));
+  }
+
+  @Test
+  void when_a_snapshot_is_detached_then_it_is_a_separate_server(FailoverCluster cluster) throws Exception {
+    cluster.primary().rows("CREATE TABLE item AS SELECT 1 AS number");
+    cluster.awaitReplay();
+    for (TestNode node : List.of(cluster.standbys().get(0), cluster.primary())) {
+      String copy = node.host().directory() + "/snapshot";
+      cluster.pause(node);
+      node.host().run("cp", "-a", node.data(), copy).orFail("cp");
+      cluster.resume(node);
+
+      node.host().run("sh", "-ec", "mv $1/pg_wal $1/own; ln -s $2/pg_wal $1", "sh", copy, node.data()).orFail("ln");
+      String refused = detach(node, copy).text();
+      assertTrue(refused.contains("a running server uses " + copy + "/pg_wal"), refused);
+      node.host().run("sh", "-ec", "rm $1/pg_wal; mv $1/own $1/pg_wal", "sh", copy).orFail("mv");
+      assertSeparateServer(node, copy);
+    }
+    assertEquals(1, cluster.primary().number("SELECT sum(number) FROM item"));
+  }
+
+  @Test
+  void when_a_stopped_member_is_detached_by_mistake_then_nothing_changes(FailoverCluster cluster) throws Exception {
+    TestNode member = cluster.standbys().get(0);
+    cluster.stop(member, "fast");
+    String refused = detach(member, member.data()).text();
+    assertTrue(refused.contains("belongs to a member of a cluster"), refused);
+    member.host().run("grep", "-q", "pgraft cluster", member.data() + "/backup_label").orFail("the guard");
   }
 }
