@@ -187,7 +187,8 @@ flushed_record(bool standby, TimeLineID timeline, XLogRecPtr replayed)
 	TimeLineID	flushed_timeline;
 	XLogRecPtr	flushed = standby ? GetWalRcvFlushRecPtr(NULL, &flushed_timeline) : GetFlushRecPtr(&flushed_timeline);
 
-	if (flushed_timeline != timeline || flushed % XLOG_BLCKSZ == 0)
+	/* A delayed standby can remove WAL that it has not replayed; see delay.c. */
+	if (flushed_timeline != timeline || flushed % XLOG_BLCKSZ == 0 || pgraft_delay_is_used())
 		flushed = InvalidXLogRecPtr;
 	return standby ? Max(flushed, replayed) : flushed;
 }

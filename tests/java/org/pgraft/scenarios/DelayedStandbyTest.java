@@ -88,6 +88,7 @@ final class DelayedStandbyTest extends ClusterTest {
 
     setDelay(delayed, "0");
     Await.value(delayed + " follows the new primary", () -> delayed.text(ITEMS), "1 2 4"::equals);
+    awaitState(cluster, delayed, "streaming");
     assertEquals(0, delayed.logged("pg_rewind") + delayed.logged("copying the primary"), "rewinds and copies");
   }
 
