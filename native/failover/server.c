@@ -443,7 +443,8 @@ pgraft_server_round(void)
 	failover->problem = find_problem(standby, action == PGRAFT_FAILOVER_RESTART ||
 									 (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
-	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && failover->kept_promise < promised,
+	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && failover->kept_promise < promised &&
+							 !pgraft_delay_is_used(),
 							 failover->role == PGRAFT_SERVER_STANDBY && action == PGRAFT_FAILOVER_PROMOTE);
 	if (failover->role == PGRAFT_SERVER_FAILED)
 		return failed_round(failover, action);
