@@ -109,18 +109,21 @@ note_overrides() {
 
 # check_libraries NODE…: after a failover, statements fail if the new primary lacks a library. The catalogs of all servers are the same.
 check_libraries() {
-	local databases database found refused='' rows member library error
+	local databases oid encoded database found refused='' rows member library error
 	local -a queries=()
 	[ -n "${UNFENCE[$1]:-}" ] || return 0 # not a superuser
 	[ "$(quick "$1" 'SELECT pgraft_get_leader() > 0')" = t ] || return 0 # the leader knows where the standbys are
-	databases=$(quick "$1" 'SELECT quote_ident(datname) FROM pg_database WHERE datallowconn') || return 0
-	while IFS= read -r database; do
-		queries+=("\\connect $database" "${UNFENCE[$1]}SELECT 'in ' || quote_ident(current_database())
+	# psql would run commands and connection parameters in a name. So it gets a URI in which each byte is encoded.
+	databases=$(quick "$1" "SELECT oid, regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'),
+		quote_ident(datname) FROM pg_database WHERE datallowconn") || return 0
+	while IFS='|' read -r oid encoded database; do
+		queries+=("\\connect -reuse-previous=on postgresql:///$encoded" "$SESSION_START"
+			"${UNFENCE[$1]}SELECT 'in ' || oid FROM pg_database WHERE datname = current_database()
 			UNION SELECT probin FROM pg_proc WHERE probin IS NOT NULL")
 	done <<<"$databases"
 	found=$(STOP_ON_ERROR=0 lines "$1" "${queries[@]}") || true
-	while IFS= read -r database; do
-		grep -qxF "in $database" <<<"$found" || refused+=" $database"
+	while IFS='|' read -r oid encoded database; do
+		grep -qxF "in $oid" <<<"$found" || refused+=" $database"
 	done <<<"$databases"
 	[ -z "$refused" ] || add_problem "$1: the libraries of these databases were not checked:$refused" "Connect to one of them to see the error."
 	# The function can wait 10 seconds for a standby.
@@ -157,7 +160,7 @@ check_restart() {
 	[ -n "$DSN" ] || return 0
 	unit=$(quick "$1" "$read_all SELECT substring(pg_read_file('/proc/self/cgroup') FROM '/([^/\n]+[.]service)(?:\n|$)')") || return 0
 	[ -n "$unit" ] || return 0
-	files=$(quick "$1" "$read_all $(service_files "$(literal "$unit")")") || return 0
+	files=$(MULTILINE=yes quick "$1" "$read_all $(service_files "$(literal "$unit")")") || return 0
 	[[ $files == *postgres* ]] || return 0
 	while IFS= read -r line; do
 		line=${line// /}

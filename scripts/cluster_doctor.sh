@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The command doctor. It checks each server in $DIR or each server of --dsn, and then what the leader knows about the other
 # members. cluster_checks.sh has the checks of single servers, and cluster_poolers.sh those of poolers. Sourced by pgraft_cluster.
-# shellcheck disable=SC2004 # the keys of DSN_OF and SCHEMA_OF are names
+# shellcheck disable=SC2004 # the keys of DSN_OF are names
 
 declare -a FINDINGS=() # problem and hint alternate
 declare -a NOTES=()    # advice that does not change the exit status
@@ -68,8 +68,8 @@ lines() {
 # inspect NODE: prints what the server answers also if it is fenced, or has no extension: shared_preload_libraries, is_superuser,
 # pgraft.failover, pgraft.witness, pgraft.name and pgraft.problem
 inspect() {
-	lines "$1" 'SHOW shared_preload_libraries' 'SHOW is_superuser' 'SHOW pgraft.failover' 'SHOW pgraft.witness' 'SHOW pgraft.name' \
-		'SHOW pgraft.problem' || true
+	MULTILINE=yes lines "$1" 'SHOW shared_preload_libraries' 'SHOW is_superuser' 'SHOW pgraft.failover' \
+		'SHOW pgraft.witness' 'SHOW pgraft.name' 'SHOW pgraft.problem' || true
 }
 
 # remember NODE FACTS: remembers the output of inspect for later checks. Only superusers can read the catalog of a fenced server.
@@ -303,7 +303,7 @@ report_no_leader() {
 	local node explained=''
 	for node in "$@" ${WITNESSES[@]+"${WITNESSES[@]}"}; do
 		[ "${FAILOVER_ON[$node]:-}" = on ] || continue
-		PROBLEMS_OF[$node]=$(lines "$node" 'SHOW pgraft.problem') || continue
+		PROBLEMS_OF[$node]=$(MULTILINE=yes lines "$node" 'SHOW pgraft.problem') || continue
 		! report_own_problems "$node" || explained=yes
 	done
 	[ -z "$explained" ] || return 0
@@ -324,12 +324,12 @@ check_cluster() {
 	done
 	while IFS='|' read -r node health host port member; do
 		[ -z "$node" ] || report_health "$node" "$health" "$host" "$port" "$member"
-	done < <(quick "$name" "SELECT h.member, h.health, m.address, m.port, m.name FROM pgraft.cluster_health h
-		LEFT JOIN pgraft_members() m ON m.node_id = h.member WHERE h.health <> 'healthy'
+	done < <(quick "$name" "SELECT node_id, h.health, m.address, m.port, m.name FROM pgraft_member_health() h
+		LEFT JOIN pgraft_members() m USING (node_id) WHERE h.health <> 'healthy'
 		AND (h.health <> 'unreachable' OR NOT EXISTS (SELECT FROM pgraft_failover_status()))") # it says more about them
 	check_servers "$name"
 	# all nodes use the same amount of the quota
-	if [ "$(quick "$name" "SELECT count(*) > 0 FROM pgraft.alarm_list WHERE alarm = 'NOSPACE'")" = t ]; then
+	if [ "$(quick "$name" 'SELECT is_full FROM pgraft_store_usage()')" = t ]; then
 		add_problem 'the store is full' 'Delete keys, or increase pgraft.max_store_size on all nodes.'
 	fi
 	voters=$(quick "$name" 'SELECT count(*) FROM pgraft_members() WHERE is_voter') || return 0
@@ -338,7 +338,7 @@ check_cluster() {
 	fi
 }
 
-# identify_servers: sets SERVERS to the servers of --dsn that respond, and DSN_OF and SCHEMA_OF for each of them. A server is
+# identify_servers: sets SERVERS to the servers of --dsn that respond, and DSN_OF for each of them. A server is
 # identified by its node name, or by the position of its --dsn if it has no pgraft.
 identify_servers() {
 	local i where key node started
@@ -346,7 +346,6 @@ identify_servers() {
 	local -A first_at=() started_at=() # by node name
 	for i in "${!DSNS[@]}"; do
 		DSN_OF[@$i]=${DSNS[i]}
-		SCHEMA_OF[@$i]=''
 		begin "@$i" inspect "@$i"
 	done
 	finish_jobs
@@ -360,21 +359,19 @@ identify_servers() {
 			# a witness answers few queries, but the leader knows its state
 			node="the witness ${facts[4]}"
 			DSN_OF[$node]=${DSNS[i]}
-			SCHEMA_OF[$node]=''
 			remember "$node" "${FACTS_OF[$key]}"
 			WITNESSES+=("$node")
 		else
 			remember "$key" "${FACTS_OF[$key]}"
 			responding+=("$i")
-			begin "$key" lines "$key" "$SCHEMA_QUERY" "SELECT 'started ' || extract(epoch FROM pg_postmaster_start_time())"
+			begin "$key" lines "$key" 'SELECT extract(epoch FROM pg_postmaster_start_time())'
 		fi
 	done
 	finish_jobs
 	for i in ${responding[@]+"${responding[@]}"}; do
 		key=@$i where=$(place_of "$i")
 		mapfile -t facts <<<"${FACTS_OF[$key]}"
-		started=$(sed -n 's/^started //p' <<<"${OUTPUT[$key]}")
-		SCHEMA_OF[$key]=$(grep -v '^started ' <<<"${OUTPUT[$key]}") || true
+		started=${OUTPUT[$key]}
 		node=${facts[4]:-}
 		[ -n "$node" ] || node=$(quick "$key" "SELECT 'n' || node_id FROM pgraft_node_status()") || node=''
 		if [ -n "$node" ] && [ -n "${started_at[$node]:-}" ]; then
@@ -390,7 +387,6 @@ identify_servers() {
 		fi
 		node=${node:-$where}
 		DSN_OF[$node]=${DSNS[i]}
-		SCHEMA_OF[$node]=${SCHEMA_OF[$key]}
 		remember "$node" "${FACTS_OF[$key]}"
 		FACTS_OF[$node]=${FACTS_OF[$key]}
 		SERVERS+=("$node")

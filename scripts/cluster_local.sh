@@ -72,6 +72,12 @@ local_dsn() {
 	DSNS=("$DSN")
 }
 
+# is_trusted PATH: whether no other user can replace this file. The check begins at the root, so checked parts cannot change.
+is_trusted() {
+	[[ $1 != /*/* ]] || is_trusted "${1%/*}" || return 1
+	[[ " root postgres $(id -un) " == *" $(stat -c %U "$1" 2>/dev/null) "* ]]
+}
+
 # use_local_server: sets DSN to the server of this machine that has pgraft. Sockets of other users are ignored, because every
 # user can create one.
 use_local_server() {
@@ -79,7 +85,8 @@ use_local_server() {
 	local -a found=()
 	find_psql
 	while read -r socket; do
-		[[ " root postgres $(id -un) " == *" $(stat -c %U "$socket" 2>/dev/null) "* ]] || continue
+		# every user can also add another name of a socket to the list
+		if ! is_trusted "$socket" || [ "$socket" -ef "${found[0]:-}" ]; then continue; fi
 		local_dsn "${socket%/*}" "${socket##*.}"
 		if has_pgraft "$(quick dsn 'SHOW shared_preload_libraries' || configured_libraries "$socket.lock")"; then
 			found+=("$socket")

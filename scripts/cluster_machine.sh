@@ -136,9 +136,10 @@ running_primary() {
 	for name in "${ORDER[@]}"; do
 		[ "$name" = "$SELF" ] || hosts+=,${HOST[$name]}
 	done
-	run env PGCONNECT_TIMEOUT=2 "PGPASSFILE=$(password_file)" "$BINDIR/psql" -XAtqw \
-		-d "host=${hosts#,} port=${PORT[$SELF]} user=postgres dbname=postgres target_session_attrs=primary" \
-		-c "SELECT current_setting('pgraft.name', true) WHERE current_setting('shared_preload_libraries') LIKE '%pgraft%'" 2>/dev/null
+	local PSQL=$BINDIR/psql
+	local DSN="host=${hosts#,} port=${PORT[$SELF]} user=postgres dbname=postgres target_session_attrs=primary"
+	PGCONNECT_TIMEOUT=2 PGPASSFILE=$(password_file) sql dsn "SELECT current_setting('pgraft.name', true)
+		WHERE current_setting('shared_preload_libraries') LIKE '%pgraft%'" 2>/dev/null
 }
 
 # last_timeline: prints the last timeline of this server. The first primary of a cluster begins timeline 2.

@@ -6,9 +6,9 @@ declare -a NODES=() CHOSEN=()   # names, in the order of the ids
 declare -a AT=()                # the command psql, with the server
 declare -A PORT=() RAFT_PORT=() # by name
 BINDIR='' RUN_USER='' SOCKETS='' NODE='' LABEL='' MEMBER='' REPLY=''
-DSN='' PSQL='' SCHEMA='' ADVICE='' TIMEOUT=''
+DSN='' PSQL='' ADVICE='' TIMEOUT=''
 declare -a DSNS=()                # all --dsn options; DSN is the first
-declare -A DSN_OF=() SCHEMA_OF=() # for doctor with --dsn, by node name
+declare -A DSN_OF=()              # for doctor with --dsn, by node name
 declare -A UNFENCE=()             # by node name; see read_fenced
 LOCAL=no                          # whether DSN is the server of this machine, because the user has not specified another
 
@@ -54,20 +54,18 @@ load() {
 }
 
 READ_ONLY_HINT='There may be no primary. To use any server, remove target_session_attrs from the connection string.'
-SCHEMA_QUERY="SELECT quote_ident(n.nspname) FROM pg_extension e JOIN pg_namespace n ON n.oid = e.extnamespace
-	WHERE e.extname = 'pgraft'"
+CREATE_EXTENSION='SET client_min_messages = warning; CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public'
 
 find_psql() {
 	PSQL=$(command -v psql) || PSQL=$("$("$REPO/scripts/find_pg_config")" --bindir 2>/dev/null)/psql
 	[ -x "$PSQL" ] || die "--dsn needs psql" "Install psql, for example with apt install postgresql-client."
 }
 
-# connect: connects to DSN and finds the schema of the extension
+# connect: connects to DSN and checks that the extension is there
 connect() {
 	read_fenced dsn
-	query dsn "$SCHEMA_QUERY" ${UNFENCE[dsn]:+-c "${UNFENCE[dsn]}"}
-	SCHEMA=$REPLY
-	[ -n "$SCHEMA" ] || die "the extension pgraft is not installed in this database" \
+	query dsn "SELECT 1 FROM pg_extension WHERE extname = 'pgraft'" ${UNFENCE[dsn]:+-c "${UNFENCE[dsn]}"}
+	[ -n "$REPLY" ] || die "the extension pgraft is not installed in this database" \
 		'Run CREATE EXTENSION pgraft on the primary, or select another database with --dsn. If there is no primary, run pgraft_cluster doctor.'
 }
 
@@ -157,26 +155,45 @@ find_sockets() {
 	AT+=("$BINDIR/psql" -h "$hosts" -p "$ports" -U postgres -d postgres)
 }
 
-# Defaults of the server and of the role are for applications.
-SESSION_SETTINGS=(-c "SET client_min_messages = notice" -c "SET statement_timeout = 0" -c "SET lock_timeout = 0"
-	-c "SET default_transaction_isolation = 'read committed'" -c "SET default_transaction_read_only = off")
+# Every session of this tool has these settings. The defaults are for applications, and the owner of a database can change them.
+# The owner can also create functions, operators and views in all schemas except pg_catalog. So queries must name no other schema.
+SESSION_SETTINGS=('search_path=pg_catalog,pg_temp' standard_conforming_strings=on array_nulls=on client_encoding=SQL_ASCII
+	quote_all_identifiers=off exit_on_error=off statement_timeout=0 lock_timeout=0 idle_session_timeout=0
+	default_transaction_read_only=off)
+# They apply from the login on. Warnings of the login can contain texts of the owner. The user's own options come last, and count.
+SESSION_OPTIONS="${SESSION_SETTINGS[*]/#/-c } -c role=none -c local_preload_libraries= -c client_min_messages=error ${PGOPTIONS:-}"
+# Options in a connection string replace PGOPTIONS, so each session also begins with these statements.
+SESSION_START="$(printf 'SET %s; ' "${SESSION_SETTINGS[@]}")SET client_min_messages = notice;
+	SET default_transaction_isolation = 'read committed'"
 
-# sql NODE STATEMENT [PSQL-ARGUMENT…]: prints the rows, in the unaligned format
-sql() {
-	local node=$1 statement=$2 schema=''
-	local -a psql=(env -u LC_ALL LC_MESSAGES=C "PGCONNECT_TIMEOUT=${PGCONNECT_TIMEOUT:-5}") options=(-X -q -A -t -v ON_ERROR_STOP=1)
-	shift 2
-	[ -z "$DSN" ] || schema=${SCHEMA_OF[$node]-$SCHEMA}
-	options+=("${SESSION_SETTINGS[@]}" -c "SET search_path = ${schema:-public}, pg_catalog" "$@" -c "$statement")
+# session NODE PSQL-ARGUMENT…: runs psql. This is the only function that connects to a server, except the command psql.
+session() {
+	local node=$1
+	local -a psql=(env -u LC_ALL LC_MESSAGES=C "PGCONNECT_TIMEOUT=${PGCONNECT_TIMEOUT:-5}" "PGOPTIONS=$SESSION_OPTIONS")
+	shift
 	if [ -n "$DSN" ]; then
-		psql+=("$PSQL" -w -d "${DSN_OF[$node]:-$DSN}" "${options[@]}")
-		# RUN_USER is the user of the server of this machine; see use_local_server
-		[ -z "$RUN_USER" ] || psql=(run "${psql[@]}")
-		"${psql[@]}" </dev/null
+		psql+=("$PSQL" -d "${DSN_OF[$node]:-$DSN}")
 	else
 		find_sockets "$node"
-		run "${psql[@]}" "${AT[@]}" "${options[@]}"
+		psql+=("${AT[@]}")
 	fi
+	# With --dsn, RUN_USER is empty or the user of the server of this machine; see use_local_server
+	[ -z "$RUN_USER" ] || psql=(run "${psql[@]}")
+	"${psql[@]}" -X -w -q -A -t -v ON_ERROR_STOP=1 -c "$SESSION_START" "$@"
+}
+
+# printable: copies rows that end with a zero byte. Names can contain any character, but must not add lines or control a terminal.
+# With MULTILINE=yes, line breaks stay. At the end of a line, an incomplete character would make "read" continue with the next one.
+printable() {
+	local breaks='s/\n/ /g'
+	[ "${MULTILINE:-no}" = no ] || breaks=''
+	LC_ALL=C sed -zE -e "$breaks" -e 's/[\x01-\x08\x0b-\x1f\x7f]|\xc2[\x80-\x9f]/?/g' \
+		-e 's/([\xc2-\xff]|[\xe0-\xff][\x80-\xbf]|[\xf0-\xff][\x80-\xbf]{2})$/?/' | tr '\0' '\n'
+}
+
+# sql NODE STATEMENT [PSQL-ARGUMENT…]: prints one line for each row, with "|" between the columns. Names belong into the last one.
+sql() {
+	session "$1" --record-separator-zero "${@:3}" -c "$2" </dev/null | printable
 }
 
 # quick NODE STATEMENT: like sql, with a time limit of 3 seconds and without error messages
@@ -201,7 +218,7 @@ query() {
 	local errors text status=0
 	errors=$(mktemp)
 	REPLY=$(sql "$@" -v VERBOSITY=verbose 2>"$errors") || status=$?
-	text=$(<"$errors")
+	text=$(MULTILINE=yes printable <"$errors")
 	rm -f "$errors"
 	[ "$status" -eq 0 ] || server_error "$text" "$status"
 	# warnings
@@ -307,7 +324,7 @@ start_node() { # start_node NODE: starts the server, and waits until it accepts 
 		sleep 0.5
 	done
 	# Without failover, each server is a separate primary, so each needs the extension.
-	has_failover || sql "$node" 'SET client_min_messages = warning; CREATE EXTENSION IF NOT EXISTS pgraft' >/dev/null
+	has_failover || sql "$node" "$CREATE_EXTENSION" >/dev/null
 }
 
 # start_new_node NODE: starts a server that is not a member yet, and waits until it can be added

@@ -154,7 +154,7 @@ command_start() {
 	if has_failover; then
 		# The standbys receive the extension from the primary.
 		find_node primary
-		sql primary 'SET client_min_messages = warning; CREATE EXTENSION IF NOT EXISTS pgraft' >/dev/null
+		sql primary "$CREATE_EXTENSION" >/dev/null
 	fi
 	until name=$(leader); do
 		[ "$SECONDS" -lt "$deadline" ] || no_leader "there was no leader within 60 seconds"

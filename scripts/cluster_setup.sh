@@ -405,8 +405,7 @@ set_password() {
 			postgres <<<"$statement" 2>&1) || die 'could not set the password of the role postgres' "$output"
 		return
 	fi
-	find_sockets "$SELF"
-	run "${AT[@]}" -X -q -w -v ON_ERROR_STOP=1 >/dev/null <<-END || die 'could not set the password of the role postgres'
+	session "$SELF" -f - >/dev/null <<-END || die 'could not set the password of the role postgres'
 		SET log_statement = 'none';
 		SET log_min_duration_statement = -1;
 		SET log_min_error_statement = 'panic';
@@ -479,7 +478,9 @@ command_setup() {
 		say 'Run the same command on the other machines, with their names. It asks for this secret:'
 		say "  $BOLD$SECRET$PLAIN"
 		say "The secret gives access to all data. To add a server later, you find it in $MEMBER_FILES/secret."
-		text_field secret "$SECRET"
+		# other users can see the arguments of jq
+		printf %s "$SECRET" >"$WORK/secret"
+		FIELDS+=(--rawfile secret "$WORK/secret")
 	fi
 	replace_files
 	check_values "$CONFIG" "${POSTGRES_SETTINGS[@]}" "${SETTINGS[@]}"

@@ -15,7 +15,7 @@ MEMBERS="SELECT coalesce(m.name, 'n' || m.node_id) AS member, m.node_id AS id, m
 		m.current_term AS term, m.applied_index AS applied, r.lag, m.last_contact_ms AS contact_ms
 	FROM pgraft_members() m CROSS JOIN pgraft_get_leader() AS l(id)
 	LEFT JOIN pgraft_log_get_replication_status() r USING (node_id)
-	LEFT JOIN pgraft.cluster_health h ON h.member = m.node_id ORDER BY m.node_id"
+	LEFT JOIN pgraft_member_health() h ON h.node_id = m.node_id ORDER BY m.node_id"
 
 # The same with the state of the PostgreSQL servers, which only the leader knows. A server without a name is shown with its id.
 MEMBERS_WITH_SERVERS="SELECT m.*, s.role AS postgres, s.state AS postgres_state, s.lag_bytes, s.detail
@@ -43,7 +43,8 @@ show_rows() {
 		query "$MEMBER" "SELECT coalesce(json_agg(l), '[]') FROM ($1) l"
 		jq -c . <<<"$REPLY"
 	else
-		query "$MEMBER" "$1" -P format=aligned -P tuples_only=off -P footer=off -P null=-
+		MULTILINE=yes query "$MEMBER" "$1" -c 'SET client_encoding = UTF8' \
+			-P format=aligned -P tuples_only=off -P footer=off -P null=-
 		printf '%s\n' "$REPLY"
 	fi
 }

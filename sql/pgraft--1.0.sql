@@ -4,6 +4,14 @@
 \echo Use "CREATE EXTENSION pgraft" to load this file. \quit
 
 /*
+ * All functions are in pg_catalog.  The owner of a database can add functions and
+ * operators to the schema public, and can even replace it.  Only superusers can change
+ * pg_catalog.  So this script, its functions and the tools need no other schema in the
+ * search path.  PostgreSQL restores the setting after the script.
+ */
+SET LOCAL search_path = pg_catalog, pg_temp;
+
+/*
  * This function fails if the library is not preloaded.  The call below reports
  * that during CREATE EXTENSION instead of at the first use.
  */
@@ -12,7 +20,7 @@ AS 'MODULE_PATHNAME', 'pgraft_get_version'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_get_version() IS 'version of the loaded pgraft library';
 
-SELECT @extschema@.pgraft_get_version();
+SELECT pgraft_get_version();
 
 /*
  * Views are in the schema pgraft, which belongs to the extension unless the
@@ -602,7 +610,7 @@ COMMENT ON FUNCTION pgraft_kv_hash(bigint) IS 'hash of this node''s store at a r
 
 /* ---------- views in the target schema ---------- */
 
-CREATE VIEW pgraft_cluster_state AS
+CREATE VIEW @extschema@.pgraft_cluster_state AS
 SELECT s.leader_id,
        s.current_term,
        s.state,
@@ -615,29 +623,29 @@ SELECT s.leader_id,
        m.port,
        s.worker_state AS worker_status,
        s.worker_state = 'RUNNING' AS initialized,
-       @extschema@.pgraft_is_leader() AS is_leader
-  FROM @extschema@.pgraft_node_status() s
-  LEFT JOIN @extschema@.pgraft_members() m ON m.node_id = s.node_id;
-COMMENT ON VIEW pgraft_cluster_state IS 'status of the cluster as this node sees it';
+       pgraft_is_leader() AS is_leader
+  FROM pgraft_node_status() s
+  LEFT JOIN pgraft_members() m ON m.node_id = s.node_id;
+COMMENT ON VIEW @extschema@.pgraft_cluster_state IS 'status of the cluster as this node sees it';
 
-CREATE VIEW pgraft_worker_status AS
+CREATE VIEW @extschema@.pgraft_worker_status AS
 SELECT w.worker_state,
        w.worker_state = 'RUNNING' AS is_running
-  FROM @extschema@.pgraft_get_worker_state() AS w(worker_state);
-COMMENT ON VIEW pgraft_worker_status IS 'status of this node''s worker';
+  FROM pgraft_get_worker_state() AS w(worker_state);
+COMMENT ON VIEW @extschema@.pgraft_worker_status IS 'status of this node''s worker';
 
-CREATE VIEW pgraft_cluster_overview AS
+CREATE VIEW @extschema@.pgraft_cluster_overview AS
 SELECT s.worker_state,
        s.leader_id,
        s.current_term,
        s.state,
-       @extschema@.pgraft_is_leader() AS is_leader,
+       pgraft_is_leader() AS is_leader,
        s.num_nodes,
        s.requests_ok + s.requests_failed + s.requests_unknown AS messages_processed
-  FROM @extschema@.pgraft_node_status() s;
-COMMENT ON VIEW pgraft_cluster_overview IS 'summary of the cluster';
+  FROM pgraft_node_status() s;
+COMMENT ON VIEW @extschema@.pgraft_cluster_overview IS 'summary of the cluster';
 
-CREATE VIEW pgraft_nodes AS
+CREATE VIEW @extschema@.pgraft_nodes AS
 SELECT m.node_id,
        m.address,
        m.port,
@@ -650,10 +658,10 @@ SELECT m.node_id,
            WHEN m.is_voter THEN 'follower'
            ELSE 'learner'
        END AS state
-  FROM @extschema@.pgraft_members() m;
-COMMENT ON VIEW pgraft_nodes IS 'members of the cluster and their status';
+  FROM pgraft_members() m;
+COMMENT ON VIEW @extschema@.pgraft_nodes IS 'members of the cluster and their status';
 
-CREATE VIEW pgraft_log_status AS
+CREATE VIEW @extschema@.pgraft_log_status AS
 SELECT s.node_id,
        l.log_size,
        l.last_index,
@@ -663,12 +671,12 @@ SELECT s.node_id,
        l.committed,
        l.applied,
        l.errors
-  FROM @extschema@.pgraft_node_status() s
- CROSS JOIN @extschema@.pgraft_log_get_stats() l;
-COMMENT ON VIEW pgraft_log_status IS 'statistics of this node''s log';
+  FROM pgraft_node_status() s
+ CROSS JOIN pgraft_log_get_stats() l;
+COMMENT ON VIEW @extschema@.pgraft_log_status IS 'statistics of this node''s log';
 
 -- The size of the file says nothing about the quota: the file never shrinks.
-CREATE VIEW pgraft_kv_status AS
+CREATE VIEW @extschema@.pgraft_kv_status AS
 SELECT k.num_entries,
        k.active_entries,
        k.deleted_entries,
@@ -683,20 +691,25 @@ SELECT k.num_entries,
            WHEN k.deleted_entries > k.active_entries THEN 'NEEDS_COMPACTION'
            ELSE 'HEALTHY'
        END AS status
-  FROM @extschema@.pgraft_kv_get_stats() k
- CROSS JOIN @extschema@.pgraft_store_usage() u;
-COMMENT ON VIEW pgraft_kv_status IS 'statistics of this node''s store';
+  FROM pgraft_kv_get_stats() k
+ CROSS JOIN pgraft_store_usage() u;
+COMMENT ON VIEW @extschema@.pgraft_kv_status IS 'statistics of this node''s store';
 
 /* ---------- views in the schema pgraft ---------- */
 
 CREATE VIEW pgraft.member_list AS
-SELECT n.node_id AS memberid,
+SELECT m.node_id AS memberid,
        m.name,
-       n.address || ':' || n.port AS peerurls,
+       m.address || ':' || m.port AS peerurls,
        NOT m.is_voter AS islearner,
-       n.state AS status
-  FROM @extschema@.pgraft_nodes n
-  JOIN @extschema@.pgraft_members() m USING (node_id);
+       CASE
+           WHEN m.is_leader THEN 'leader'
+           WHEN m.reachable IS NULL THEN 'unknown'
+           WHEN NOT m.reachable THEN 'unreachable'
+           WHEN m.is_voter THEN 'follower'
+           ELSE 'learner'
+       END AS status
+  FROM pgraft_members() m;
 COMMENT ON VIEW pgraft.member_list IS 'members of the cluster';
 
 CREATE VIEW pgraft.member_details AS
@@ -714,7 +727,7 @@ SELECT m.node_id AS id,
        m.uptime_ms * interval '1 millisecond' AS uptime,
        m.last_contact_ms * interval '1 millisecond' AS last_contact,
        m.age_ms * interval '1 millisecond' AS measured
-  FROM @extschema@.pgraft_members() m;
+  FROM pgraft_members() m;
 COMMENT ON VIEW pgraft.member_details IS 'members, with everything that the leader last measured';
 
 CREATE VIEW pgraft.endpoint_status AS
@@ -727,16 +740,16 @@ SELECT m.address || ':' || m.port AS endpoint,
        nullif(s.leader_id, 0) AS leader,
        l.match_index AS leaderindex,
        m.uptime_ms * interval '1 millisecond' AS uptime
-  FROM @extschema@.pgraft_members() m
- CROSS JOIN @extschema@.pgraft_node_status() s
-  LEFT JOIN @extschema@.pgraft_members() l ON l.node_id = s.leader_id;
+  FROM pgraft_members() m
+ CROSS JOIN pgraft_node_status() s
+  LEFT JOIN pgraft_members() l ON l.node_id = s.leader_id;
 COMMENT ON VIEW pgraft.endpoint_status IS 'term, log position and store size of each member';
 
 CREATE VIEW pgraft.endpoint_health AS
 SELECT m.address || ':' || m.port AS endpoint,
        m.reachable AS health,
        m.last_contact_ms * interval '1 millisecond' AS last_contact
-  FROM @extschema@.pgraft_members() m;
+  FROM pgraft_members() m;
 COMMENT ON VIEW pgraft.endpoint_health IS 'whether each member responds to the leader; null means unknown';
 
 CREATE VIEW pgraft.cluster_health AS
@@ -744,7 +757,7 @@ SELECT h.node_id AS member,
        h.is_leader AS isleader,
        NOT h.is_voter AS islearner,
        h.health
-  FROM @extschema@.pgraft_member_health() h;
+  FROM pgraft_member_health() h;
 COMMENT ON VIEW pgraft.cluster_health IS 'health of each member';
 
 CREATE VIEW pgraft.cluster_info AS
@@ -754,7 +767,7 @@ SELECT s.cluster_id AS clusterid,
        s.current_term AS raftterm,
        s.last_log_index AS raftindex,
        s.applied_index AS raftappliedindex
-  FROM @extschema@.pgraft_node_status() s;
+  FROM pgraft_node_status() s;
 COMMENT ON VIEW pgraft.cluster_info IS 'status of the cluster as this node sees it';
 
 CREATE VIEW pgraft.replication_status AS
@@ -765,7 +778,7 @@ SELECT r.node_id,
        r.last_contact_ms,
        r.reachable,
        r.is_active
-  FROM @extschema@.pgraft_log_get_replication_status() r;
+  FROM pgraft_log_get_replication_status() r;
 COMMENT ON VIEW pgraft.replication_status IS 'log position of each member';
 
 CREATE VIEW pgraft.snapshot_status AS
@@ -773,39 +786,39 @@ SELECT s.snapshot_index,
        s.snapshot_term,
        s.snapshot_time AS taken_at,
        s.applied_index - s.snapshot_index AS entries_since
-  FROM @extschema@.pgraft_node_status() s
+  FROM pgraft_node_status() s
  WHERE s.snapshot_index IS NOT NULL;
 COMMENT ON VIEW pgraft.snapshot_status IS 'the newest snapshot of this node; no row if there is none';
 
 CREATE VIEW pgraft.alarm_list AS
 SELECT 'NOSPACE' AS alarm, s.node_id AS memberid
-  FROM @extschema@.pgraft_node_status() s
- CROSS JOIN @extschema@.pgraft_store_usage() u
+  FROM pgraft_node_status() s
+ CROSS JOIN pgraft_store_usage() u
  WHERE u.is_full
 UNION ALL
 SELECT 'UNREACHABLE', m.node_id
-  FROM @extschema@.pgraft_members() m
+  FROM pgraft_members() m
  WHERE NOT m.reachable
 UNION ALL
 SELECT 'NOLEADER', s.node_id
-  FROM @extschema@.pgraft_node_status() s
+  FROM pgraft_node_status() s
  WHERE s.leader_id = 0
 UNION ALL
 SELECT 'WORKER', s.node_id
-  FROM @extschema@.pgraft_node_status() s
+  FROM pgraft_node_status() s
  WHERE s.worker_state IN ('STOPPED', 'ERROR', 'UNKNOWN')
 UNION ALL
 SELECT 'ARCHIVE', s.node_id
-  FROM @extschema@.pgraft_node_status() s
- WHERE @extschema@.pgraft_archiving_failed()
+  FROM pgraft_node_status() s
+ WHERE pgraft_archiving_failed()
 UNION ALL
 SELECT 'CERTIFICATE', s.node_id
-  FROM @extschema@.pgraft_node_status() s
- WHERE @extschema@.pgraft_certificate_expiry() < pg_catalog.clock_timestamp() + interval '720 hours'
+  FROM pgraft_node_status() s
+ WHERE pgraft_certificate_expiry() < clock_timestamp() + interval '720 hours'
 UNION ALL
 SELECT 'VACUUM', s.node_id
-  FROM @extschema@.pgraft_node_status() s
- WHERE @extschema@.pgraft_unused_slot() IS NOT NULL;
+  FROM pgraft_node_status() s
+ WHERE pgraft_unused_slot() IS NOT NULL;
 COMMENT ON VIEW pgraft.alarm_list IS 'current problems; no row if there are none';
 
 CREATE VIEW pgraft.lease_history AS
@@ -815,16 +828,16 @@ SELECT h.node_id,
        h.until_ns,
        h.from_time,
        h.ended
-  FROM @extschema@.pgraft_lease_history() h;
+  FROM pgraft_lease_history() h;
 COMMENT ON VIEW pgraft.lease_history IS 'periods in which this node held the leader lease since the server started';
 
 CREATE VIEW pgraft.endpoint_hashkv AS
 SELECT m.address || ':' || m.port AS endpoint,
        h.hash,
        h.hash_revision
-  FROM @extschema@.pgraft_kv_hash() h
- CROSS JOIN @extschema@.pgraft_node_status() s
-  LEFT JOIN @extschema@.pgraft_members() m ON m.node_id = s.node_id;
+  FROM pgraft_kv_hash() h
+ CROSS JOIN pgraft_node_status() s
+  LEFT JOIN pgraft_members() m ON m.node_id = s.node_id;
 COMMENT ON VIEW pgraft.endpoint_hashkv IS 'hash of this node''s store, computed by the query';
 
 CREATE VIEW pgraft.kv AS
@@ -835,7 +848,7 @@ SELECT k.key,
        k.mod_revision,
        k.created_at,
        k.updated_at
-  FROM @extschema@.pgraft_kv_list() k;
+  FROM pgraft_kv_list() k;
 COMMENT ON VIEW pgraft.kv IS 'the key-value store';
 
 CREATE VIEW pgraft.kv_status AS
@@ -844,7 +857,7 @@ SELECT k.key,
        k.version,
        k.create_revision,
        k.mod_revision
-  FROM @extschema@.pgraft_kv_list() k;
+  FROM pgraft_kv_list() k;
 COMMENT ON VIEW pgraft.kv_status IS 'the key-value store, without times';
 
 CREATE VIEW pgraft.applied_entries AS
@@ -852,7 +865,7 @@ SELECT l.index AS raft_index,
        l.term AS raft_term,
        l.kind AS entry_type,
        l.proposed_at
-  FROM @extschema@.pgraft_log_list(0, 2147483647) l
+  FROM pgraft_log_list(0, 2147483647) l
  WHERE l.applied;
 COMMENT ON VIEW pgraft.applied_entries IS 'applied entries of this node''s log, from the oldest on';
 
@@ -861,7 +874,7 @@ SELECT l.index AS raft_index,
        l.type AS operation_type,
        l.data AS operation_data,
        l.proposed_at
-  FROM @extschema@.pgraft_log_list(0, 2147483647) l;
+  FROM pgraft_log_list(0, 2147483647) l;
 COMMENT ON VIEW pgraft.log_index_mapping IS 'operation of each entry of this node''s log, from the oldest on';
 
 /*
@@ -963,12 +976,12 @@ GRANT EXECUTE ON FUNCTION
 TO pg_monitor;
 
 GRANT SELECT ON
-    pgraft_cluster_state,
-    pgraft_worker_status,
-    pgraft_cluster_overview,
-    pgraft_nodes,
-    pgraft_log_status,
-    pgraft_kv_status,
+    @extschema@.pgraft_cluster_state,
+    @extschema@.pgraft_worker_status,
+    @extschema@.pgraft_cluster_overview,
+    @extschema@.pgraft_nodes,
+    @extschema@.pgraft_log_status,
+    @extschema@.pgraft_kv_status,
     pgraft.member_list,
     pgraft.member_details,
     pgraft.endpoint_status,
@@ -1026,7 +1039,7 @@ COMMENT ON FUNCTION pgraft_kv_put(bytea, bytea, bigint) IS 'store a value that i
 
 CREATE VIEW pgraft.leases AS
 SELECT l.lease, l.ttl, l.remaining, l.keys, l.granted_at
-  FROM @extschema@.pgraft_leases() l;
+  FROM pgraft_leases() l;
 COMMENT ON VIEW pgraft.leases IS 'all TTL leases';
 
 /* ---------- locks and elections ---------- */
@@ -1036,9 +1049,8 @@ COMMENT ON VIEW pgraft.leases IS 'all TTL leases';
  * native/sql/lock_funcs.c.
  *
  * EXECUTE on these functions is enough to use them.  They run with the rights of
- * their owner and access only the keys of their queue.  All calls name the schema
- * and pass arguments of the exact types, so that no function of another user can
- * be called instead.
+ * their owner and access only the keys of their queue.  Their search path has only
+ * pg_catalog, so that no function of another user can be called instead.
  */
 CREATE FUNCTION pgraft_queue_prefix(kind text, name text) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_queue_prefix'
@@ -1051,7 +1063,7 @@ LANGUAGE sql VOLATILE PARALLEL RESTRICTED
 SET search_path = pg_catalog, pg_temp
 AS $$
     SELECT k.key, k.value, k.create_revision, ('x' || right(k.key, 16))::bit(64)::bigint, k.created_at
-      FROM @extschema@.pgraft_kv_list(prefix, NULL::bigint, NULL::text, 0::bigint, 'linearizable'::text) k
+      FROM pgraft_kv_list(prefix, NULL::bigint, NULL::text, 0::bigint, 'linearizable'::text) k
      WHERE substr(k.key, length(prefix) + 1) ~ '^[0-9a-f]{16}$'
 $$;
 COMMENT ON FUNCTION pgraft_queue_places(text) IS 'holder and waiters under a prefix; the holder has the lowest fencing token';
@@ -1061,13 +1073,13 @@ LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
 SET search_path = pg_catalog, pg_temp
 AS $$
 BEGIN
-    IF NOT EXISTS (SELECT FROM @extschema@.pgraft_lease_keys(lease) k
+    IF NOT EXISTS (SELECT FROM pgraft_lease_keys(lease) k
                     WHERE starts_with(k, '/pgraft/' || kind || '/')) THEN
         RAISE EXCEPTION 'lease % does not belong to a %', lease, kind
             USING ERRCODE = 'object_not_in_prerequisite_state',
                   HINT = 'Use pgraft_lease_revoke() to revoke any other lease.';
     END IF;
-    PERFORM @extschema@.pgraft_lease_revoke(lease);
+    PERFORM pgraft_lease_revoke(lease);
     RETURN true;
 EXCEPTION
     WHEN undefined_object THEN
@@ -1090,7 +1102,7 @@ COMMENT ON FUNCTION pgraft_lock(text, interval, interval, text, boolean) IS 'acq
 CREATE FUNCTION pgraft_unlock(lease bigint) RETURNS boolean
 LANGUAGE sql VOLATILE PARALLEL UNSAFE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
-AS $$ SELECT @extschema@.pgraft_queue_leave('lock'::text, lease) $$;
+AS $$ SELECT pgraft_queue_leave('lock'::text, lease) $$;
 COMMENT ON FUNCTION pgraft_unlock(bigint) IS 'release a lock; returns false if its lease had already ended';
 
 CREATE FUNCTION pgraft_lock_holds(name text, token bigint) RETURNS boolean
@@ -1098,7 +1110,7 @@ LANGUAGE sql VOLATILE PARALLEL RESTRICTED SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $$
     SELECT coalesce((SELECT min(q.token)
-                       FROM @extschema@.pgraft_queue_places(@extschema@.pgraft_queue_prefix('lock'::text, name)) q)
+                       FROM pgraft_queue_places(pgraft_queue_prefix('lock'::text, name)) q)
                     = pgraft_lock_holds.token, false)
 $$;
 COMMENT ON FUNCTION pgraft_lock_holds(text, bigint) IS 'whether the holder with this fencing token still has the lock';
@@ -1117,7 +1129,7 @@ COMMENT ON FUNCTION pgraft_campaign(text, text, interval, interval, boolean) IS 
 CREATE FUNCTION pgraft_resign(lease bigint) RETURNS boolean
 LANGUAGE sql VOLATILE PARALLEL UNSAFE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
-AS $$ SELECT @extschema@.pgraft_queue_leave('election'::text, lease) $$;
+AS $$ SELECT pgraft_queue_leave('election'::text, lease) $$;
 COMMENT ON FUNCTION pgraft_resign(bigint) IS 'withdraw from an election, as the elected or a waiting candidate; returns false if the lease had already ended';
 
 CREATE FUNCTION pgraft_elected(election text)
@@ -1126,7 +1138,7 @@ LANGUAGE sql VOLATILE PARALLEL RESTRICTED SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $$
     SELECT q.value, q.token, q.since
-      FROM @extschema@.pgraft_queue_places(@extschema@.pgraft_queue_prefix('election'::text, election)) q
+      FROM pgraft_queue_places(pgraft_queue_prefix('election'::text, election)) q
      ORDER BY q.token
      LIMIT 1
 $$;
@@ -1141,7 +1153,7 @@ SELECT CASE split_part(k.key, '/', 3) WHEN 'lock' THEN 'lock' ELSE 'election' EN
        k.create_revision AS token,
        ('x' || right(k.key, 16))::bit(64)::bigint AS lease,
        k.created_at AS since
-  FROM @extschema@.pgraft_kv_list('/pgraft/'::text, NULL::bigint, NULL::text, 0::bigint, NULL::text) k
+  FROM pgraft_kv_list('/pgraft/'::text, NULL::bigint, NULL::text, 0::bigint, NULL::text) k
  WHERE k.key ~ '^/pgraft/(lock|election)/[^/]+/[0-9a-f]{16}$';
 COMMENT ON VIEW pgraft.locks IS 'holders of locks and elections, at place 1, and waiters';
 
@@ -1193,7 +1205,7 @@ COMMENT ON FUNCTION pgraft_wait_event(bigint, interval) IS 'wait for the next ev
 
 CREATE VIEW pgraft.events AS
 SELECT e.id, e.happened_at, e.kind, e.detail, e.run
-  FROM @extschema@.pgraft_events() e;
+  FROM pgraft_events() e;
 COMMENT ON VIEW pgraft.events IS 'events of this node; old events are deleted';
 
 REVOKE ALL ON FUNCTION pgraft_events(bigint), pgraft_wait_event(bigint, interval) FROM PUBLIC;
@@ -1237,8 +1249,8 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_kv_has_privilege(name, text, text) IS 'whether the grants on keys allow a role to read or write a key, enforced or not';
 
 CREATE VIEW pgraft.kv_grants AS
-SELECT g.role, g.prefix, g.can_read, g.can_write, @extschema@.pgraft_kv_grants_enforced() AS enforced
-  FROM @extschema@.pgraft_kv_grants() g;
+SELECT g.role, g.prefix, g.can_read, g.can_write, pgraft_kv_grants_enforced() AS enforced
+  FROM pgraft_kv_grants() g;
 COMMENT ON VIEW pgraft.kv_grants IS 'grants on keys';
 
 REVOKE ALL ON FUNCTION
@@ -1346,7 +1358,7 @@ COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this ser
 
 CREATE VIEW pgraft.failover_status AS
 SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint
-  FROM @extschema@.pgraft_failover_status() s;
+  FROM pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
     'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, rewinding, copying, failed or unreachable';
@@ -1357,7 +1369,7 @@ COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if t
 CREATE VIEW pgraft.failover_history AS
 SELECT h.epoch, h.happened_at, h.old_primary, h.new_primary, h.reason, h.timeline, h.fork_lsn, h.outage_seconds,
        h.lost_commits
-  FROM @extschema@.pgraft_failover_history() h;
+  FROM pgraft_failover_history() h;
 COMMENT ON VIEW pgraft.failover_history IS 'the last 100 elections of a primary';
 
 REVOKE ALL ON FUNCTION
@@ -1424,7 +1436,7 @@ COMMENT ON FUNCTION pgraft_poolers() IS 'connection poolers whose agents are con
 
 CREATE VIEW pgraft.poolers AS
 SELECT p.name, p.address, p.version, p.paused, p.waiting_clients, p.reported_at, p.pid
-  FROM @extschema@.pgraft_poolers() p;
+  FROM pgraft_poolers() p;
 COMMENT ON VIEW pgraft.poolers IS 'connection poolers whose agents are connected to this server';
 
 REVOKE ALL ON FUNCTION

@@ -50,7 +50,7 @@ CREATE EXTENSION pgraft;
 -- everything in the schema pgraft
 CREATE EXTENSION pgraft SCHEMA pgraft;
 SELECT count(*) FROM pgraft.pgraft_worker_status;
-SELECT pgraft.pgraft_get_version();
+SELECT pg_catalog.pgraft_get_version();
 SELECT count(*) FROM pgraft.member_list;
 SELECT DISTINCT n.nspname
   FROM pg_depend d

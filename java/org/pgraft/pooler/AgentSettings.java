@@ -14,7 +14,6 @@ import java.util.Properties;
  *
  * @param name name of this pooler, for operators
  * @param database database with the extension
- * @param schema schema of the extension, as in SQL
  * @param user role on the servers
  * @param serverCa file with the authority of the servers' certificates; empty if they are not verified
  * @param writePort port of the PgBouncer for the primary
@@ -22,7 +21,7 @@ import java.util.Properties;
  * @param maxLag a standby is used only if it has all commits that are older than this
  */
 record AgentSettings(
-    String name, List<Address> servers, String database, String schema, String user, String password, String serverCa,
+    String name, List<Address> servers, String database, String user, String password, String serverCa,
     int writePort, int readPort, Duration maxLag) {
   /** Reads a file in the format of {@link Properties}. */
   static AgentSettings read(Path file) throws IOException {
@@ -34,7 +33,6 @@ record AgentSettings(
         value(values, "name"),
         Arrays.stream(value(values, "servers").split(" +")).map(Address::parse).toList(),
         value(values, "database"),
-        value(values, "schema"),
         value(values, "user"),
         value(values, "password"),
         value(values, "server_ca"),

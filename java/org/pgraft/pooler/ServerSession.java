@@ -69,8 +69,9 @@ final class ServerSession {
     login.setProperty("connectTimeout", "2");
     // A server answers once per second.
     login.setProperty("socketTimeout", "3");
-    // If this machine is lost, switchovers must not wait for it until TCP gives up.
-    login.setProperty("options", "-c idle_session_timeout=10s");
+    // If this machine is lost, switchovers must not wait for it until TCP gives up. The owner of the database can
+    // create operators in all schemas except pg_catalog.
+    login.setProperty("options", "-c idle_session_timeout=10s -c search_path=pg_catalog,pg_temp");
     if (!settings.serverCa().isEmpty()) {
       login.setProperty("sslmode", "verify-full");
       login.setProperty("sslrootcert", settings.serverCa());
@@ -81,7 +82,7 @@ final class ServerSession {
 
   private void poll(Connection connection) throws SQLException, InterruptedException {
     try (PreparedStatement poll = connection.prepareStatement(
-        "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM " + settings.schema() + ".pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
+        "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
       Router.Report report = new Router.Report(false, null, null, null);
       String known = null;
       while (true) {

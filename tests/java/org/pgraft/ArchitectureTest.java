@@ -93,6 +93,17 @@ final class ArchitectureTest {
         .toList());
   }
 
+  /** The owner of a database can drop the extension, and create views with the same names. Its functions are in pg_catalog. */
+  @Test
+  void when_a_tool_sends_a_query_then_it_uses_functions_of_pgraft_instead_of_views() throws IOException {
+    Pattern view = Pattern.compile("(FROM|JOIN|TABLE)\\s+(pgraft|public)\\.\\w+");
+    try (Stream<Path> files = Files.list(Path.of("scripts"))) {
+      for (Path file : files.filter(file -> file.getFileName().toString().matches("(cluster|pgraft)_.*")).toList()) {
+        assertEquals(List.of(), view.matcher(Files.readString(file)).results().map(MatchResult::group).toList(), file.toString());
+      }
+    }
+  }
+
   @Test
   void when_a_package_grows_then_it_is_divided_in_time() throws IOException {
     for (String name : PACKAGES) {

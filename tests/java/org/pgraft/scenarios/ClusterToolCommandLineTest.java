@@ -100,7 +100,7 @@ final class ClusterToolCommandLineTest {
         lines() {
         	case ${DSN_OF[$1]} in
         		host=b) echo 'started 2.5' ;;
-        		*) echo 'started 1.5' ;;
+        		*) echo 1.5 ;;
         	esac
         }
         DSNS=(host=a host=b host=other-address-of-a)
@@ -120,7 +120,7 @@ final class ClusterToolCommandLineTest {
         		*) printf '%s\\n' pgraft on on off db1 ;;
         	esac
         }
-        lines() { echo 'started 1.5'; }
+        lines() { echo 1.5; }
         SAME_SETTINGS=(pgraft.failover pgraft.fence_wait)
         DSNS=(host=a host=witness)
         begin_jobs
@@ -218,6 +218,21 @@ final class ClusterToolCommandLineTest {
         """, "pgraft_cluster", script("")));
     assertEquals(2, output.status(), output::text);
     assertTrue(output.text().contains("Configure it with pgraft_cluster setup"), output.text());
+  }
+
+  /** That user could replace the socket by its own, and ask for the password. */
+  @Test
+  void when_a_socket_is_below_a_directory_of_another_user_then_the_tool_ignores_it() {
+    assertEquals("/run/postgresql", Command.run(List.of("bash", "-euo", "pipefail", "-c", """
+        for file in lib cluster_nodes cluster_local; do . "$1/$file.sh"; done
+        find_psql() { :; }
+        sed() { printf '%s/.s.PGSQL.5432\\n' /tmp/other/link /run/postgresql; }
+        stat() { if [ "$3" = /tmp/other ]; then echo mallory; else echo postgres; fi; }
+        local_dsn() { DSN=$1; }
+        quick() { echo pgraft; }
+        use_local_server
+        echo "$DSN"
+        """, "pgraft_cluster", script(""))).text().strip());
   }
 
   @Test
@@ -491,12 +506,12 @@ final class ClusterToolCommandLineTest {
         	case $1:$2 in
         		n0:*leader*) echo f ;;
         		*leader*) echo t ;;
-        		*) printf '%s\\n' a b c ;;
+        		*) printf '%s\\n' '1|%61|a' '2|%62|b' '3|%63|c' ;;
         	esac
         }
         lines() {
         	case ${!#} in
-        		*pg_proc*) printf '%s\\n' 'in a' '$libdir/postgis-3' 'in c' ;;
+        		*pg_proc*) printf '%s\\n' 'in 1' '$libdir/postgis-3' 'in 3' ;;
         		*"E'\\$libdir/postgis-3'"*) echo 'n2|$libdir/postgis-3|no such file' ;;
         	esac
         }
@@ -527,7 +542,7 @@ final class ClusterToolCommandLineTest {
   private static List<String> doctor(String script) {
     return Command.run(List.of("bash", "-euo", "pipefail", "-c", """
         for file in nodes failover jobs checks doctor; do . "$1/cluster_$file.sh"; done
-        FORMAT=table YELLOW= PLAIN= SCHEMA_QUERY=schema
+        FORMAT=table YELLOW= PLAIN=
         """ + script, "bash", script(""))).orFail("doctor").text().lines().toList();
   }
 

@@ -187,18 +187,18 @@ final class ReplicationTest extends ClusterTest {
   }
 
   @Test
-  void when_the_extension_has_a_schema_then_its_functions_are_there() throws Exception {
+  void when_the_extension_has_a_schema_then_its_functions_need_none() throws Exception {
     TestCluster own = cluster(1, Map.of());
     try (Session session = own.node(1).connect()) {
       session.run("DROP EXTENSION pgraft");
       session.run("CREATE SCHEMA elsewhere");
       session.run("CREATE EXTENSION pgraft SCHEMA elsewhere");
-      assertTrue(session.truth("SELECT elsewhere.pgraft_kv_put('a', 'b')"));
+      assertTrue(session.truth("SELECT pgraft_kv_put('a', 'b')"));
       assertEquals("b", session.text("SELECT value FROM pgraft.kv WHERE key = 'a'"));
       session.run("DROP EXTENSION pgraft");
       session.run("CREATE SCHEMA pgraft");
       session.run("CREATE EXTENSION pgraft SCHEMA pgraft");
-      assertEquals("b", session.text("SELECT pgraft.pgraft_kv_get('a')"));
+      assertEquals("b", session.text("SELECT pgraft_kv_get('a')"));
     }
   }
 }
