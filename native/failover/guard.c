@@ -29,6 +29,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "storage/fd.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc_tables.h"
 #include "utils/varlena.h"
@@ -307,6 +308,9 @@ check_change(VariableSetStmt *change, const char *name)
 	const char *value;
 
 	if (change->kind != VAR_RESET_ALL && pg_strcasecmp(change->name, name) != 0)
+		return;
+	/* PostgreSQL refuses the statement. */
+	if (pg_parameter_aclcheck(name, GetUserId(), ACL_ALTER_SYSTEM) != ACLCHECK_OK)
 		return;
 	if (change->kind == VAR_SET_VALUE)
 		value = ExtractSetVariableArgs(change);

@@ -4,7 +4,8 @@
  *
  * Users can change the defaults of the server, of a database and of a role.  These are
  * for applications: a limit for statements would end a checkpoint that pgraft needs, and
- * a serializable transaction can wait for others.
+ * a serializable transaction can wait for others.  The owner of a database can also use
+ * them to make a superuser run the owner's functions.
  *
  * Threads: the main thread of a background worker, or of a session of another member.
  * Locks: none.
@@ -18,6 +19,12 @@
 static const char *const settings[][2] = {
 	{"role", "none"},
 	{"search_path", "pg_catalog, pg_temp"},
+	/* how statements and names are read */
+	{"standard_conforming_strings", "on"},
+	{"array_nulls", "on"},
+	{"client_encoding", "SQL_ASCII"},
+	{"local_preload_libraries", ""},
+	{"exit_on_error", "off"},
 	{"client_min_messages", "warning"},
 	/* programs look for errors; see SourceServer.java */
 	{"lc_messages", "C"},

@@ -52,6 +52,7 @@
 #include "failover/fence.h"
 #include "failover/guard.h"
 #include "failover/isolation.h"
+#include "failover/login.h"
 #include "failover/own_settings.h"
 #include "failover/sessions.h"
 #include "failover/subscription.h"
@@ -103,7 +104,7 @@ is_member(const Port *port)
 	const char *name = port->application_name;
 
 	return name != NULL && strncmp(name, "pgraft", strlen("pgraft")) == 0 &&
-		(am_walsender || name[strlen("pgraft")] == ' ') && has_rolreplication(get_role_oid(port->user_name, true));
+		(am_walsender || name[strlen("pgraft")] == ' ') && pgraft_login_may_replicate(port->user_name);
 }
 
 /*

@@ -31,6 +31,7 @@
 #include "utils/guc.h"
 
 #include "failover/archive.h"
+#include "failover/login.h"
 #include "failover/slots.h"
 #include "shmem/shared.h"
 
@@ -469,7 +470,8 @@ authenticated(Port *port, int status)
 	if (previous_authentication)
 		previous_authentication(port, status);
 	/* The list of the members may still be unknown. */
-	if (status != STATUS_OK || !am_walsender || !is_member_name(port->application_name))
+	if (status != STATUS_OK || !am_walsender || !is_member_name(port->application_name) ||
+		!pgraft_login_may_replicate(port->user_name))
 		return;
 	ConfigReloadPending = true;
 	wait_until_primary();

@@ -1,0 +1,7 @@
+/* Privileges of a client during its login; see login.c. */
+#ifndef PGRAFT_LOGIN_H
+#define PGRAFT_LOGIN_H
+
+extern bool pgraft_login_may_replicate(const char *name);
+
+#endif							/* PGRAFT_LOGIN_H */
