@@ -37,7 +37,14 @@ public final class Program {
   static int run(List<String> command, Consumer<String> output, long silenceNanos) throws IOException, InterruptedException {
     final ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("LC_ALL", "C");
-    final Process process = builder.start();
+    try (Secrets secrets = new Secrets()) {
+      secrets.hide(builder);
+      return await(builder.start(), command.get(0), output, silenceNanos);
+    }
+  }
+
+  private static int await(Process process, String name, Consumer<String> output, long silenceNanos)
+      throws IOException, InterruptedException {
     try (BufferedReader lines = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
       process.getOutputStream().close();
       long heard = System.nanoTime();
@@ -52,7 +59,7 @@ public final class Program {
           final String before = activity;
           activity = activity(process);
           if (activity.equals(before)) {
-            throw new IOException(command.get(0) + " has stopped responding");
+            throw new IOException(name + " has stopped responding");
           }
           heard = System.nanoTime();
         }

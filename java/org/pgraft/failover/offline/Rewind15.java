@@ -33,10 +33,7 @@ public final class Rewind15 {
    * @param primary connection string with a database
    */
   public static List<String> checkpoint(Path programs, String primary) {
-    return List.of(
-        programs.resolve("psql").toString(), "--no-psqlrc", "--no-password", "--quiet", "--output=/dev/null",
-        "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse", "--dbname=" + primary,
-        "--command=SELECT pg_current_wal_lsn()", "--command=CHECKPOINT");
+    return new SourceServer(programs, primary).psql("SELECT WHERE pg_current_wal_lsn() IS NULL; CHECKPOINT");
   }
 
   /**

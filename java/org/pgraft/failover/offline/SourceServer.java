@@ -15,9 +15,13 @@ import java.util.TreeMap;
  * @param connection connection string with a database
  */
 public record SourceServer(Path programs, String connection) {
-  /** The database {@code postgres}, unless it was dropped. Sessions in {@code template1} would prevent {@code CREATE DATABASE}. */
+  /**
+   * The database {@code postgres}, unless it was dropped. Sessions in {@code template1} would prevent {@code CREATE DATABASE}.
+   * Users choose the names, and only printable ASCII passes through the output of psql and the plan unchanged.
+   */
   private static final String FIND_DATABASE =
-      "SELECT datname FROM pg_database WHERE datallowconn ORDER BY datname <> 'postgres', datistemplate, oid LIMIT 1";
+      "SELECT datname FROM pg_database WHERE datallowconn AND datname ~ '^[ -~]+$'"
+          + " ORDER BY datname <> 'postgres', datistemplate, oid LIMIT 1";
 
   /** Other errors are a lost connection, or missing rights of the role. */
   private static final String FILE_ERROR = "ERROR:  could not ";
@@ -82,7 +86,8 @@ public record SourceServer(Path programs, String connection) {
     return rows;
   }
 
-  private List<String> psql(String sql) {
+  /** The command for all queries. The server also replaces the defaults of the database; see {@code own_settings.c}. */
+  List<String> psql(String sql) {
     return List.of(
         programs.resolve("psql").toString(), "--no-psqlrc", "--no-align", "--tuples-only", "--no-password", "--quiet",
         "--set=ON_ERROR_STOP=1", "--set=VERBOSITY=terse", "--dbname=" + connection, "--command=SET search_path = pg_catalog",

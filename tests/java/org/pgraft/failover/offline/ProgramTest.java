@@ -1,6 +1,7 @@
 package org.pgraft.failover.offline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
@@ -27,6 +28,17 @@ final class ProgramTest {
   @Test
   void when_aProgramOnlyWaits_then_itIsEnded() {
     assertThrows(IOException.class, () -> run("exec sleep 1000"));
+  }
+
+  @Test
+  void when_aConnectionStringHasPasswords_then_theyAreNoArguments() throws Exception {
+    final List<String> output = new CopyOnWriteArrayList<>();
+    final String script = "printf '%s\\n' \"$1\" \"$PGPASSWORD\" $PGSERVICEFILE; stat -c %a $PGSERVICEFILE; cat $PGSERVICEFILE";
+    final String connection = "password=old user='password=a' password = 'b \\' \\\\'sslpassword=c\\ d host=e";
+    Program.runOrFail(List.of("sh", "-c", script, "sh", "--source-server=" + connection), output::add);
+    assertFalse(Files.exists(Path.of(output.remove(2))));
+    assertEquals(List.of("--source-server=user='password=a'  host=e", "b ' \\", "600", "[pgraft]", "sslpassword=c d"), output);
+    assertThrows(IOException.class, () -> Program.run(List.of("true", "--dbname=password='open"), line -> {}));
   }
 
   /** The output shows what the program has done. */
