@@ -21,14 +21,14 @@ BEGIN
         RAISE 'FauxDB needs a database with the encoding UTF8' USING ERRCODE = 'feature_not_supported',
             HINT = 'Create the database with ENCODING ''UTF8'' TEMPLATE template0.';
     END IF;
-    -- The owner of the schema could replace functions that other roles call.
+    CREATE SCHEMA IF NOT EXISTS fauxdb;
+    -- The owner of the schema could replace functions that other roles call. Before it exists, anybody could still create it.
     IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper) THEN
         RAISE 'schema "fauxdb" is not owned by a superuser' USING ERRCODE = 'insufficient_privilege', HINT = 'Rename the schema.';
     END IF;
 END
 $$;
 
-CREATE SCHEMA IF NOT EXISTS fauxdb;
 GRANT USAGE ON SCHEMA fauxdb TO PUBLIC;
 
 /* ---------- keys ---------- */
