@@ -38,7 +38,7 @@ public final class UnusualDefaults {
   /** Options for the sessions of tests. */
   static String options() {
     return "-c search_path=public -c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0"
-        + " -c default_transaction_read_only=off"
+        + " -c default_transaction_read_only=off -c role=none"
         + " -c idle_in_transaction_session_timeout=0";
   }
 }
