@@ -46,6 +46,9 @@
 #define RESTART_LIMIT_NS	(5 * PGRAFT_NS_PER_S)
 #define POSTPONE_NS			(5 * PGRAFT_NS_PER_S)
 
+/* While WAL is flushed, a switchover waits up to this time for commits. */
+#define SLOW_COMMITS_NS		(10 * PGRAFT_NS_PER_S)
+
 typedef enum Step
 {
 	NOT_STARTED,
@@ -63,6 +66,7 @@ static XLogRecPtr checkpoint_start;
 static int64 flushed_before;
 static int64 yield_due;
 static TimestampTz commits_ended;
+static int64 closed_ns;
 
 static void
 begin(Step next, int64 limit_ns)
@@ -166,6 +170,21 @@ is_stopping(void)
 	return ShutdownRequestPending || pgraft_boottime() <= step_ends;
 }
 
+/*
+ * A commit waits for up to two fsyncs here, and two on a standby.  With slow disks,
+ * a fixed limit would postpone each switchover.  So it starts again after each fsync.
+ */
+static void
+wait_for_slow_disks(const PgraftFailover *failover)
+{
+	static int64 seen = 0;
+	int64		flushed = (int64) GetFlushRecPtr(NULL) + flushed_by_standbys(failover);
+
+	if (flushed != seen && failover->stopping == 0)
+		step_ends = Min(pgraft_boottime() + COMMITS_LIMIT_NS, closed_ns + SLOW_COMMITS_NS);
+	seen = flushed;
+}
+
 /* Whether the server restarts or stops now. */
 bool
 pgraft_hand_over_is_done(void)
@@ -214,12 +233,14 @@ pgraft_hand_over(void)
 			/* A session counts its commit first, and then reads "closing". */
 			pg_memory_barrier();
 			flushed_before = flushed_by_standbys(failover);
+			closed_ns = pgraft_boottime();
 			if (failover->stopping == 0)
 				write_record();
 			begin(COMMITS, COMMITS_LIMIT_NS);
 			yield_due = pgraft_boottime() + YIELD_AFTER_NS;
 			/* FALLTHROUGH */
 		case COMMITS:
+			wait_for_slow_disks(failover);
 			if (pg_atomic_read_u32(&failover->committing) > 0 ||
 				(failover->stopping == 0 && flushed_by_standbys(failover) <= flushed_before))
 			{

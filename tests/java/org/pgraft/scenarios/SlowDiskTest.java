@@ -1,6 +1,7 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.util.List;
@@ -11,12 +12,14 @@ import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /** Slow disks delay elections, but do not prevent them. The disks stay slow until each test ends. */
 final class SlowDiskTest extends ClusterTest {
   private static final Duration SLOW = Duration.ofMillis(400);
   private static final Duration VERY_SLOW = Duration.ofMillis(1200);
+  private static final String HANDS_OVER = "another server is going to take over as the primary";
 
   private FailoverCluster cluster;
 
@@ -101,6 +104,35 @@ final class SlowDiskTest extends ClusterTest {
     cluster.kill(primary);
 
     assertReplaced(primary);
+  }
+
+  @Test
+  @Tag("long")
+  void when_all_disks_are_slow_then_the_primary_stops_for_a_switchover_only_under_another_leader() throws Exception {
+    switchOverWith(SLOW);
+  }
+
+  @Test
+  @Tag("long")
+  void when_all_disks_are_very_slow_then_a_switchover_succeeds_while_clients_commit() throws Exception {
+    switchOverWith(VERY_SLOW);
+  }
+
+  private void switchOverWith(Duration fsync) throws Exception {
+    TestNode primary = start();
+    List<TestNode> standbys = cluster.standbys();
+    long leaders = leaders(standbys);
+
+    TableLoad.during(cluster, 3, 20, new TableLoad.Timeouts(2, 30), load -> {
+      checkpoint();
+      slowDown(cluster.nodes(), fsync);
+      primary.rows("SELECT pgraft_switchover(?)", standbys.get(0).name());
+
+      Await.until("the primary begins to hand over", () -> primary.logged(HANDS_OVER) > 0);
+      assertTrue(leaders(standbys) > leaders, "a standby has become the leader");
+      assertEquals(standbys.get(0), cluster.successorOf(primary));
+      load.awaitMore(1);
+    }).assertKept();
   }
 
   /** How often these nodes have become the leader. */
