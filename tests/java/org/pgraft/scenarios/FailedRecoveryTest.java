@@ -148,7 +148,9 @@ final class FailedRecoveryTest extends ClusterTest {
     kill(primary);
     // pg_ctl reports a failure, but the server runs and waits
     assertNotEquals(0, primary.tryStart().status());
-    awaitFailure(cluster, primary, "Change wal_level to be logical or higher");
+    // PostgreSQL 18 puts quotes around the name and the value.
+    Await.value(primary + " names the reason", () -> failure(cluster, primary),
+        found -> found.replace("\"", "").contains("Change wal_level to be logical or higher"));
     Await.until("a refused login on the same machine has the reason",
         () -> loginError(primary).matches("(?s).*DETAIL: +Recovery has failed.* or higher\\.\\s+HINT: .*"));
     primary.set("wal_level", "logical");
