@@ -34,6 +34,8 @@ final class StatusPages {
 
     // Otherwise, a client that sends nothing keeps a thread forever.
     System.setProperty("sun.net.httpserver.maxReqTime", "5");
+    // Otherwise, idle connections can use up the files that clients and PostgreSQL need.
+    System.setProperty("jdk.httpserver.maxConnections", "128");
     HttpServer http = HttpServer.create(new InetSocketAddress(services.settings().metricsAddress(), services.settings().metricsPort()), 0);
     http.setExecutor(Executors.newFixedThreadPool(2));
     http.createContext("/metrics", exchange -> {

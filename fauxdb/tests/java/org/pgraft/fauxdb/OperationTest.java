@@ -4,10 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +46,27 @@ final class OperationTest extends WithServer {
     write.join();
     assertEquals(2, items.countDocuments());
     assertTrue(FAUXDB.log().contains("PostgreSQL is not available"));
+  }
+
+  @Test
+  void idle_connections_to_the_pages_are_limited() throws IOException {
+    List<Socket> idle = new ArrayList<>();
+    try {
+      while (idle.size() < 129) {
+        idle.add(new Socket("127.0.0.1", METRICS_PORT));
+      }
+      assertEquals(-1, idle.get(128).getInputStream().read());
+      // The last connection was refused, and not closed by the time limit for all of them.
+      idle.get(0).getOutputStream().write("GET /health HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+      assertEquals('H', idle.get(0).getInputStream().read());
+    } finally {
+      for (Socket socket : idle) {
+        socket.close();
+      }
+    }
+    Programs.await("the pages work again", () -> !http.sendAsync(
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + METRICS_PORT + "/health")).build(),
+        HttpResponse.BodyHandlers.discarding()).handle((response, failure) -> failure != null).join());
   }
 
   @Test
