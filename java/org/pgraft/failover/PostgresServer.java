@@ -12,7 +12,7 @@ import org.pgraft.failover.ServerReport.Fault;
  * block.
  */
 public interface PostgresServer {
-  /** What a server can do itself. The order is that of {@code PgraftFailoverAction} in {@code native/shmem/shared.h}. */
+  /** What a server can do itself. The order is that of {@code PgraftFailoverAction} in {@code native/shmem/failover_page.h}. */
   enum Action {
     /** Continue. */
     NONE,
@@ -32,7 +32,7 @@ public interface PostgresServer {
     STOP
   }
 
-  /** What the server cannot solve alone. The order is that of {@code PgraftServerProblem} in {@code native/shmem/shared.h}. */
+  /** What the server cannot solve alone. The order is that of {@code PgraftServerProblem} in {@code native/shmem/failover_page.h}. */
   enum Problem {
     NONE("", ""),
     /** PostgreSQL ignores each reload, so the server could not admit clients after a promotion. It would not start again either. */

@@ -58,7 +58,7 @@ public record ServerReport(
     PRESENT
   }
 
-  /** Why clients cannot use a server, or cannot add data. The order is that of {@code PgraftProbeStep} in {@code native/shmem/shared.h}. */
+  /** Why clients cannot use a server, or cannot add data. The order is that of {@code PgraftProbeStep} in {@code native/shmem/failover_page.h}. */
   public enum Fault {
     NONE("", ""),
     CONNECTIONS(

@@ -21,7 +21,7 @@ import org.pgraft.failover.WalEnd;
 
 /**
  * The interface to {@code native/failover}: what the PostgreSQL server does, and what it shall do ({@code PgraftFailover} in
- * {@code native/shmem/shared.h}).
+ * {@code native/shmem/failover_page.h}).
  *
  * <p>One thread of the engine calls the methods, except {@link #check}, and {@link #renewLease}, {@link #serves},
  * {@link #servesWrites}, {@link #fencedCommits}, {@link #hasArchivingFailed} and {@link #explain}, which any thread may call.

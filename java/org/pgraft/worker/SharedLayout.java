@@ -29,7 +29,7 @@ record SharedLayout(
   private static final int FAILOVER = 1192;
   private static final int POOLERS = 1200;
   private static final long MAGIC = 0x5047524146543031L;
-  private static final int VERSION = 11;
+  private static final int VERSION = 12;
 
   /**
    * Reads the header.

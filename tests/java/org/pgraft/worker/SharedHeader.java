@@ -35,7 +35,7 @@ final class SharedHeader {
   SharedHeader() {
     final StringBuilder source = new StringBuilder();
     try {
-      for (String file : List.of("shared.h", "events.h", "pooler_page.h")) {
+      for (String file : List.of("failover_page.h", "shared.h", "events.h", "pooler_page.h")) {
         source.append(Files.readString(Path.of("native/shmem", file)));
       }
     } catch (IOException e) {
