@@ -39,36 +39,27 @@ final class DelayedStandbyTest extends ClusterTest {
         () -> standby.truth("SELECT pg_last_wal_receive_lsn() >= ?::pg_lsn", written));
   }
 
-  /** Restarts a standby with the settings of a delayed one, and waits until it no longer counts for commits. */
-  private static TestNode delayOne(FailoverCluster cluster) throws Exception {
-    cluster.primary().rows("CREATE TABLE item AS SELECT 1 AS number");
-    cluster.awaitReplay();
-    TestNode delayed = cluster.standbys().get(1);
-    delayed.set("pgraft.failover_priority", "0");
-    cluster.stop(delayed, "fast");
-    cluster.start(delayed);
-    awaitState(cluster, delayed, "streaming");
-    Await.until("only the other standby counts", () -> cluster.primary().truth(
-        "SELECT bool_and(synchronous = (priority > 0)) FROM pgraft.failover_status"));
-    assertEquals("1", Await.value(delayed + " can be read", () -> delayed.text(ITEMS), "1"::equals));
-    delayed.set("recovery_min_apply_delay", "1h");
-    delayed.reload();
-    Await.until(delayed + " has read its settings", () -> delayed.truth(
-        "SELECT pg_conf_load_time() > pg_postmaster_start_time()"));
-    assertEquals("1h", delayed.text("SHOW recovery_min_apply_delay"));
-    return delayed;
-  }
-
+  /** Starts a cluster with one row, and delays its last server. A standby whose receiver is paused still counts. */
   private FailoverCluster started() throws Exception {
-    FailoverCluster cluster = FailoverCluster.started(Map.of("pgraft.standby_timeout", "1min"));
+    FailoverCluster cluster =
+        FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.standby_timeout", "1min"));
     closeAfterTest(cluster.cluster());
+    TestNode delayed = cluster.nodes().get(2);
+    delayed.set("pgraft.failover_priority", "0");
+    cluster.startAll();
+    cluster.primary().rows("CREATE EXTENSION pgraft");
+    cluster.primary().rows("CREATE TABLE item AS SELECT 1 AS number");
+    Await.until("only the other standby counts", () -> cluster.primary().truth(
+        "SELECT bool_and(synchronous = (priority > 0)) AND count(priority) = 3 FROM pgraft.failover_status"));
+    Await.value(delayed + " has the row", () -> delayed.text(ITEMS), "1"::equals);
+    setDelay(delayed, "1h");
     return cluster;
   }
 
   @Test
   void when_only_the_delayed_standby_has_the_last_commit_then_it_keeps_its_delay_and_its_files() throws Exception {
     FailoverCluster cluster = started();
-    TestNode delayed = delayOne(cluster);
+    TestNode delayed = cluster.nodes().get(2);
     TestNode old = cluster.primary();
     TestNode successor = cluster.standbys().get(0);
     old.rows("INSERT INTO item VALUES (2)");
@@ -96,7 +87,7 @@ final class DelayedStandbyTest extends ClusterTest {
   @Tag("long")
   void when_the_primary_changes_then_the_delayed_standby_and_its_sessions_continue() throws Exception {
     FailoverCluster cluster = started();
-    TestNode delayed = delayOne(cluster);
+    TestNode delayed = cluster.nodes().get(2);
     cluster.primary().rows("INSERT INTO item VALUES (2)");
     awaitReceived(delayed, cluster.primary());
     try (Session rescue = delayed.connect()) {
