@@ -221,15 +221,14 @@ warn_of_unlogged_tables() {
 	local encoded database tables all=''
 	while IFS='|' read -r encoded database; do
 		# psql would run commands and connection parameters in a name. So it gets a URI in which each byte is encoded.
-		tables=$(sql "$SELF" "SELECT regexp_replace(string_agg(oid::regclass::text, ', ' ORDER BY relname),
-			'[[:cntrl:]]', '?', 'g') FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'" \
+		tables=$(sql "$SELF" "SELECT string_agg(oid::regclass::text, ', ' ORDER BY relname)
+			FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'" \
 			-c "\\connect -reuse-previous=on postgresql:///$encoded" \
-			-c 'SET search_path = pg_catalog, pg_temp; SET statement_timeout = 10000' 2>/dev/null </dev/null) ||
+			-c "$SESSION_START" -c 'SET statement_timeout = 10000' 2>/dev/null) ||
 			tables='(could not be checked)'
 		[ -z "$tables" ] || all+=$'\n'"  in the database $database: $tables"
-	done < <(quick "$SELF" "SET search_path = pg_catalog, pg_temp; SET standard_conforming_strings = on;
-		SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'),
-			regexp_replace(datname, '[[:cntrl:]]', '?', 'g') FROM pg_database WHERE datallowconn
+	done < <(quick "$SELF" "SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'),
+			datname FROM pg_database WHERE datallowconn
 		AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pgraft.failover' AND setting = 'on') ORDER BY datname")
 	[ -n "$all" ] || return 0
 	text_field unlogged_tables "${all:1}"

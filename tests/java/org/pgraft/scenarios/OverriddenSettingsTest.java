@@ -155,7 +155,7 @@ final class OverriddenSettingsTest extends ClusterTest {
         """, "pgraft_cluster", ClusterTool.through(node).options().get(1),
         Path.of("scripts").toAbsolutePath().toString())).orFail("setup").text();
     assertEquals(
-        List.of("  in the database host=a `b`: public.\"two?lines\"", "  in the database postgres: public.cache"),
+        List.of("  in the database host=a `b`: public.\"two lines\"", "  in the database postgres: public.cache"),
         shown.lines().filter(line -> line.contains("in the database")).toList(), shown);
   }
 
