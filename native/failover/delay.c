@@ -142,7 +142,15 @@ pgraft_delay_needs_restart(void)
 	/* The WAL of a former primary is in its data files, also before it is replayed. */
 	if (!failover->delayed || failover->own_wal != 0 || fork.timeline != PGRAFT_READ(failover->fork_timeline) ||
 		fork.timeline != timeline || replayed > fork.position)
+	{
+		/* The engine can have found out that this WAL must be kept. */
+		if (recorded && (unlink(FORK_FILE) == 0 || errno == ENOENT))
+		{
+			recorded = false;
+			checked.timeline = 0;
+		}
 		return false;
+	}
 	if (fork.timeline != checked.timeline || fork.position != checked.position)
 	{
 		checked = fork;

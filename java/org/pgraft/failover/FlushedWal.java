@@ -1,11 +1,13 @@
 package org.pgraft.failover;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;
 import org.pgraft.command.WireWriter;
+import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.ServerReport.Role;
 
 /**
@@ -16,11 +18,13 @@ import org.pgraft.failover.ServerReport.Role;
  * wrong. A rewind or a copy needs no exception: when the server is consistent again, it has WAL of a later epoch, or more of
  * the same one. Immutable.
  *
- * @param ends the end of a flushed record, by node id
+ * @param ends the end of a flushed record, by node id, and under the id 0 what a quorum has flushed
  */
 public record FlushedWal(Map<Integer, WalEnd> ends) {
   /** Nothing is known. */
   public static final FlushedWal NONE = new FlushedWal(Map.of());
+
+  private static final int QUORUM = 0;
 
   public FlushedWal {
     ends = Map.copyOf(ends);
@@ -59,6 +63,18 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
         .orElse(this);
   }
 
+  /** On the primary: adds what its quorum has flushed. Every later primary must have this WAL. */
+  public FlushedWal withAcknowledged(ServerReport primary, FailoverState state) {
+    if (!primary.leads(state.epoch()) || state.primary() != primary.node() || state.quorums().size() != 1
+        || state.lossMax() != FailoverSettings.NO_LOSS) {
+      return this;
+    }
+    final CommitQuorum quorum = state.quorums().iterator().next();
+    final WalEnd end =
+        quorum.servers().stream().map(this::of).sorted(Comparator.reverseOrder()).toList().get(quorum.copies());
+    return end.epoch() == state.epoch() ? with(QUORUM, end) : this;
+  }
+
   /** Returns the report, marked as outdated if the server has read all of its WAL, and has less than it had. */
   public ServerReport check(ServerReport server, FailoverState state, Rules rules) {
     final boolean replayed = server.role() == Role.STANDBY && server.ready() && server.promised() > 0;
@@ -77,16 +93,28 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
   }
 
   /**
-   * Returns a change of the state if an outdated server has won an election, because the members that knew better did not
-   * respond. The change records that commits may be lost, so that servers keep the files that can have them.
+   * Returns a change of the state if an outdated server has won an election or has counted in it, because the members that knew
+   * better did not respond. The change records that commits may be lost, so that servers keep the files that can have them.
    */
   public Optional<FailoverState> correct(FailoverState state) {
     return state.promotions().stream()
         .filter(promotion -> !promotion.mayLackCommits())
-        .filter(promotion -> of(promotion.node()).epoch() < promotion.epoch())
-        .filter(promotion -> of(promotion.node()).compareTo(promotion.start()) > 0)
+        .filter(promotion -> lacks(promotion, of(promotion.node()), state)
+            || promotion.lostCommits() == 0 && isNext(promotion, of(QUORUM), state) && lacks(promotion, of(QUORUM), state))
         .findFirst()
         .map(promotion -> state.with(promotion.asOutdated()));
+  }
+
+  /** After a failed promotion, the next primary can have the WAL. */
+  private static boolean lacks(Promotion promotion, WalEnd end, FailoverState state) {
+    return end.epoch() < promotion.epoch() && end.compareTo(promotion.start()) > 0 && !state.contains(end);
+  }
+
+  /** Whether no earlier election explains the loss of an end. */
+  private static boolean isNext(Promotion promotion, WalEnd end, FailoverState state) {
+    return state.promotions().stream()
+        .filter(earlier -> earlier.epoch() > end.epoch() && earlier.epoch() < promotion.epoch())
+        .allMatch(earlier -> earlier.lostCommits() == 0);
   }
 
   /** Appends the binary format. */

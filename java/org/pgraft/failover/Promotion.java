@@ -46,7 +46,7 @@ public record Promotion(
     FORCED,
     /** The primary could not be used by clients, although it responded to the other members. */
     UNUSABLE,
-    /** After the election, a member has shown that the files of the winner had gone back in time. */
+    /** After the election, a member has shown that the files of a server had gone back in time. */
     OUTDATED,
     /** A member with a later version has recorded another reason. */
     UNKNOWN;

@@ -56,7 +56,7 @@ final class FailoverReporter {
         .filter(promotion -> promotion.reason() == Reason.OUTDATED)
         .filter(promotion -> before.promotions().stream()
             .noneMatch(known -> known.epoch() == promotion.epoch() && known.reason() == Reason.OUTDATED))
-        .forEach(promotion -> reportLoss(promotion, "may have lost commits, because the files of this server were outdated"));
+        .forEach(promotion -> reportLoss(promotion, "may have lost commits, because a server had old files"));
     if (now.orders().paused() != before.orders().paused()) {
       events.report(
           now.orders().paused() ? EventKind.FAILOVER_PAUSED : EventKind.FAILOVER_RESUMED,
@@ -101,7 +101,7 @@ final class FailoverReporter {
       case SWITCHOVER -> "has handed over";
       case FORCED -> "is replaced by order of an operator";
       case UNUSABLE -> "cannot be used by clients";
-      case OUTDATED -> "is replaced by a server with old files";
+      case OUTDATED -> "is replaced, although a server has old files";
       case UNKNOWN -> "is replaced for a reason that only a later version of pgraft knows";
     };
   }

@@ -39,6 +39,7 @@ import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerStatus;
+import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.SlotName;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.lease.LeaderLease;
@@ -268,13 +269,14 @@ public final class FailoverService {
       server.peers(ownSlot, peers(seen));
     }
     server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
-    server.fork(state.fork(own));
+    final boolean correct = isHistoryCorrect(own, seen);
+    server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
     final Desired next = decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
     if (!next.equals(desired)) {
       reporter.next(next);
       desired = next;
     }
-    final boolean proceeds = isHistoryCorrect(own, seen) && !awaitsFiles(next) && isLossCounted(current, own);
+    final boolean proceeds = correct && !awaitsFiles(next) && isLossCounted(current, own);
     final Action action = proceeds ? action(next, current, own) : Action.FENCE;
     final boolean restart = server.problem().needsRestart() && restartInTurn(true);
     final String upstream = primaryHost.connection(current.address(), own.upstream().receiving());

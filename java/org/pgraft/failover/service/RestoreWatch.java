@@ -91,13 +91,18 @@ public final class RestoreWatch implements AutoCloseable {
    * @return a change that must be recorded before this server follows the primary; see {@link FlushedWal#correct}
    */
   Optional<FailoverState> learn(ServerReport own, FailoverState state, LeaderView seen) {
-    known = known.with(own, state);
-    final Optional<FailoverState> correction = known.correct(state);
+    known = known.with(own, state).withAcknowledged(own, state);
+    // While the server replayed its WAL, the others can have reported later values that hide what this WAL shows.
+    final Optional<FailoverState> correction =
+        known.correct(state).or(() -> FlushedWal.NONE.with(own, state).correct(state));
     if (correction.isEmpty()) {
       // Later values would hide what the correction is based on.
       known = known.with(seen.flushed());
     }
-    if (own.outdated() && !catchingUp && seen.served() && own.upstream().receiving() && own.promised() == state.epoch()) {
+    // The primary may not admit clients yet, because it waits for this server.
+    final boolean follows =
+        own.upstream().receiving() && own.promised() == state.epoch() && seen.servers().containsKey(state.primary());
+    if (own.outdated() && !catchingUp && follows) {
       final WalEnd primary = seen.flushed().of(state.primary());
       catchingUp = primary.epoch() == state.epoch();
       known = catchingUp ? known.with(own.node(), primary) : known;

@@ -27,7 +27,11 @@ final class RestoredServerTest extends ClusterTest {
   private TestNode third;
 
   private void start(boolean witness) throws Exception {
-    cluster = FailoverCluster.prepared(Data.SAME, Map.of());
+    start(witness, Map.of());
+  }
+
+  private void start(boolean witness, Map<String, String> settings) throws Exception {
+    cluster = FailoverCluster.prepared(Data.SAME, settings);
     closeAfterTest(cluster.cluster());
     cluster.nodes().get(2).set("pgraft.witness", Boolean.toString(witness));
     cluster.startAll();
@@ -175,6 +179,21 @@ final class RestoredServerTest extends ClusterTest {
             && standby.truth("SELECT count(*) = 1000 FROM orders"));
     awaitCounted(1);
     cluster.kill(primary);
+    assertEquals(standby, cluster.primary());
+    assertEquals(1000, orders());
+  }
+
+  @Test
+  @Tag("long")
+  void when_a_strict_primary_waits_for_a_restored_standby_then_it_admits_clients_after_the_catch_up() throws Exception {
+    start(true, Map.of("pgraft.durability", "strict"));
+    OldFiles backup = OldFiles.baseBackup(primary);
+    insert(1000);
+    cluster.kill(primary);
+
+    backup.restore();
+    cluster.start(primary);
+
     assertEquals(standby, cluster.primary());
     assertEquals(1000, orders());
   }

@@ -54,8 +54,13 @@ final class Simulation {
   /** Whether a promotion can take longer than an election waits for it. */
   private final boolean slow;
 
+  private boolean watched;
+
   /** How often the files of a server may still go back in time. */
   private int restores;
+
+  /** What members that always respond would know. */
+  private FlushedWal flushed = FlushedWal.NONE;
 
   /** The data of users before the first primary was elected. */
   private List<Long> used = List.of();
@@ -92,11 +97,20 @@ final class Simulation {
     return this;
   }
 
+  /** After each step, the members look for old files, and must find none. */
+  Simulation watched() {
+    watched = true;
+    return this;
+  }
+
   /** Returns the number of acknowledged records. */
   int run() {
     final boolean conflict = prepareData();
     for (int i = 0; i < STEPS; i++) {
       step(true);
+      if (watched) {
+        requireNoFalseAlarm();
+      }
       if (restores > 0 && !acknowledged.isEmpty() && random.nextInt(RESTORE_STEPS) == 0) {
         restore(servers.get(1 + random.nextInt(candidates)));
       }
@@ -154,6 +168,15 @@ final class Simulation {
     if (!holds) {
       throw new Violation(guarantee + "; acknowledged " + acknowledged + "\n" + state + "\n" + servers.values());
     }
+  }
+
+  private void requireNoFalseAlarm() {
+    for (SimulatedServer server : servers.values()) {
+      final ServerReport report = server.report();
+      flushed = flushed.with(report, server.seen).withAcknowledged(report, server.seen);
+      require(!report.promotable() || !flushed.check(report, state, rules).outdated(), "a server counts as outdated");
+    }
+    require(flushed.correct(state).isEmpty(), "an election counts as outdated: " + flushed);
   }
 
   private void restore(SimulatedServer server) {

@@ -46,6 +46,14 @@ final class SimulationTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 5})
+  void when_noServerIsRestored_then_noneCountsAsOutdated(int nodes) {
+    for (int seed = 0; seed < RUNS / 2; seed++) {
+      new Simulation(seed, new Rules(), nodes).watched().run();
+    }
+  }
+
   /** The other rules protect against errors that these classes cannot make, or that need a rare order of events. */
   @ParameterizedTest
   @ValueSource(
