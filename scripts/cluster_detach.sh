@@ -56,7 +56,7 @@ separate_settings() {
 		recovery_min_apply_delay = 0
 	END
 	# pgraft has raised these only in memory, but a recovery needs them.
-	LC_ALL=C "$BINDIR/pg_controldata" "$DATA" | sed -nE 's/_prepared_xacts/_prepared_transactions/
+	run env LC_ALL=C "$BINDIR/pg_controldata" "$DATA" | sed -nE 's/_prepared_xacts/_prepared_transactions/
 		s/_per_xact/_per_transaction/; s/^(wal_level|max_[a-z_]+) setting: */\1 = /p'
 }
 

@@ -41,6 +41,8 @@ find_local_server() {
 }
 
 find_programs() { # find_programs VERSION: sets BINDIR
+	# The version is from a file, and must not name another directory.
+	[[ $1 =~ ^[0-9]+$ ]] || die 'the file PG_VERSION is invalid'
 	for BINDIR in "$("${PG_CONFIG:-pg_config}" --bindir 2>/dev/null)" "/usr/lib/postgresql/$1/bin" "/usr/pgsql-$1/bin"; do
 		[[ ! "$("$BINDIR/postgres" --version 2>/dev/null)" =~ \ $1[^0-9] ]] || return 0
 	done

@@ -16,7 +16,7 @@ final class Log {
   void change(String message) {
     if (!message.equals(last)) {
       last = message;
-      System.err.println(Instant.now().truncatedTo(ChronoUnit.MILLIS) + " " + subject + ": " + message.replaceAll("\\s+", " "));
+      System.err.println(Instant.now().truncatedTo(ChronoUnit.MILLIS) + " " + subject + ": " + message.replaceAll("[\\s\\p{Cc}]+", " "));
     }
   }
 }

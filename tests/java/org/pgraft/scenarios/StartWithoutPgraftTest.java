@@ -201,4 +201,17 @@ final class StartWithoutPgraftTest extends ClusterTest {
     assertTrue(refused.contains("belongs to a member of a cluster"), refused);
     member.host().run("grep", "-q", "pgraft cluster", member.data() + "/backup_label").orFail("the guard");
   }
+
+  @Test
+  void when_a_copy_names_a_directory_as_its_version_then_no_program_in_it_runs(FailoverCluster cluster) throws Exception {
+    TestNode node = cluster.primary();
+    String copy = node.host().directory() + "/hostile";
+    node.host().run("sh", "-c", """
+        mkdir -p "$0/bin" && echo "../../..$0" >"$0/PG_VERSION" &&
+          printf '#!/bin/sh\\ntouch %s/ran\\n' "$0" >"$0/bin/postgres" && chmod +x "$0/bin/postgres"
+        """, copy).orFail("sh");
+    String refused = detach(node, copy).text();
+    node.host().run("test", "!", "-e", copy + "/ran").orFail("the program has run");
+    assertTrue(refused.contains("PG_VERSION is invalid"), refused);
+  }
 }
