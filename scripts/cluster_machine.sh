@@ -218,21 +218,25 @@ find_role() {
 
 # warn_of_unlogged_tables: with failover, the server starts as a standby, which empties them. Any role can choose names.
 warn_of_unlogged_tables() {
-	local encoded database tables all=''
-	while IFS='|' read -r encoded database; do
+	local databases encoded database tables found=''
+	if ! databases=$(quick "$SELF" "SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'), datname
+		FROM pg_database WHERE datallowconn
+		AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pgraft.failover' AND setting = 'on') ORDER BY datname"); then
+		is_member || say "${YELLOW}warning: could not look for unlogged tables; each start with failover empties them$PLAIN"
+		return 0
+	fi
+	while [ -n "$databases" ] && IFS='|' read -r encoded database; do
 		# psql would run commands and connection parameters in a name. So it gets a URI in which each byte is encoded.
 		tables=$(sql "$SELF" "SELECT string_agg(oid::regclass::text, ', ' ORDER BY relname)
 			FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'" \
 			-c "\\connect -reuse-previous=on postgresql:///$encoded" \
 			-c "$SESSION_START" -c 'SET statement_timeout = 10000' 2>/dev/null) ||
 			tables='(could not be checked)'
-		[ -z "$tables" ] || all+=$'\n'"  in the database $database: $tables"
-	done < <(quick "$SELF" "SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'),
-			datname FROM pg_database WHERE datallowconn
-		AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pgraft.failover' AND setting = 'on') ORDER BY datname")
-	[ -n "$all" ] || return 0
-	text_field unlogged_tables "${all:1}"
-	say "${YELLOW}warning: the restart empties these unlogged tables, and so does each later restart or failover:$PLAIN$all"
+		[ -z "$tables" ] || found+=$'\n'"  in the database $database: $tables"
+	done <<<"$databases"
+	[ -n "$found" ] || return 0
+	text_field unlogged_tables "${found:1}"
+	say "${YELLOW}warning: the restart empties these unlogged tables, and so does each later restart or failover:$PLAIN$found"
 	say '  To keep the rows, run ALTER TABLE ... SET LOGGED on the primary before you restart it.'
 }
 
