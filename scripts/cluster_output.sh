@@ -82,6 +82,7 @@ server_error() {
 	if [ "$status" -eq "$NOT_ACCEPTED" ] && [ -z "$code" ]; then
 		part[HINT]='Check that the server is running and accepts your connection. Put passwords into ~/.pgpass.'
 		[[ $1 != *'session is read-only'* ]] || part[HINT]=$READ_ONLY_HINT
+		[[ $1 != *'unsupported startup parameter'* ]] || part[HINT]='Connect to a server, not to a pooler.'
 	fi
 	case $code in
 		08007) status=$UNKNOWN ;;
