@@ -55,6 +55,7 @@ static const char script[] =
 	"data=$1 own=$2; shift 2\n"
 	"trap '[ -z \"$trial\" ] || rm -rf \"$trial\"; exit 0' EXIT\n"
 	"trap '' PIPE\n"
+	"command -v timeout >/dev/null || exit\n"
 	"trial=$(mktemp -d 2>/dev/null || mktemp -d -p \"$own/tmp\") || exit\n"
 	"files=() directories=()\n"
 	"for path in \"$data\"/*; do\n"

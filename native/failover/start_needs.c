@@ -37,7 +37,9 @@ static const char *data_directory;
 /* Whether the real start uses TLS. */
 static bool uses_tls;
 
-static const char *const tls_files[] = {"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file"};
+static const char *const tls_files[] = {
+	"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file", "ssl_dh_params_file"
+};
 
 static char *
 value_of(const char *name)
