@@ -5,6 +5,7 @@
  * It is not known which sessions block replay.  So all transactions are canceled first,
  * as for a recovery conflict.  A session ignores this while it writes to its client or
  * reads a message from it, or if its process is stopped.  Such sessions are terminated.
+ * Some functions ignore that, too.  Then the server restarts.
  *
  * A session needs no transaction to block replay: DROP DATABASE waits for all processes.
  *
@@ -22,11 +23,16 @@
 #include "utils/wait_event.h"
 
 #include "failover/blockers.h"
+#include "failover/restart.h"
 #include "failover/sessions.h"
 #include "failover/stalled.h"
+#include "shmem/shared.h"
 
 /* A session that has blocked replay for so many calls is terminated. */
 #define CALLS_MAX			3
+
+/* After so many calls, about 10 seconds, the server restarts. */
+#define RESTART_CALLS		50
 
 /* What the last call has found in an entry of the array of processes. */
 typedef struct Suspect
@@ -71,6 +77,13 @@ terminate(const Suspect *suspect)
 	(void) kill(suspect->pid, SIGTERM);
 	pgraft_stalled_signal(suspect->pid, PGRAFT_STALLED_REPLAY);
 	(void) kill(suspect->pid, SIGCONT);
+	if (suspect->calls == RESTART_CALLS && !PGRAFT_PREVENTS_START(pgraft_failover()->problem))
+	{
+		ereport(LOG,
+				(errmsg("restarting, because process %d does not end and can block replay", suspect->pid),
+				 errdetail("An election of the primary waits for replay.")));
+		pgraft_restart_demote();
+	}
 }
 
 /* Called repeatedly while replay makes no progress. */

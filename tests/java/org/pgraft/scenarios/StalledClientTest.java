@@ -92,6 +92,23 @@ final class StalledClientTest extends ClusterTest {
     }
   }
 
+  /** The function compares for hours, and does not look for signals. */
+  @Test
+  @Tag("long")
+  void when_a_function_that_cannot_be_interrupted_blocks_replay_then_the_standby_restarts(FailoverCluster cluster)
+      throws Exception {
+    TestNode failed = prepare(cluster);
+    TestNode standby = cluster.standbys().get(0);
+    try (StalledClient client = StalledClient.connect(standby, "app")) {
+      client.send("SELECT ltrim(repeat('a', 10000000 * number), repeat('b', 1000000) || 'a') FROM item");
+      Await.until("the function has run for a while", () -> standby.truth(
+          "SELECT now() - query_start > '2s' FROM pg_stat_activity WHERE pid = ? AND state = 'active'", client.pid()));
+      failed.rows("TRUNCATE item");
+      assertFailover(cluster, failed);
+      assertEquals(1, standby.logged("restarting, because process " + client.pid() + " does not end"));
+    }
+  }
+
   /** Replay waits until all processes have closed the files of the database, also those without a transaction. */
   @Test
   @Tag("long")
