@@ -105,9 +105,14 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
         .map(promotion -> state.with(promotion.asOutdated()));
   }
 
-  /** After a failed promotion, the next primary can have the WAL. */
+  /**
+   * Whether an election has lost WAL. After a failed promotion, the next primary can have it. And a slow promotion can begin its
+   * timeline after a later election, but admits no clients then.
+   */
   private static boolean lacks(Promotion promotion, WalEnd end, FailoverState state) {
-    return end.epoch() < promotion.epoch() && end.compareTo(promotion.start()) > 0 && !state.contains(end);
+    final boolean used =
+        end.epoch() == promotion.start().epoch() || state.promotion(end.epoch()).filter(Promotion::hasServed).isPresent();
+    return used && end.epoch() < promotion.epoch() && end.compareTo(promotion.start()) > 0 && !state.contains(end);
   }
 
   /** Whether no earlier election explains the loss of an end. */
