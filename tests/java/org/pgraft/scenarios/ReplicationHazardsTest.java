@@ -82,10 +82,12 @@ final class ReplicationHazardsTest extends ClusterTest {
 
   @Test
   void when_settings_of_an_old_restore_remain_then_they_have_no_effect(FailoverCluster cluster) throws Exception {
+    String complaint = "cannot be changed without restarting";
     for (TestNode node : cluster.nodes()) {
+      long earlier = node.logged(complaint);
       node.reload();
       assertEquals("", node.text("SELECT current_setting('recovery_target_time') || current_setting('restore_command')"));
-      assertFalse(node.log().contains("cannot be changed without restarting"), "a reload does not complain");
+      assertEquals(earlier, node.logged(complaint), "complaints about the reload");
     }
   }
 

@@ -95,6 +95,9 @@ final class WarningsTest extends ClusterTest {
   void when_a_former_primary_has_a_logical_slot_then_it_is_reported_until_the_slot_is_dropped(FailoverCluster cluster)
       throws Exception {
     TestNode former = cluster.primary();
+    // a new slot is as old as the oldest transaction that a standby has reported
+    Await.until("the standbys have reported the transactions of earlier tests",
+        () -> former.truth("SELECT max(age(xmin)) < 100 FROM pg_replication_slots"));
     former.rows("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
     cluster.switchOver(former);
     cluster.awaitRecordedQuorum();
