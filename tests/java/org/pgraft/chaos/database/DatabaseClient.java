@@ -161,9 +161,8 @@ final class DatabaseClient implements Runnable {
       boolean failed = committing == 0 || isRejected(e) && kind != Kind.BLOCK;
       add(kind, added, list, committing == 0 ? System.nanoTime() : committing, failed ? Outcome.FAILED : Outcome.UNKNOWN, source, e.toString());
       continueOrThrow(e);
-      if (committing == 0) {
-        session.run("ROLLBACK");
-      }
+      // also after COMMIT, because the timeout can cancel it before it runs
+      session.run("ROLLBACK");
     }
   }
 
