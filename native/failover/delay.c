@@ -29,11 +29,11 @@
 #include "storage/fd.h"
 
 #include "failover/delay.h"
+#include "failover/work_directory.h"
 #include "shmem/shared.h"
 
 /* Tells the next start which WAL to remove. */
-#define WORK_DIRECTORY		"pgsql_tmp_pgraft"
-#define FORK_FILE			WORK_DIRECTORY "/fork"
+#define FORK_FILE			PGRAFT_WORK_DIRECTORY "/fork"
 
 /* The position at which the primary's history leaves a timeline. */
 typedef struct Fork
@@ -55,7 +55,7 @@ static bool
 replay_waits(void)
 {
 	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
-		if (*(volatile uint32 *) &ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_RECOVERY_APPLY_DELAY)
+		if (PGRAFT_WAIT_EVENT(&ProcGlobal->allProcs[i]) == WAIT_EVENT_RECOVERY_APPLY_DELAY)
 			return true;
 	return GetRecoveryPauseState() == RECOVERY_PAUSED;
 }
@@ -109,20 +109,8 @@ has_record_at(Fork *fork)
 static bool
 record_fork(const Fork *fork)
 {
-	int			file;
-	bool		written;
-
-	(void) MakePGDirectory(WORK_DIRECTORY);
-	file = BasicOpenFile(FORK_FILE, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
-	written = file >= 0 && write(file, fork, sizeof(*fork)) == (ssize_t) sizeof(*fork);
-	if (!written)
-		ereport(WARNING,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", FORK_FILE),
-				 errdetail("This server will need a rewind, and loses its delay then.")));
-	if (file >= 0)
-		(void) close(file);
-	return written;
+	return pgraft_work_directory_write(FORK_FILE, fork, sizeof(*fork),
+									   "This server will need a rewind, and loses its delay then.");
 }
 
 /* Whether this server has WAL that the primary lacks, and has not replayed it yet. */

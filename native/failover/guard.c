@@ -36,11 +36,11 @@
 
 #include "failover/guard.h"
 #include "failover/settings.h"
+#include "failover/work_directory.h"
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define WORK_DIRECTORY		"pgsql_tmp_pgraft"
-#define SUSPENDED_FILE		WORK_DIRECTORY "/guard"
+#define SUSPENDED_FILE		PGRAFT_WORK_DIRECTORY "/guard"
 #define EXCHANGE_FILE		"recovery.conf"
 
 #define LIBRARIES_SETTING	"shared_preload_libraries"
@@ -78,29 +78,12 @@ is_guard(const char *path)
 	return length == sizeof(found) && memcmp(found, FIRST_LINE, sizeof(found)) == 0;
 }
 
-static bool
-create_suspended(void)
-{
-	int			file;
-	bool		written;
-
-	(void) MakePGDirectory(WORK_DIRECTORY);
-	file = BasicOpenFile(SUSPENDED_FILE, O_WRONLY | O_CREAT | O_TRUNC);
-	written = file >= 0 && write(file, content, strlen(content)) == (ssize_t) strlen(content);
-	if (!written)
-		ereport(WARNING,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", SUSPENDED_FILE)));
-	if (file >= 0)
-		(void) close(file);
-	return written;
-}
-
 /* Moves the suspended guard to its place, durably.  This also works while the disk is full. */
 static bool
 place(const char *path)
 {
-	return (is_guard(SUSPENDED_FILE) || create_suspended()) && durable_rename(SUSPENDED_FILE, path, WARNING) == 0;
+	return (is_guard(SUSPENDED_FILE) || pgraft_work_directory_write(SUSPENDED_FILE, content, strlen(content), NULL)) &&
+		durable_rename(SUSPENDED_FILE, path, WARNING) == 0;
 }
 
 /* After a crash, the guard may be back, so this need not be durable. */
@@ -109,7 +92,7 @@ suspend(const char *path)
 {
 	if (!is_guard(path))
 		return;
-	(void) MakePGDirectory(WORK_DIRECTORY);
+	(void) MakePGDirectory(PGRAFT_WORK_DIRECTORY);
 	if (rename(path, SUSPENDED_FILE) != 0 && unlink(path) != 0)
 		ereport(FATAL,
 				(errcode_for_file_access(),

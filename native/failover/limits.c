@@ -33,10 +33,10 @@
 #include "failover/limits.h"
 #include "failover/overrides.h"
 #include "failover/settings.h"
+#include "failover/work_directory.h"
 
 /* The values for the next start, after replay has failed. */
-#define WORK_DIRECTORY		"pgsql_tmp_pgraft"
-#define NEEDED_FILE			WORK_DIRECTORY "/limits"
+#define NEEDED_FILE			PGRAFT_WORK_DIRECTORY "/limits"
 
 /* Each failure multiplies a value, within these bounds. */
 #define NEEDED_FACTOR		4
@@ -151,7 +151,6 @@ pgraft_limits_see_failure(const ErrorData *message)
 {
 	int			needed[LIMITS];
 	bool		found = false;
-	int			file;
 
 	for (int i = 0; i < LIMITS; i++)
 	{
@@ -162,16 +161,8 @@ pgraft_limits_see_failure(const ErrorData *message)
 		needed[i] = Max(Min(needed[i], NEEDED_MAX) * NEEDED_FACTOR, NEEDED_MIN);
 		found = true;
 	}
-	if (!found)
-		return;
-	(void) MakePGDirectory(WORK_DIRECTORY);
-	file = BasicOpenFile(NEEDED_FILE, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
-	if (file < 0 || write(file, needed, sizeof(needed)) != (ssize_t) sizeof(needed))
-		ereport(WARNING,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", NEEDED_FILE)));
-	if (file >= 0)
-		(void) close(file);
+	if (found)
+		(void) pgraft_work_directory_write(NEEDED_FILE, needed, sizeof(needed), NULL);
 }
 
 /* ---------- primary ---------- */

@@ -20,11 +20,12 @@
 
 #include "failover/guard.h"
 #include "failover/offline.h"
+#include "failover/work_directory.h"
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define PLAN_FILE			"pgsql_tmp_pgraft/plan"
-#define STANDBY_FILE		"pgsql_tmp_pgraft/standby"
+#define PLAN_FILE			PGRAFT_WORK_DIRECTORY "/plan"
+#define STANDBY_FILE		PGRAFT_WORK_DIRECTORY "/standby"
 #define POLL_US				20000
 
 
@@ -182,5 +183,5 @@ void
 pgraft_offline_promoted(void)
 {
 	if (unlink(STANDBY_FILE) == 0)
-		fsync_fname("pgsql_tmp_pgraft", true);
+		fsync_fname(PGRAFT_WORK_DIRECTORY, true);
 }
