@@ -74,7 +74,7 @@ local_dsn() {
 	DSNS=("$DSN")
 }
 
-# is_trusted PATH: whether no other user can replace this file. The check begins at the root, so checked parts cannot change.
+# is_trusted PATH: whether no other user can replace this file. It checks from the root down, so no checked directory can change meanwhile.
 is_trusted() {
 	[[ $1 != /*/* ]] || is_trusted "${1%/*}" || return 1
 	[[ " root postgres $(id -un) " == *" $(stat -c %U "$1" 2>/dev/null) "* ]]

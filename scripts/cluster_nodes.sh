@@ -160,7 +160,7 @@ find_sockets() {
 SESSION_SETTINGS=('search_path=pg_catalog,pg_temp' standard_conforming_strings=on array_nulls=on client_encoding=SQL_ASCII
 	quote_all_identifiers=off exit_on_error=off statement_timeout=0 lock_timeout=0 idle_session_timeout=0
 	default_transaction_read_only=off)
-# They apply from the login on. Warnings of the login can contain texts of the owner. The user's own options come last, and count.
+# As options, they also apply during the login, whose warnings can contain text from the owner. The user's options take precedence.
 SESSION_OPTIONS="${SESSION_SETTINGS[*]/#/-c } -c role=none -c local_preload_libraries= -c client_min_messages=error ${PGOPTIONS:-}"
 # Options in a connection string replace PGOPTIONS, so each session also begins with these statements.
 SESSION_START="$(printf 'SET %s; ' "${SESSION_SETTINGS[@]}")SET client_min_messages = notice;
@@ -182,8 +182,8 @@ session() {
 	"${psql[@]}" -X -w -q -A -t -v ON_ERROR_STOP=1 -c "$SESSION_START" "$@"
 }
 
-# printable: copies rows that end with a zero byte. Names can contain any character, but must not add lines or control a terminal.
-# With MULTILINE=yes, line breaks stay. At the end of a line, an incomplete character would make "read" continue with the next one.
+# printable: turns rows that end with a zero byte into lines. Names can contain any character, but must not add lines or control a
+# terminal. With MULTILINE=yes, line breaks stay. An incomplete last character is replaced, because "read" would join two lines.
 printable() {
 	local breaks='s/\n/ /g'
 	[ "${MULTILINE:-no}" = no ] || breaks=''
@@ -191,7 +191,7 @@ printable() {
 		-e 's/([\xc2-\xff]|[\xe0-\xff][\x80-\xbf]|[\xf0-\xff][\x80-\xbf]{2})$/?/' | tr '\0' '\n'
 }
 
-# sql NODE STATEMENT [PSQL-ARGUMENT…]: prints one line for each row, with "|" between the columns. Names belong into the last one.
+# sql NODE STATEMENT [PSQL-ARGUMENT…]: prints one line for each row, with "|" between the columns. Put names in the last column.
 sql() {
 	session "$1" --record-separator-zero "${@:3}" -c "$2" </dev/null | printable
 }

@@ -697,6 +697,7 @@ COMMENT ON VIEW @extschema@.pgraft_kv_status IS 'statistics of this node''s stor
 
 /* ---------- views in the schema pgraft ---------- */
 
+-- Repeats the states of pgraft_nodes, because the owner of the database can replace the schema of that view.
 CREATE VIEW pgraft.member_list AS
 SELECT m.node_id AS memberid,
        m.name,

@@ -22,7 +22,7 @@ BEGIN
             HINT = 'Create the database with ENCODING ''UTF8'' TEMPLATE template0.';
     END IF;
     CREATE SCHEMA IF NOT EXISTS fauxdb;
-    -- The owner of the schema could replace functions that other roles call. Before it exists, anybody could still create it.
+    -- The owner of the schema could replace functions that other roles call. Check this after its creation, so that no other role can create it first.
     IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper) THEN
         RAISE 'schema "fauxdb" is not owned by a superuser' USING ERRCODE = 'insufficient_privilege', HINT = 'Rename the schema.';
     END IF;

@@ -5,7 +5,7 @@
  * It is not known which sessions block replay.  So all transactions are canceled first,
  * as for a recovery conflict.  A session ignores this while it writes to its client or
  * reads a message from it, or if its process is stopped.  Such sessions are terminated.
- * Some functions ignore that, too.  Then the server restarts.
+ * Some functions also ignore SIGTERM.  In that case, the server restarts.
  *
  * A session needs no transaction to block replay: DROP DATABASE waits for all processes.
  *
@@ -28,10 +28,10 @@
 #include "failover/stalled.h"
 #include "shmem/shared.h"
 
-/* A session that has blocked replay for so many calls is terminated. */
+/* A session that ignores the cancel for this many calls of pgraft_blockers_end() is terminated. */
 #define CALLS_MAX			3
 
-/* After so many calls, about 10 seconds, the server restarts. */
+/* After this many calls, about 10 seconds, the server restarts. */
 #define RESTART_CALLS		50
 
 /* What the last call has found in an entry of the array of processes. */
@@ -39,7 +39,7 @@ typedef struct Suspect
 {
 	int			pid;
 	LocalTransactionId transaction;
-	int			calls;			/* in a row in which it was the same */
+	int			calls;			/* consecutive calls that found the same transaction */
 } Suspect;
 
 static Suspect *suspects = NULL;
@@ -56,7 +56,7 @@ cancel_transactions(void)
 #endif
 }
 
-/* Ending sessions does not help then. */
+/* If replay waits for a disk, ending sessions does not help. */
 static bool
 replay_waits_for_disk(void)
 {
@@ -73,7 +73,7 @@ terminate(const Suspect *suspect)
 				(errmsg("terminating process %d, because it can block replay", suspect->pid),
 				 errdetail("An election of the primary waits for replay. The process has ignored a cancel, "
 						   "for example because its client does not read.")));
-	/* These fail if the process has ended. */
+	/* The signals fail if the process has ended. */
 	(void) kill(suspect->pid, SIGTERM);
 	pgraft_stalled_signal(suspect->pid, PGRAFT_STALLED_REPLAY);
 	(void) kill(suspect->pid, SIGCONT);

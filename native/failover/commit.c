@@ -98,9 +98,9 @@ disconnect_client(void)
 }
 
 /*
- * Ends the process unless it writes the commit record first.  PostgreSQL processes no
- * interrupts from then until the commit is complete.  ProcDiePending would also end the
- * wait for standbys, but that wait ignores a lost connection.
+ * Ends the process, unless it writes the commit record first.  From that record until the
+ * end of the commit, PostgreSQL processes no interrupts.  This simulates a lost connection,
+ * which the wait for standbys ignores.  ProcDiePending would end that wait.
  */
 static void
 abort_if_possible(void)
@@ -110,7 +110,7 @@ abort_if_possible(void)
 	SetLatch(MyLatch);
 }
 
-/* A cancel is then processed before the session continues, so it cannot reach the wait for standbys. */
+/* A lock wait processes a cancel immediately, so the cancel cannot reach the wait for standbys. */
 static bool
 waits_for_lock(void)
 {
@@ -126,9 +126,9 @@ waits_only_for_replay(void)
 }
 
 /*
- * Ends a commit that delays a handover, unless it waits until its record is on the disks
- * of this server and of the standbys.  Returns whether there is a commit.  Called by a
- * signal handler.
+ * Ends a commit that delays a handover.  A commit that waits for the flush of its record,
+ * here or on the standbys, continues.  Returns whether a commit is in progress.  Called by
+ * a signal handler.
  */
 bool
 pgraft_commit_yield(void)

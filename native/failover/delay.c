@@ -2,14 +2,14 @@
  * delay.c
  *	  Standbys with recovery_min_apply_delay.
  *
- * Such a server has priority 0, so elections do not need it.  It neither hurries its
- * replay nor cancels queries for them.  PostgreSQL connects to a primary only when it
+ * Such a server has priority 0, so elections do not need it.  In an election, it keeps
+ * its delay and cancels no queries.  PostgreSQL connects to a primary only when it
  * has replayed all WAL that it has.  So after an election or a restart, the server
  * receives nothing until the delay has passed, and its slot keeps the WAL.
  *
  * It can have received commits that the new primary does not have.  If it replayed them,
  * it would need a rewind, which brings it to the present state.  So it removes this WAL
- * before.  That needs a restart, because the startup process reads ahead.
+ * first.  That needs a restart, because the startup process reads ahead.
  *
  * Threads: the worker's main thread, and the postmaster for pgraft_delay_start().
  * Locks: the spinlocks of WalRcv and of the recovery state.
@@ -60,7 +60,10 @@ replay_waits(void)
 	return GetRecoveryPauseState() == RECOVERY_PAUSED;
 }
 
-/* Reports whether this server receives nothing only because of its delay.  Between two commits, replay runs. */
+/*
+ * Reports whether the delay is the only reason why this server receives no WAL.  Replay
+ * does not wait between two commits, so the flag stays set until the WAL receiver runs.
+ */
 void
 pgraft_delay_report(void)
 {
@@ -131,7 +134,7 @@ pgraft_delay_needs_restart(void)
 	if (!failover->delayed || failover->own_wal != 0 || fork.timeline != PGRAFT_READ(failover->fork_timeline) ||
 		fork.timeline != timeline || replayed > fork.position)
 	{
-		/* The engine can have found out that this WAL must be kept. */
+		/* The engine may have learned since that this WAL must be kept. */
 		if (recorded && (unlink(FORK_FILE) == 0 || errno == ENOENT))
 		{
 			recorded = false;
@@ -149,7 +152,10 @@ pgraft_delay_needs_restart(void)
 
 /* ---------- start ---------- */
 
-/* The server can have replayed more since it has recorded the fork, or can have other files. */
+/*
+ * Whether the data is still before the fork.  Since the server has recorded the fork, it
+ * can have replayed more, or its files can have been replaced.
+ */
 static bool
 is_before(const Fork *fork)
 {

@@ -172,7 +172,7 @@ is_stopping(void)
 
 /*
  * A commit waits for up to two fsyncs here, and two on a standby.  With slow disks,
- * a fixed limit would postpone each switchover.  So it starts again after each fsync.
+ * a fixed limit would postpone each switchover.  So the limit restarts after each fsync.
  */
 static void
 wait_for_slow_disks(const PgraftFailover *failover)

@@ -4,8 +4,9 @@
  *
  * The WAL and the control file contain the minimum.  Each server starts as a standby,
  * so it raises its own values to this minimum.  A primary normally writes the values
- * with which it runs, so they could never decrease.  Therefore, it writes those of its
- * configuration files if these are lower.  Each server can then restart with them.
+ * with which it runs, so the minimum could never decrease.  With pgraft, it writes the
+ * values of its configuration files if they are lower.  Each server can then restart
+ * with them.
  *
  * Until the primary has restarted, too, it can use more than this minimum, for example
  * more prepared transactions.  Replay then fails on a standby that has the lower value,
@@ -97,7 +98,7 @@ raise_to(int limit, int value, const char *reason, const char *hint)
 	pgraft_override(limits[limit].name, psprintf("%d", value), reason, hint);
 }
 
-/* The file counts for one start.  If it is lost, replay fails once more. */
+/* The file applies to one start only.  If it is lost, replay fails once more. */
 static bool
 take_needed(int *needed)
 {
@@ -190,9 +191,9 @@ find_wanted(int *wanted)
 }
 
 /*
- * The startup process is going to write its values as the minimum.  With higher ones,
- * each switchover would undo the restarts of the other servers.  It does not use them
- * for anything else any more, and the other processes keep theirs.
+ * At the end of recovery, the startup process writes its values as the minimum.  So this
+ * lowers them to the configured ones.  Otherwise each switchover would raise the minimum
+ * again.  The startup process no longer needs them, and other processes keep their values.
  */
 void
 pgraft_limits_end_of_recovery(void)

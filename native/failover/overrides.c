@@ -54,8 +54,8 @@ pgraft_override_declare(const char *name, const char *reason, const char *hint)
 /*
  * Sets a value that the configuration files cannot change.
  *
- * If a file has another value for a setting that needs a restart, PostgreSQL would
- * report this at each reload.  It ignores the file for settings that it can reload.
+ * If a file has another value for a setting that needs a restart, PostgreSQL reports this
+ * at each reload.  So the setting is marked as reloadable, and PostgreSQL ignores the file.
  */
 void
 pgraft_override(const char *name, const char *value, const char *reason, const char *hint)

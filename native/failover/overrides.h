@@ -6,7 +6,7 @@
 typedef struct PgraftOverride
 {
 	const char *name;
-	const char *reason;			/* continues "because" */
+	const char *reason;			/* a clause that follows "because" */
 	const char *hint;			/* NULL: there is nothing to do */
 	const char *argument;		/* the value on the command line, or NULL */
 	bool		needs_restart;	/* PostgreSQL reads it only at the start */

@@ -25,7 +25,7 @@ static const char *const settings[][2] = {
 	{"client_encoding", "SQL_ASCII"},
 	{"local_preload_libraries", ""},
 	{"exit_on_error", "off"},
-	/* A warning about a default contains text of its owner, which programs would read as a row. */
+	/* A warning about a default can contain text from the database's owner.  Programs would read it as a row. */
 	{"client_min_messages", "error"},
 	/* programs look for errors; see SourceServer.java */
 	{"lc_messages", "C"},

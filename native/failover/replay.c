@@ -108,7 +108,7 @@ pgraft_replay_complete(void)
 	}
 }
 
-/* Whether the WAL receiver would have to end, or to report that replay is complete. */
+/* Whether the server waits for the WAL receiver to end, or to report that replay is complete. */
 static bool
 awaits_receiver(bool promoting)
 {
@@ -121,8 +121,8 @@ awaits_receiver(bool promoting)
 }
 
 /*
- * Names the process for which this server waits for long, while it completes its replay or
- * is being promoted.  Called in each round.
+ * Names the process that delays the end of replay or the promotion of this server.
+ * Called in each round.
  */
 void
 pgraft_replay_name_delay(bool completing, bool promoting)

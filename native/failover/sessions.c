@@ -80,7 +80,7 @@ static bool calls_others = false;
 
 /* ---------- login ---------- */
 
-/* As SET.  SetConfigOption() would ask for the user of the session, which is not known before the login is complete. */
+/* Like SET.  SetConfigOption() needs the user of the session, which is unknown during the login. */
 static void
 set_at_login(const char *name, const char *value)
 {

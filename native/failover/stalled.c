@@ -7,7 +7,7 @@
  * has confirmed all WAL.  So any such client could block replay, or a shutdown.
  *
  * Each of these waits ends when the connection is closed, and only the process itself
- * can close it.  So all processes handle another signal, which PostgreSQL does not use.
+ * can close it.  So all processes handle SIGWINCH, which PostgreSQL does not use.
  * Its default action is to ignore it, so it does not harm a process with a reused id.
  *
  * Threads: signal handlers of any process, and the worker's main thread.  Locks: none.
@@ -32,7 +32,7 @@
 #define STALLED_SIGNAL		SIGWINCH
 #define STANDBY_PREFIX		"pgraft_"
 
-/* The next primary needs the last record of the shutdown, however slow it is. */
+/* Members are never disconnected, because the next primary needs the last record of the shutdown. */
 static bool
 sends_to_member(void)
 {
@@ -97,12 +97,12 @@ pgraft_stalled_signal(pid_t pid, PgraftStalledReason reason)
 {
 	union sigval value = {.sival_int = reason};
 
-	/* It fails if the process has ended. */
+	/* sigqueue() fails if the process has ended. */
 	if (pid > 0 && pid != MyProcPid)
 		(void) sigqueue(pid, STALLED_SIGNAL, value);
 }
 
-/* The same for all sessions, WAL senders and background workers. */
+/* Signals all sessions, WAL senders and background workers. */
 void
 pgraft_stalled_signal_all(PgraftStalledReason reason)
 {

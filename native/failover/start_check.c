@@ -10,7 +10,7 @@
  * what PostgreSQL finds out only later.
  *
  * A trial runs after a change of the files, before a restart, and once per minute.  The
- * worker never waits for it.  A trial that cannot be made prevents nothing.
+ * worker never blocks on it.  If a trial cannot run, the server may restart.
  *
  * Threads: the worker's main thread.  Locks: none.
  */
@@ -33,7 +33,7 @@
 
 #define INTERVAL_NS			(60 * PGRAFT_NS_PER_S)
 
-/* The same after an error, whose correction need not change a file. */
+/* The interval after an error.  An operator can correct it without changing a configuration file. */
 #define RETRY_NS			(5 * PGRAFT_NS_PER_S)
 
 /* After this time, a restart no longer waits for the result. */
@@ -44,8 +44,8 @@
 #define REFUSES				'-'
 
 /*
- * Its arguments are the data directory, the pgraft directory, and the command line of the
- * server.  The temporary directory has links to the files at the top, such as
+ * The script's arguments are the data directory, the pgraft directory, and the command line
+ * of the server.  The temporary directory has links to the top-level files, such as
  * postgresql.auto.conf.  Its subdirectories are empty, so no library can change real data.
  *
  * The exit status is always 0.  If the worker exits meanwhile, the postmaster of a container
@@ -89,10 +89,10 @@ static char error[2048] = "";
 
 static int64 due_ns = 0;
 
-/* Since when the server shall restart; 0 if it shall not. */
+/* When the restart was ordered; 0 if none is. */
 static int64 restart_ns = 0;
 
-/* Runs in a copy of the worker, which has only one of its threads.  So it uses system calls only. */
+/* Runs after fork() in a process that had several threads, so it uses system calls only. */
 PGRAFT_NORETURN static void
 execute(char **arguments, const char *directory, int pipe_end)
 {
@@ -199,7 +199,7 @@ pgraft_start_check_round(bool restarting)
 
 	if (!restarting || restart_ns == 0)
 		restart_ns = restarting ? now : 0;
-	/* The server has just shown that it starts. */
+	/* The server has just started, so the first trial can wait. */
 	if (due_ns == 0)
 		due_ns = now + INTERVAL_NS;
 	if (process != 0)
@@ -209,7 +209,7 @@ pgraft_start_check_round(bool restarting)
 	return false;
 }
 
-/* Whether a restart must wait, because the last result is older than its order. */
+/* Whether a restart must wait, because the last trial began before the restart was ordered. */
 bool
 pgraft_start_check_is_pending(void)
 {
@@ -222,7 +222,7 @@ add_text(uint64 hash, const char *text)
 	return hash_bytes_extended((const unsigned char *) text, (int) strlen(text) + 1, hash);
 }
 
-/* Returns the error of the last trial, or NULL.  If the settings or pg_hba.conf have changed, another one follows. */
+/* Returns the error of the last trial, or NULL.  Schedules a trial if the settings or pg_hba.conf have changed. */
 const char *
 pgraft_start_check(const ConfigVariable *settings)
 {

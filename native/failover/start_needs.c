@@ -3,13 +3,13 @@
  *	  The part of pgraft that runs in a trial start; see start_check.c.
  *
  * The trial ends before PostgreSQL reserves memory, opens ports and files, and reads
- * pg_hba.conf.  The running server has the memory and the ports, so this file only looks
+ * pg_hba.conf.  The running server has the memory and the ports, so this file only checks
  * whether they would be available.
  *
  * The working directory must remain the temporary one.  PostgreSQL deletes the file
  * postmaster.pid in it when it exits.
  *
- * Threads: the only one of the trial.  Locks: none.
+ * Threads: the trial's only thread.  Locks: none.
  */
 #include "prelude.h"
 

@@ -4,8 +4,8 @@
  *
  * pg_upgrade keeps their rows.  But the new server starts as a standby, which empties
  * them.  pg_upgrade prints the warnings of its connections, also with --check while the
- * server runs.  These connections have no name, so the query with which it lists the
- * tables of each database identifies them.
+ * server runs.  These connections have no application name.  So pgraft recognizes them
+ * by the query that lists the tables of each database.
  *
  * Threads: a session's only thread.  Locks: that of pg_class.
  */

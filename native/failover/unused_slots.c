@@ -3,9 +3,9 @@
  *	  Finds replication slots that hold back VACUUM.
  *
  * With hot_standby_feedback, the slot of a member keeps the row versions that the member
- * needed when it stopped.  A logical slot stays on a former primary, which reports it to
- * the new primary in the same way.  Only an operator knows whether a slot is still
- * needed, so pgraft only shows it.
+ * needed when it stopped.  A logical slot stays on a former primary, whose feedback then
+ * holds back VACUUM on the new primary.  Only an operator knows whether a slot is still
+ * needed, so pgraft reports it and does not drop it.
  *
  * Threads: the worker's main thread.
  * Locks: XidGenLock, ReplicationSlotControlLock, and the spinlocks of slots.
@@ -22,7 +22,7 @@
 /* Age in transactions after which a slot is reported. */
 #define AGE_MAX				1000
 
-/* The same for a logical slot on the primary, whose subscriber may connect only from time to time. */
+/* The age for a logical slot on the primary, whose subscriber may connect only from time to time. */
 #define SUBSCRIBER_AGE_MAX	1000000
 
 static int32
@@ -31,7 +31,7 @@ age_of(TransactionId xid, TransactionId next)
 	return TransactionIdIsNormal(xid) ? (int32) (next - xid) : 0;
 }
 
-/* Takes a copy of a slot.  PostgreSQL itself advances the slots that it copies from the primary. */
+/* The argument is a copy of a slot.  PostgreSQL itself advances the slots that it copies from the primary. */
 static bool
 is_unused(const ReplicationSlot *slot)
 {

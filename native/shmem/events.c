@@ -105,7 +105,7 @@ write_event(int64 kind, int64 time_ms, const char *text, int len)
 	int64		id = pgraft_events_last() + 1;
 	PgraftEvent *event = entry_of(id);
 
-	/* Otherwise there is a second writer. */
+	/* There is only one writer. */
 	Assert((int64) pg_atomic_read_u64(&event->id) <= id);
 	pg_atomic_write_u64(&event->id, 0);
 	pg_write_barrier();

@@ -60,7 +60,7 @@ parse_number(const char *name, const char *text, int *number)
 	return setting->vartype == PGC_INT && parse_int(text, number, setting->flags, NULL);
 }
 
-/* Returns 0 if a value is the one in use, more if it is a higher one, otherwise less. */
+/* Returns 0 if the configured value is in use, 1 if it is higher, and -1 otherwise. */
 static int
 compare(const char *name, const char *configured)
 {

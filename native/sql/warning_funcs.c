@@ -1,6 +1,6 @@
 /*
  * warning_funcs.c
- *	  SQL functions for what works now, but causes harm later.
+ *	  SQL functions that warn of expiring certificates and unused replication slots.
  */
 #include "prelude.h"
 

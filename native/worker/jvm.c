@@ -72,7 +72,7 @@ enter_jvm(sigset_t *before)
 	static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
 	sigset_t	block;
 
-	/* Java can take long, or crash.  Each lightweight lock would hold off interrupts. */
+	/* Java can take long, or crash.  So no lightweight lock may be held; each one holds off interrupts. */
 	Assert(InterruptHoldoffCount == 0 && CritSectionCount == 0);
 	Assert(gettid() == MyProcPid);
 	sigfillset(&block);

@@ -227,7 +227,7 @@ static const char *const fixed[] = {
 	"-Djava.awt.headless=true",
 	/* The host of a member can get another address. */
 	"-Dsun.net.inetaddr.ttl=5",
-	/* By default, the JVM starts programs through a helper, which refuses this after an update of Java. */
+	/* By default, the JVM starts programs through jspawnhelper, which fails after an update of Java. */
 	"-Djdk.lang.Process.launchMechanism=FORK",
 	"-Djna.nosys=true",
 	"-Dslf4j.provider=org.pgraft.worker.ServerLogProvider",

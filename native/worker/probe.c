@@ -13,9 +13,9 @@
  * authentication and the limits for connections.  There is no transaction, so it waits
  * for no lock of a session and for no standby, and an idle server writes no WAL.
  *
- * On a busy server, this process competes with the sessions, and can lose for a long time.
+ * On a busy server, this process competes with the sessions, and can wait for a long time.
  * So a step also makes progress when another process does the same: a login, a log message,
- * or a flush of the WAL.  Only a server on which nobody succeeds is unusable.
+ * or a flush of the WAL.  A server is unusable only if no process makes progress.
  *
  * A step that fails is repeated.  The process needs no database.  It also runs on
  * standbys, so that a server that does not work is not preferred in an election.
@@ -103,8 +103,8 @@ see_login(Port *port, int status)
 }
 
 /*
- * Called before a message is written.  So the last message of this process was written
- * completely.  That is progress if the probe was already waiting for the log before it.
+ * Called before a message is written, so the previous message of this process is complete.
+ * That counts as progress if the probe was already waiting for the log before that message.
  */
 static void
 see_message(void)
@@ -126,7 +126,7 @@ is_wal_on_data_disk(void)
 	return stat(".", &data) == 0 && stat(XLOGDIR, &wal) == 0 && data.st_dev == wal.st_dev;
 }
 
-/* Called in each round of the worker.  A disk to which WAL is flushed is slow at worst. */
+/* Called in each round of the worker.  While WAL is flushed, its disk does not hang. */
 void
 pgraft_probe_see_wal(void)
 {

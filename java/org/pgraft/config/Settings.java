@@ -113,12 +113,12 @@ public final class Settings {
     return raw.integer("role_command_timeout");
   }
 
-  /** The file in {@code ssl_cert_file}; a directory if PostgreSQL uses none. */
+  /** The file in {@code ssl_cert_file}; the data directory if PostgreSQL uses none. */
   public Path serverCertificate() {
     return pgdata().resolve(raw.text("server_certificate"));
   }
 
-  /** The file in {@code ssl_ca_file}; a directory if PostgreSQL uses none. */
+  /** The file in {@code ssl_ca_file}; the data directory if PostgreSQL uses none. */
   public Path serverAuthorities() {
     return pgdata().resolve(raw.text("server_authorities"));
   }
@@ -156,7 +156,7 @@ public final class Settings {
     return (int) Math.min(raw.integer("heartbeat_interval"), limit);
   }
 
-  /** Time after which a pending fsync of the log makes the leader release its lease. */
+  /** Time after which a pending fsync of the log makes the leader transfer the leadership to a faster member. */
   public int fsyncTimeoutMillis() {
     return raw.integer("fsync_timeout");
   }

@@ -6,13 +6,13 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Knows whether the disk of the engine is slow, from the durations of its fsyncs. A single slow fsync does not count
- * unless it exceeds the timeout, and a single fast one does not end the state.
+ * Decides from the durations of fsyncs whether the disk of the engine is slow. A single slow fsync counts only if it
+ * exceeds the timeout. A slow disk needs several fast fsyncs to count as normal again.
  *
  * <p>Thread-safe. Only {@link #measureAgain} blocks.
  */
 public final class DiskSpeed {
-  /** With such fsyncs, a change of the leader takes seconds. */
+  /** With fsyncs that take this long, a change of the leader takes seconds. */
   private static final long SLOW_MILLIS = 200;
 
   private static final int SLOW_IN_A_ROW = 2;

@@ -6,7 +6,7 @@ public enum Activity {
   RUNNING(ServerState.RUNNING),
   /** A standby that follows the primary. */
   STREAMING(ServerState.STREAMING),
-  /** A delayed standby between two streams. */
+  /** A delayed standby that replays its WAL before it connects to the primary. */
   DELAYED(ServerState.DELAYED),
   /** A witness. */
   VOTING(ServerState.VOTING),
@@ -87,7 +87,7 @@ public enum Activity {
     return condition.obstacle().isNone() ? condition.state().word() : condition.obstacle().cause();
   }
 
-  /** What operators see if this takes long because of a process. */
+  /** What operators see if a process delays this activity. */
   public Condition delayedBy(String process) {
     final String hint = " If nothing changes, check on {server} whether this process is stopped, or waits for a disk.";
     return new Condition(

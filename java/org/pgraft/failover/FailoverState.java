@@ -296,7 +296,7 @@ public record FailoverState(
   }
 
   /**
-   * The position at which the log of the primary leaves the timeline of a server. No commit after it must be kept.
+   * The position at which the log of the primary leaves the timeline of a server. The server may discard the WAL after it.
    * {@link WalEnd#EMPTY} if there is no such position.
    */
   public WalEnd fork(ServerReport server) {

@@ -18,7 +18,7 @@ import org.pgraft.failover.ServerReport.Role;
  * wrong. A rewind or a copy needs no exception: when the server is consistent again, it has WAL of a later epoch, or more of
  * the same one. Immutable.
  *
- * @param ends the end of a flushed record, by node id, and under the id 0 what a quorum has flushed
+ * @param ends the end of a flushed record, by node id. The id 0 stands for the commit quorum
  */
 public record FlushedWal(Map<Integer, WalEnd> ends) {
   /** Nothing is known. */
@@ -35,7 +35,7 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
     return ends.getOrDefault(node, WalEnd.EMPTY);
   }
 
-  /** Adds that a server must have the WAL up to an end. */
+  /** Records that a server must have the WAL up to this end. */
   public FlushedWal with(int node, WalEnd end) {
     if (end.compareTo(of(node)) <= 0) {
       return this;
@@ -93,8 +93,8 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
   }
 
   /**
-   * Returns a change of the state if an outdated server has won an election or has counted in it, because the members that knew
-   * better did not respond. The change records that commits may be lost, so that servers keep the files that can have them.
+   * Returns a change of the state if an outdated server has won an election or has counted in it. This happens if no member that
+   * knew of its later WAL responded. The change records that commits may be lost, so that servers keep the files that can have them.
    */
   public Optional<FailoverState> correct(FailoverState state) {
     return state.promotions().stream()
@@ -106,8 +106,8 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
   }
 
   /**
-   * Whether an election has lost WAL. After a failed promotion, the next primary can have it. And a slow promotion can begin its
-   * timeline after a later election, but admits no clients then.
+   * Whether an election has lost WAL. Two cases are no loss: the next primary has the WAL after a failed promotion; or a slow
+   * promotion has begun its timeline after a later election, and so has admitted no clients.
    */
   private static boolean lacks(Promotion promotion, WalEnd end, FailoverState state) {
     final boolean used =
@@ -115,7 +115,7 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
     return used && end.epoch() < promotion.epoch() && end.compareTo(promotion.start()) > 0 && !state.contains(end);
   }
 
-  /** Whether no earlier election explains the loss of an end. */
+  /** Whether no earlier election explains why the WAL up to this end is missing. */
   private static boolean isNext(Promotion promotion, WalEnd end, FailoverState state) {
     return state.promotions().stream()
         .filter(earlier -> earlier.epoch() > end.epoch() && earlier.epoch() < promotion.epoch())

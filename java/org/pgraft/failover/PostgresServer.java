@@ -119,7 +119,7 @@ public interface PostgresServer {
   /** What the server needs help with. */
   Problem problem();
 
-  /** What works now, but causes harm later. */
+  /** Problems that have no effect yet, such as a certificate that expires soon. */
   default List<Obstacle> warnings() {
     return List.of();
   }
@@ -136,7 +136,7 @@ public interface PostgresServer {
   /** Whether this is a delayed standby that receives no WAL, because it must first replay the WAL that it has. */
   boolean isDelayed();
 
-  /** Sets from where a delayed standby removes its WAL, see {@link FailoverState#fork}. */
+  /** Sets the position after which a delayed standby removes its WAL, see {@link FailoverState#fork}. */
   void fork(WalEnd fork);
 
   /** Whether clients may read this standby. This does not change during an election of a primary. */
@@ -166,7 +166,7 @@ public interface PostgresServer {
   /** Why the standby could not stream from the current primary; empty if it has not failed yet. */
   String replicationError();
 
-  /** The process for which the end of replay or a promotion has waited for long, with its id; empty if none. */
+  /** The name and id of the process that delays the end of replay or a promotion; empty if none. */
   String delayedBy();
 
   /** Sets what does not work here, for operators who connect to this server. */

@@ -32,8 +32,8 @@ public class Rules {
   }
 
   /**
-   * Whether a server may take part in an election. Its report stands for all commits that it has confirmed, so it must still
-   * have them.
+   * Whether a server may take part in an election. An election assumes that a server has all commits that it has
+   * confirmed.
    *
    * @param end the end of its log now
    * @param flushed the end that it is known to have flushed earlier

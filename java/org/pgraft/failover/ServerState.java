@@ -12,7 +12,7 @@ public enum ServerState {
   RUNNING,
   /** A standby that follows the primary. */
   STREAMING,
-  /** A delayed standby that follows the primary when it has replayed the WAL that it has. */
+  /** A delayed standby that connects to the primary after it has replayed its WAL. */
   DELAYED,
   /** A witness. */
   VOTING,

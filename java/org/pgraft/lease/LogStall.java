@@ -12,9 +12,9 @@ import org.pgraft.raft.RaftGroup;
 /**
  * Watches how long the entries of the leader wait for its disk. No entry is committed before the leader has it on disk.
  *
- * <p>If the disk is slow, and a majority of the members is at least twice as fast, one of them shall become the leader.
- * Otherwise the leader stays and keeps its lease: another leader would not be faster, and without a lease, no write and
- * no election of a primary could finish. A leader whose disk hangs still responds from memory, but loses its lease.
+ * <p>If the disk is slow, and a majority of the members is at least twice as fast, one of them becomes the leader.
+ * Otherwise the leader keeps its lease, because another leader would not be faster. Without a lease, no write and no
+ * election of a primary could finish. A leader whose disk hangs still responds from memory, but loses its lease.
  *
  * <p>Not thread-safe, except for the setters. Guarded by the lock of the leader lease.
  */
@@ -33,13 +33,13 @@ public final class LogStall {
     setLimits(fsyncTimeoutMillis, hangTimeoutMillis);
   }
 
-  /** Sets the timeouts. The lease ends after half of the second one, before the engine restarts. */
+  /** Sets the timeouts. The lease ends after half of the hang timeout, before the engine restarts. */
   public void setLimits(long fsyncTimeoutMillis, long hangTimeoutMillis) {
     slowNanos = TimeUnit.MILLISECONDS.toNanos(fsyncTimeoutMillis);
     hangNanos = Math.max(slowNanos, TimeUnit.MILLISECONDS.toNanos(hangTimeoutMillis) / 2);
   }
 
-  /** Sets the receiver of the member that shall become the leader. It must not block. */
+  /** Sets the callback that transfers the leadership to a member. It must not block. */
   public void onSlowDisk(IntConsumer receiver) {
     handOver = receiver;
   }

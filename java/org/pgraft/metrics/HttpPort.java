@@ -44,9 +44,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An HTTP server that anybody may reach. No thread waits for a client, so slow clients do not delay others. Each
- * connection has one request, of a limited size, and a limited time. The number of connections is limited, too, because
- * the log needs file descriptors. At the limit, a new connection replaces the oldest one of the host that has the most.
+ * An HTTP server for untrusted clients. No thread waits for a client, so slow clients do not delay others. Each
+ * connection serves one request, within limits of size and time. The number of connections is limited, too, because the
+ * Raft log needs file descriptors. At the limit, the host with the most connections loses its oldest one.
  *
  * <p>Threads: one for all connections. Any thread may call the methods.
  */
@@ -214,7 +214,7 @@ final class HttpPort implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      // Anybody can cause these two, so they must not fill the log.
+      // Any client can cause these exceptions, so they must not fill the log.
       if (cause instanceof IOException || cause instanceof DecoderException) {
         LOG.debug("closing a connection to the metrics port: {}", cause.toString());
       } else {

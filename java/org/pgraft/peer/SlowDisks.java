@@ -17,15 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows the members whose disks are slow. Such a member tells all others regularly, because this matters most when
- * there is no leader to report to. Members with normal disks send nothing.
+ * Tracks the members whose disks are slow. Such a member reports regularly to all others, not only to the leader,
+ * because slow disks matter most when there is no leader. Members with normal disks send nothing.
  *
  * <p>Thread-safe. One thread calls {@link #check}, which blocks while the disk is slow.
  */
 public final class SlowDisks {
   private static final Logger LOG = LoggerFactory.getLogger(SlowDisks.class);
 
-  /** How long a message counts. The next one follows after a second and an fsync. */
+  /** How long a report is valid. The next one follows after a second and an fsync. */
   private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final int self;
@@ -54,7 +54,7 @@ public final class SlowDisks {
     this.clock = clock;
   }
 
-  /** Tells the others if the disk of this node is slow. Called once per second. */
+  /** Reports to the other members if the disk of this node is slow. Called once per second. */
   public void check() {
     final boolean slow = own.isSlow();
     if (slow && !logged) {
@@ -73,7 +73,7 @@ public final class SlowDisks {
     try {
       own.measureAgain(directory);
     } catch (IOException e) {
-      // The log reports a disk that fails.
+      // If the disk has failed, the next write of the Raft log reports that.
       LOG.debug("could not measure the speed of the disk: {}", e.toString());
     }
   }

@@ -158,7 +158,7 @@ final class PgBouncer {
 
   /**
    * Sends an error to the clients that wait in pools whose logins fail. PgBouncer has no command for the clients of one
-   * pool. So their time limit is lowered for a moment, but not below the waits in other pools.
+   * pool. So this lowers {@code query_wait_timeout} for a moment, but not below the waits in other pools.
    *
    * @param working a server that has just answered. If logins fail because it is down, clients wait for the failover
    */

@@ -10,8 +10,8 @@ import org.pgraft.pooler.Console.Pool;
  * Finds the pools whose logins the server refuses, for example because PgBouncer has the keys of an old password.
  * PgBouncer refuses new transactions of such a pool, but those that already wait would wait for two minutes.
  *
- * <p>PgBouncer does not show failed logins. But only after a failure do clients wait while their pool has no connection
- * and no login in progress. So this time is added up. A slow login adds nothing.
+ * <p>PgBouncer does not show failed logins. But after a failed login, clients wait while their pool has no connection
+ * and no login in progress. This class adds up that time. A slow login adds nothing.
  *
  * <p>No I/O, and the time is a parameter. Not thread-safe.
  */
@@ -36,7 +36,7 @@ final class RefusedPools {
     seen = next;
   }
 
-  /** Forgets all observations, because they were made with another server, or in a pause. */
+  /** Forgets all observations, because they were made with another server, or during a pause. */
   void clear() {
     seen = Map.of();
   }

@@ -16,14 +16,14 @@ import java.util.Optional;
 public record Expiry(String setting, Path file, Instant time) {
   private static final Comparator<X509Certificate> BY_END = Comparator.comparing(X509Certificate::getNotAfter);
 
-  /** A chain expires with the first of its certificates. Empty if the chain is. */
+  /** A chain expires with the first of its certificates. Empty for an empty chain. */
   static Optional<Expiry> ofChain(String setting, Path file, List<X509Certificate> chain) {
     return chain.stream().min(BY_END).map(first -> new Expiry(setting, file, first.getNotAfter().toInstant()));
   }
 
   /**
    * Only the authorities that have signed the chain count, because a file can also contain former and unrelated ones.
-   * Of those with the same name, the latest counts. Empty if none of them has signed it.
+   * Of authorities with the same name, the one that expires last counts. Empty if none of them has signed it.
    */
   static Optional<Expiry> ofAuthorities(
       String setting, Path file, List<X509Certificate> authorities, List<X509Certificate> chain) {

@@ -36,7 +36,7 @@ public final class ReplicationCertificates {
 
   private ReplicationCertificates() {}
 
-  /** Reads the files. The members use the same authorities, so those that have signed this server's files count. */
+  /** Reads the files. All members use the same authorities, so only the signers of this server's certificates count. */
   public static List<Expiry> expiries(Settings settings) {
     if (!settings.failover().enabled()) {
       return List.of();
@@ -67,7 +67,7 @@ public final class ReplicationCertificates {
     return value.isEmpty() ? home.resolve(".postgresql").resolve(usual) : settings.pgdata().resolve(value);
   }
 
-  /** Most of the files are optional. PostgreSQL reports those that it needs. */
+  /** Most of the files are optional. PostgreSQL reports a missing file that it needs. */
   private static List<X509Certificate> read(Path file) {
     final List<X509Certificate> certificates = new ArrayList<>();
     if (!Files.isRegularFile(file)) {

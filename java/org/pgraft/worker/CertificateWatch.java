@@ -15,7 +15,7 @@ import org.pgraft.tls.ReplicationCertificates;
 
 /**
  * Warns before a certificate of this server expires. Open connections continue after that, so nothing else would show
- * it before the next failover.
+ * the expiry before the next failover.
  *
  * <p>The certificates in use count, not the files: a new file has no effect before a reload.
  *

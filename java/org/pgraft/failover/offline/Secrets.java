@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Removes passwords from the connection string of a program, because all users of the machine can read its arguments. Only the same
- * user can read its environment. Not thread-safe.
+ * Removes passwords from the connection string of a program, because all users of the machine can read its arguments. The passwords go
+ * into its environment or a temporary file, which only the same user can read. Not thread-safe.
  */
 final class Secrets implements Closeable {
   private static final Pattern OPTION = Pattern.compile("(--dbname=|--source-server=)(.*)", Pattern.DOTALL);

@@ -129,7 +129,7 @@ final class Explainer {
     if (relevant) {
       all.add(obstacle);
     }
-    // An expired certificate can be the reason of the other problems.
+    // An expired certificate can be the cause of the other problems.
     server.warnings().stream()
         .filter(warning -> !obstacle.cause().contains(warning.cause()))
         .forEach(warning -> all.add(warning.of(names.apply(self.node()))));

@@ -54,8 +54,8 @@ final class FailoverLeader {
   private static final long PREPARATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * A server with a slow disk gets this many times as long for its promotion, which takes about 16 fsyncs. To replace
-   * it, the server must restart. That takes much longer, and the cluster can need its vote meanwhile.
+   * A server with a slow disk gets this many times as long for its promotion, which takes about 16 fsyncs. A server that
+   * is replaced must restart. That takes much longer, and the cluster can need its vote meanwhile.
    */
   private static final int SLOW_PROMOTION_FACTOR = 6;
 

@@ -307,7 +307,7 @@ public final class FailoverService {
     return replaced && !server.missingFile().isEmpty() && !state.orders().copies().contains(self.node());
   }
 
-  /** If an outdated server has won an election, this is recorded before other servers remove what it lacks. */
+  /** If an outdated server has won an election, the state must record that before other servers remove WAL that it lacks. */
   private boolean isHistoryCorrect(ServerReport own, LeaderView seen) {
     final Optional<FailoverState> correction = restores.learn(own, state, seen);
     correction.ifPresent(this::propose);
@@ -474,7 +474,7 @@ public final class FailoverService {
     } else if (state.lastOutageUnknown()) {
       outages.before(state.epoch()).ifPresent(millis -> propose(state.withOutage(millis)));
     }
-    final boolean hangs = !own.serving().fault().allowsReads(); // then a former primary cannot restart as a standby
+    final boolean hangs = !own.serving().fault().allowsReads(); // a former primary that hangs cannot restart as a standby
     if (view.served() && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
       placement.follow(state, lease.heldNanos(now), now);
     }

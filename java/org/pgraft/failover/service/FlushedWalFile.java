@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps {@link FlushedWal} in the pgraft directory. The file is overwritten in place and never synced, so commits wait for
- * nothing. After a power failure, it can be old, missing or incomplete. That is never wrong: the node then only knows less.
+ * nothing. After a power failure, it can be old, missing or incomplete. That is safe: the node then has lower bounds, or none.
  *
- * <p>Threads: one thread calls the methods. Another one writes, because a disk can hang. It ends while nothing changes.
+ * <p>Threads: one thread calls the methods. A second thread writes, because a disk can hang. It ends when it is idle.
  */
 final class FlushedWalFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FlushedWalFile.class);
@@ -37,7 +37,7 @@ final class FlushedWalFile implements AutoCloseable {
           0, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(),
           task -> EngineThreads.daemon("pgraft-flushed-wal", task), new ThreadPoolExecutor.DiscardPolicy());
 
-  /** What shall be written next; null if nothing. */
+  /** The next value to write; null if there is none. */
   private final AtomicReference<FlushedWal> pending = new AtomicReference<>();
 
   private FlushedWal last = FlushedWal.NONE;

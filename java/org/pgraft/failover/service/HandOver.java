@@ -23,7 +23,7 @@ final class HandOver {
 
   private static final long SHUTDOWN_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** How long a shutdown waits for another leader. A switchover waits this much longer after each transfer. */
+  /** How long a shutdown waits for another leader. In a switchover, the wait grows by this time with each transfer. */
   private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final boolean afterShutdown;
@@ -69,7 +69,7 @@ final class HandOver {
     }
     final long now = clock.nanos();
     if (now - transferNanos > TRANSFER_NANOS * transfers) {
-      // The successor can be the reason of the failure.
+      // The last transfer may have failed because of the successor.
       transfer(ANY_MEMBER, now);
     }
     return Action.NONE;

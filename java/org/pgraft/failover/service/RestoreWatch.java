@@ -20,8 +20,10 @@ import org.slf4j.LoggerFactory;
  * Finds out whether the files of this server went back in time, and remembers how much WAL all servers have flushed.
  *
  * <p>The server is outdated if it has less WAL than {@link FlushedWal} requires, or if it has started from a base backup. In both
- * cases, it can have confirmed more than anybody knows. So it stays outdated until it has reached the position that a primary had
- * afterwards. PostgreSQL leaves the file {@code backup_label.old} after a start from a base backup. This class deletes the file
+ * cases, it can have confirmed more WAL than any member has recorded. So it stays outdated until it has reached a position that a
+ * primary reported after the restore.
+ *
+ * <p>PostgreSQL leaves the file {@code backup_label.old} after a start from a base backup. This class deletes the file
  * when the server has caught up.
  *
  * <p>Threads: that of {@link FailoverService}, which never waits for a disk. Another thread deletes the file.
@@ -92,11 +94,11 @@ public final class RestoreWatch implements AutoCloseable {
    */
   Optional<FailoverState> learn(ServerReport own, FailoverState state, LeaderView seen) {
     known = known.with(own, state).withAcknowledged(own, state);
-    // While the server replayed its WAL, the others can have reported later values that hide what this WAL shows.
+    // The others can have reported later values during the replay. Those would hide a loss, so also check this server's WAL alone.
     final Optional<FailoverState> correction =
         known.correct(state).or(() -> FlushedWal.NONE.with(own, state).correct(state));
     if (correction.isEmpty()) {
-      // Later values would hide what the correction is based on.
+      // Only without a correction, because later values would hide its reason.
       known = known.with(seen.flushed());
     }
     // The primary may not admit clients yet, because it waits for this server.

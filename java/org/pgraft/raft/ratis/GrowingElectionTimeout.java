@@ -16,8 +16,8 @@ import org.apache.ratis.util.TimeDuration;
  * <p>An election has succeeded when this node has applied an entry of its term. Then the configured timeout applies
  * again. A node that reaches no majority fails in the pre-vote and keeps its term, so its timeout does not grow.
  *
- * <p>Only these waits grow: that of a candidate for votes, that of a voter for the winner, and that of the winner for
- * its followers. The leases, the heartbeats and the wait for a known leader ({@link ElectionTimer}) stay the same. No
+ * <p>Three waits grow: a candidate waits longer for votes, a voter for the winner, and the winner for its
+ * followers. The leases, the heartbeats and the wait for a known leader ({@link ElectionTimer}) stay the same. No
  * rule of Raft or of the leases depends on when an election starts.
  *
  * <p>Works around Ratis 3.3.0, which reads its timeouts from an immutable object; this one replaces it. Remove this
@@ -29,7 +29,7 @@ final class GrowingElectionTimeout implements DivisionProperties {
   /** The timeout does not grow beyond this. A disk that needs longer for a vote counts as hanging. */
   static final int MILLIS_MAX = 16_000;
 
-  /** The voter waits for two of its own fsyncs and two of the winner. The rest is a reserve. */
+  /** A voter waits for two fsyncs on its disk and two on the winner's. The other two are a reserve. */
   private static final int FSYNCS_PER_ELECTION = 6;
 
   /**

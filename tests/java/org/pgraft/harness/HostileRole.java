@@ -63,7 +63,7 @@ public final class HostileRole {
         END LOOP;
       END $$""";
 
-  /** These fit better than those of pg_catalog, in any order of the search path. The harness uses the operator. */
+  /** These objects match better than those of pg_catalog, in any order of the search path. The harness uses the operator. */
   private static final String BETTER_MATCHES = """
       CREATE FUNCTION public.quote_ident(name) RETURNS text RETURN public.trap('quote_ident(name)')::text;
       CREATE FUNCTION public.format(text, text) RETURNS text RETURN public.trap('format(text, text)')::text;

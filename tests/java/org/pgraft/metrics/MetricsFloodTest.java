@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.tls.HttpsCertificate;
 import org.pgraft.tls.TestAuthority;
 
-/** Strangers on the metrics port neither use up the files of the worker, nor delay health checks. */
+/** A flood of the metrics port neither uses up the file descriptors of the worker, nor delays health checks. */
 class MetricsFloodTest {
   private static final int LIMIT = 20;
   private static final int FLOOD = 10 * LIMIT;

@@ -86,7 +86,7 @@ final class BusyPrimaryTest extends ClusterTest {
     assertEquals(epoch, cluster.epoch());
   }
 
-  /** In a flood of connections, the probe can wait for long for a place in the queue of the postmaster. */
+  /** In a flood of connections, the probe can wait a long time for a place in the queue of the postmaster. */
   @Test
   @Tag("long")
   void when_only_other_clients_can_connect_then_the_primary_stays(FailoverCluster cluster) throws Exception {

@@ -21,10 +21,10 @@ import org.pgraft.harness.Ports;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
-/** Strangers open idle connections to the ports of the servers. */
+/** Unauthenticated clients open idle connections to the ports of the servers. */
 @Tag("long") // MetricsFloodTest and PeerPortTest check the limits of the ports
 final class FloodTest extends ClusterTest {
-  /** Of each server. The floods of the metrics port and of the peer port have more connections. */
+  /** The file descriptor limit of each server. The floods of the metrics port and of the peer port have more connections. */
   private static final int FILES = 1024;
 
   private static final int TIMEOUT_MILLIS = 10_000;

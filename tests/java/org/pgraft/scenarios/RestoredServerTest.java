@@ -205,7 +205,7 @@ final class RestoredServerTest extends ClusterTest {
     OldFiles snapshot = snapshotOfMachine(primary);
     OldFiles ofWitness = snapshotOfMachine(third);
     insert(1000);
-    // From now on, the primary alone counts. Its machine and that of the witness forget the rows, but not this.
+    // From now on, the primary alone counts. After their restore, the primary and the witness lack the rows, but still have this quorum.
     cluster.stop(standby, "fast");
     awaitCounted(0);
     cluster.kill(primary);

@@ -19,7 +19,7 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.tls.TestAuthority;
 
-/** The cluster works, but something will cause harm later. The alarms and the doctor show it before. */
+/** The alarms and the doctor warn of problems that have no effect yet. */
 final class WarningsTest extends ClusterTest {
   private static final String ALARMS = "SELECT coalesce(string_agg(alarm, ','), '') FROM pgraft.alarm_list";
 

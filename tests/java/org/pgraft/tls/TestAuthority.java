@@ -17,7 +17,7 @@ import org.pgraft.config.TlsSettings;
 
 /** A certificate authority that uses the program openssl. Its files are in one directory. */
 public final class TestAuthority {
-  /** By default, certificates are valid for so long that pgraft does not warn. */
+  /** By default, certificates are valid long enough that pgraft does not warn. */
   public static final int DAYS = 100;
 
   private final Path directory;

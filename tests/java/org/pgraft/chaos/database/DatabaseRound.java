@@ -82,7 +82,7 @@ final class DatabaseRound {
     return new RoundResult(number, faults.toString(), true, evidence, recovery, List.copyOf(violations), history);
   }
 
-  /** Injects the fault while another one lasts. Clients must commit again before anything is repaired. */
+  /** Injects the fault during a lasting fault. Clients must commit again before anything is repaired. */
   private String injectDuring(LastingFault lasting) throws Exception {
     LastingFault.Active active = lasting.begin(cluster, random);
     try {

@@ -56,12 +56,12 @@ enum LastingFault {
   /** With many more, PostgreSQL itself would refuse all clients. */
   FLOOD_SERVER_PORT((cluster, random) -> flood(cluster, "server", node -> node.host().serverPort(), 100));
 
-  /** After each of these, the rules permit a primary without any repair. */
+  /** After each of these faults, the rules permit a primary without any repair. */
   private static final List<DatabaseFault> CRASHES = List.of(
       DatabaseFault.KILL_PRIMARY, DatabaseFault.KILL_POSTMASTER, DatabaseFault.POWER_CUT_PRIMARY,
       DatabaseFault.PAUSE_PRIMARY, DatabaseFault.STOP_PRIMARY, DatabaseFault.SWITCHOVER, DatabaseFault.KILL_STANDBY);
 
-  /** A fault that has begun, and what ends it. */
+  /** An active fault, and the action that ends it. */
   record Active(String description, AutoCloseable end) {}
 
   private interface Start {
@@ -89,7 +89,7 @@ enum LastingFault {
     return any(CRASHES, random);
   }
 
-  /** Whether the fault needs a cluster of its own. Its relays accept connections that a dead server would refuse. */
+  /** Whether the fault needs a separate cluster with relays. Relays accept connections that a dead server would refuse. */
   boolean needsRelays() {
     return this == SLOW_NETWORK;
   }

@@ -10,7 +10,7 @@ import java.util.Random;
 final class RandomRun {
   private static final int STEPS_TO_RECOVER = 3_000;
 
-  /** A restore is possible in one of so many steps. */
+  /** A restore is possible in one of this many steps. */
   private static final int RESTORE_STEPS = 10;
 
   private final Random random;
