@@ -1,9 +1,9 @@
 /**
- * Durable changes of files and directories, and the exception for corrupted files.
+ * Durable changes of files and directories, the speed of the disk, and the exception for corrupted files.
  *
  * <p>Uses no other package of the engine.
  *
- * <p>Threads: any. All methods block on the disk.
+ * <p>Threads: any. Methods that access files block on the disk.
  *
  * <p>Start reading at {@link org.pgraft.disk.DurableFile}.
  */

@@ -1,5 +1,5 @@
 /**
- * Certificates, private keys and tokens, and TLS on the peer port.
+ * Certificates and their expiry, private keys and tokens, and TLS on the peer port.
  *
  * <p>Uses {@code config}.
  *

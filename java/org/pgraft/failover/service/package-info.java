@@ -5,6 +5,7 @@
  * <p>Uses {@code failover}, {@code failover.offline}, {@code store}, {@code lease}, {@code command}, {@code config} and {@code common}.
  *
  * <p>Threads: one for the rounds of {@link org.pgraft.failover.service.FailoverService}. Responses and changes of the state arrive on other threads.
+ * {@link org.pgraft.failover.service.RestoreWatch} changes its files on separate threads.
  *
  * <p>Start reading at {@link org.pgraft.failover.service.FailoverService}.
  */

@@ -92,7 +92,7 @@ final class StalledClientTest extends ClusterTest {
     }
   }
 
-  /** The function runs for hours, and does not check for interrupts. */
+  /** The function compares for hours, and does not look for signals. */
   @Test
   @Tag("long")
   void when_a_function_that_cannot_be_interrupted_blocks_replay_then_the_standby_restarts(FailoverCluster cluster)
