@@ -29,8 +29,8 @@
 
 #include "failover/limits.h"
 #include "failover/recovery.h"
+#include "failover/restart.h"
 #include "shmem/shared.h"
-
 
 /* The pause before the next attempt doubles with each failure. */
 #define FIRST_PAUSE_S		5
@@ -61,6 +61,13 @@ pause_s(void)
 	return Min(FIRST_PAUSE_S << Min(failures, 10), PAUSE_MAX_S);
 }
 
+/* After the crash of a process, PostgreSQL starts no worker until replay has begun. */
+static int64
+patience_ns(void)
+{
+	return PGRAFT_READ(pgraft_status()->worker_pid) != 0 ? PATIENCE_NS : 0;
+}
+
 /* Waits until the engine restarts the server.  Returns if it does not. */
 static void
 wait_for_next_attempt(const char *reason, const char *detail, const char *hint)
@@ -76,7 +83,7 @@ wait_for_next_attempt(const char *reason, const char *detail, const char *hint)
 			(errmsg("recovery has failed, next attempt in %d s", pause_s()),
 			 errdetail("The server keeps its files."),
 			 errhint("Remove the cause. If the files are corrupted, replace them by a copy of the primary: SELECT pgraft_reinit('name of this server').")));
-	while (pgraft_boottime() < due + PATIENCE_NS || PGRAFT_PREVENTS_START(PGRAFT_READ(failover->problem)))
+	while (pgraft_boottime() < due + patience_ns() || PGRAFT_PREVENTS_START(PGRAFT_READ(failover->problem)))
 	{
 		PGRAFT_STARTUP_INTERRUPTS();
 		pgraft_wait_latch(CHECK_MS);
@@ -101,6 +108,8 @@ see_message(ErrorData *message)
 		error_context_stack = NULL;
 		pgraft_limits_see_failure(message);
 		wait_for_next_attempt(message->message, message->detail, message->hint);
+		/* After a crash, the postmaster of PostgreSQL 18 would neither react to the exit nor stop. */
+		pgraft_restart_demote();
 		/* The cleanup of this process could need locks that it holds.  All others end, too. */
 		_exit(1);
 	}

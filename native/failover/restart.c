@@ -18,8 +18,8 @@
  * Clients that do not read would hold up the shutdown, and with it the next primary.  So
  * the postmaster looks for them once per second (stalled.c).
  *
- * Threads: the postmaster and its signal handlers; the worker's main thread for
- * the request.  Locks: none.
+ * Threads: the postmaster and its signal handlers; the worker's main thread and the
+ * startup process for the request.  Locks: none.
  */
 #include "prelude.h"
 

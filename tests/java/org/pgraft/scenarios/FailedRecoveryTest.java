@@ -93,6 +93,23 @@ final class FailedRecoveryTest extends ClusterTest {
     primary.rows("DROP TABLESPACE space");
   }
 
+  /** After the crash of a process, PostgreSQL starts no worker until replay has begun. */
+  @Test
+  void when_recovery_fails_early_after_a_crash_then_the_server_restarts_with_its_engine(FailoverCluster cluster)
+      throws Exception {
+    TestNode broken = cluster.standbys().get(0);
+    String gaveUp = "aborting startup due to startup process failure";
+    long before = broken.logged(gaveUp);
+    long writer = broken.number("SELECT pid FROM pg_stat_activity WHERE backend_type = 'background writer'");
+    broken.host().run("chmod", "0", broken.data() + "/pg_twophase").orFail("chmod");
+    broken.signal(writer, "KILL");
+
+    awaitFailure(cluster, broken, "pg_twophase");
+    assertEquals(before, broken.logged(gaveUp), "the server has waited for an engine that could not start");
+    broken.host().run("chmod", "700", broken.data() + "/pg_twophase").orFail("chmod");
+    cluster.awaitStreaming();
+  }
+
   @Test
   void when_the_files_of_a_standby_are_damaged_then_an_operator_replaces_them(FailoverCluster cluster) throws Exception {
     TestNode broken = cluster.standbys().get(0);
