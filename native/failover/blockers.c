@@ -1,6 +1,6 @@
 /*
  * blockers.c
- *	  Ends the sessions of a standby that block replay while an election waits for it.
+ *	  Ends the sessions of a standby that block replay while an election or a switchover waits for it.
  *
  * It is not known which sessions block replay.  So all transactions are canceled first,
  * as for a recovery conflict.  A session ignores this while it writes to its client or
@@ -71,17 +71,17 @@ terminate(const Suspect *suspect)
 	if (suspect->calls == CALLS_MAX)
 		ereport(LOG,
 				(errmsg("terminating process %d, because it can block replay", suspect->pid),
-				 errdetail("An election of the primary waits for replay. The process has ignored a cancel, "
+				 errdetail("A change of the primary waits for replay. The process has ignored a cancel, "
 						   "for example because its client does not read.")));
 	/* The signals fail if the process has ended. */
 	(void) kill(suspect->pid, SIGTERM);
 	pgraft_stalled_signal(suspect->pid, PGRAFT_STALLED_REPLAY);
 	(void) kill(suspect->pid, SIGCONT);
-	if (suspect->calls == RESTART_CALLS && !PGRAFT_PREVENTS_START(pgraft_failover()->problem))
+	if (suspect->calls >= RESTART_CALLS && !PGRAFT_PREVENTS_START(pgraft_failover()->problem))
 	{
 		ereport(LOG,
 				(errmsg("restarting, because process %d does not end and can block replay", suspect->pid),
-				 errdetail("An election of the primary waits for replay.")));
+				 errdetail("A change of the primary waits for replay.")));
 		pgraft_restart_demote();
 	}
 }

@@ -80,7 +80,7 @@ is_complete(XLogRecPtr replayed)
 
 /*
  * Makes sure that replay completes soon.  Called in each round while this server
- * must report the end of its WAL.
+ * must report the end of its WAL, or a switchover waits for it.
  */
 void
 pgraft_replay_complete(void)

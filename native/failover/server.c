@@ -360,6 +360,12 @@ failed_round(PgraftFailover *failover, PgraftFailoverAction action)
 	return false;
 }
 
+static bool
+catches_up(const PgraftFailover *failover, PgraftFailoverAction action)
+{
+	return action == PGRAFT_FAILOVER_FOLLOW && PGRAFT_READ(failover->catch_up) != 0;
+}
+
 /* See pgraft_server_round(). */
 static bool
 standby_round(PgraftFailover *failover, int64 promised, PgraftFailoverAction action)
@@ -381,6 +387,8 @@ standby_round(PgraftFailover *failover, int64 promised, PgraftFailoverAction act
 		check_promotion(failover, promised);
 		return true;
 	}
+	if (catches_up(failover, action))
+		pgraft_replay_complete();
 	return action == PGRAFT_FAILOVER_FOLLOW && !pgraft_receiver_keep_alive();
 }
 
@@ -443,8 +451,8 @@ pgraft_server_round(void)
 	failover->problem = find_problem(standby, action == PGRAFT_FAILOVER_RESTART ||
 									 (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
-	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && failover->kept_promise < promised &&
-							 !pgraft_delay_is_used(),
+	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && !pgraft_delay_is_used() &&
+							 (failover->kept_promise < promised || catches_up(failover, action)),
 							 failover->role == PGRAFT_SERVER_STANDBY && action == PGRAFT_FAILOVER_PROMOTE);
 	if (failover->role == PGRAFT_SERVER_FAILED)
 		return failed_round(failover, action);

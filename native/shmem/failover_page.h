@@ -123,6 +123,7 @@ typedef struct PgraftFailover
 	int64		lost_lease_ns;	/* lease_expiry_ns of a lease for whose renewal sessions
 								 * do not wait, 0: none */
 	int64		guard;			/* a PgraftGuard */
+	int64		catch_up;		/* a switchover waits for this standby's replay */
 
 	/* Written by the worker. */
 	int64		readable;		/* a standby may be read */

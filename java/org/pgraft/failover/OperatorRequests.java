@@ -21,8 +21,8 @@ import org.pgraft.failover.ServerReport.Role;
  * <p>Immutable; any thread.
  */
 public final class OperatorRequests {
-  /** A switchover waits until the target has all WAL. With more than this, the gap for writers would be long. */
-  static final long LAG_BYTES_MAX = 32L << 20;
+  /** A switchover waits until the target has replayed all WAL. With more than this, the gap for writers would be long. */
+  private static final long LAG_BYTES_MAX = 32L << 20;
 
   private static final String SEE_STATUS = "SELECT * FROM pgraft.failover_status shows the state of the servers.";
 
@@ -104,7 +104,15 @@ public final class OperatorRequests {
     return new Accepted(orders.withSuccessor(successor, false), successor);
   }
 
-  /** The standby with the highest priority, or the most advanced one of them. The primary sends all WAL before it stops. */
+  /** Whether a position in the WAL is too far behind another one for a switchover. */
+  public static boolean isFarBehind(long position, long end) {
+    return end - position > LAG_BYTES_MAX;
+  }
+
+  /**
+   * The standby with the highest priority, or the most advanced one of them. The primary sends all WAL before it stops. A standby whose
+   * replay is far behind is the last choice.
+   */
   private int successor(FailoverState state, Cluster cluster) throws PgraftException {
     final List<ServerReport> ready = new ArrayList<>();
     final List<String> others = new ArrayList<>();
@@ -114,9 +122,11 @@ public final class OperatorRequests {
               reason -> others.add("Server \"" + names.apply(node) + "\" " + reason + "."),
               () -> ready.add(cluster.reports().get(node)));
     }
+    final long end = cluster.reports().get(state.primary()).end().position();
     return ready.stream()
         .max(
-            Comparator.comparing((ServerReport server) -> server.member().priority())
+            Comparator.comparing((ServerReport server) -> !isFarBehind(server.end().position(), end))
+                .thenComparing(server -> server.member().priority())
                 .thenComparing(ServerReport::end)
                 .thenComparing(server -> -server.node()))
         .orElseThrow(() -> refused("no standby can take over", String.join(" ", others), SEE_STATUS))
@@ -133,13 +143,14 @@ public final class OperatorRequests {
     if (!rules.mayLead(server.member().priority())) {
       return Optional.of(server.member().isWitness() ? "is a witness" : "has pgraft.failover_priority 0");
     }
-    final long lag = primary.end().position() - server.end().position();
     if (!server.promotable() || server.outdated() || !primary.serving().standbys().containsKey(node)) {
       return Optional.of("does not stream from the primary");
     }
     if (state.lossMax() == FailoverSettings.NO_LOSS && state.quorums().stream().noneMatch(quorum -> quorum.servers().contains(node))) {
       return Optional.of("does not count for commits yet");
     }
+    // Any role can block replay, so only the received WAL counts here. The primary continues until the successor has caught up.
+    final long lag = primary.end().position() - server.flushed().position();
     return lag > LAG_BYTES_MAX ? Optional.of("is " + (lag >> 20) + " MB behind the primary") : Optional.empty();
   }
 

@@ -201,6 +201,9 @@ public interface PostgresServer {
    */
   void archived(long unarchived, long timeline);
 
+  /** Whether a switchover waits for the replay of this standby. It then resumes replay, and ends the sessions that block it. */
+  void catchUp(boolean awaited);
+
   /** Allows the server to act as the primary of an epoch until a time on the boot clock. */
   void renewLease(long epoch, long untilNanos);
 

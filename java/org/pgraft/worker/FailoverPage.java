@@ -52,7 +52,8 @@ final class FailoverPage implements PostgresServer {
     static final int FORK_POSITION = FORK_TIMELINE + 8;
     static final int LOST_LEASE = FORK_POSITION + 8;
     static final int GUARD = LOST_LEASE + 8;
-    static final int READABLE = GUARD + 8;
+    static final int CATCH_UP = GUARD + 8;
+    static final int READABLE = CATCH_UP + 8;
     static final int KEPT_PROMISE = READABLE + 16;
     static final int ENDED_EPOCH = KEPT_PROMISE + 8;
     static final int OWN_WAL = ENDED_EPOCH + 8;
@@ -216,6 +217,11 @@ final class FailoverPage implements PostgresServer {
   @Override
   public void guard(boolean needed) {
     write(Offsets.GUARD, needed ? 1 : 2);
+  }
+
+  @Override
+  public void catchUp(boolean awaited) {
+    write(Offsets.CATCH_UP, awaited ? 1 : 0);
   }
 
   @Override

@@ -3,6 +3,7 @@ package org.pgraft.failover.service;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -25,6 +26,7 @@ import org.pgraft.failover.FailoverOverview;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.PostgresServer.Action;
@@ -159,7 +161,7 @@ public final class FailoverService {
     reporter = new FailoverReporter(events, names);
     decision = new ServerDecision(rules);
     primary = new FailoverPrimary(settings, server, rules, names, clock);
-    handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere, transferLeadership, clock);
+    handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere, this::isBehind, transferLeadership, clock);
     placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
     leader = new FailoverLeader(new PrimaryDecision(rules, settings.afterShutdown()), names, group::refusesConnections,
         group::slowDisks, clock, timeouts, rounds::request);
@@ -281,6 +283,7 @@ public final class FailoverService {
     final boolean restart = server.problem().needsRestart() && restartInTurn(true);
     final String upstream = primaryHost.connection(current.address(), own.upstream().receiving());
     final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
+    server.catchUp(current.orders().successor() == self.node() && isBehind(self.node()));
     server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
     if (next.action() == Desired.Action.PROMOTE) {
       primary.prepare(current, self.node(), group.members());
@@ -375,6 +378,13 @@ public final class FailoverService {
     final Set<Integer> members = group.members();
     final long responding = members.stream().filter(node -> node != self.node() && view.servers().containsKey(node)).count();
     return responding > members.size() / 2 || responding == members.size() - 1;
+  }
+
+  private boolean isBehind(int node) {
+    final Map<Integer, LeaderView.Server> servers = view.servers();
+    final LeaderView.Server source = servers.get(state.primary());
+    final LeaderView.Server standby = servers.get(node);
+    return source != null && standby != null && OperatorRequests.isFarBehind(standby.end(), source.end());
   }
 
   private boolean isLedElsewhere() {

@@ -3,6 +3,7 @@ package org.pgraft.failover.service;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
 import org.pgraft.common.BootClock;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
@@ -29,6 +30,7 @@ final class HandOver {
   private final boolean afterShutdown;
   private final BooleanSupplier othersSuffice;
   private final BooleanSupplier ledElsewhere;
+  private final IntPredicate isBehind;
   private final IntConsumer transferLeadership;
   private final BootClock clock;
 
@@ -43,17 +45,20 @@ final class HandOver {
    * @param afterShutdown whether another server takes over after a shutdown
    * @param othersSuffice whether the members that respond remain a majority without this node, or all of them respond
    * @param ledElsewhere whether another node is the Raft leader and can act as such
+   * @param isBehind whether the server of a node has too much WAL left to replay
    * @param transferLeadership transfers the Raft leadership to a node
    */
   HandOver(
       boolean afterShutdown,
       BooleanSupplier othersSuffice,
       BooleanSupplier ledElsewhere,
+      IntPredicate isBehind,
       IntConsumer transferLeadership,
       BootClock clock) {
     this.afterShutdown = afterShutdown;
     this.othersSuffice = othersSuffice;
     this.ledElsewhere = ledElsewhere;
+    this.isBehind = isBehind;
     this.transferLeadership = transferLeadership;
     this.clock = clock;
   }
@@ -114,6 +119,9 @@ final class HandOver {
       successor = wanted;
       requestedNanos = now;
       transfers = 0;
+    }
+    if (wanted != ANY_MEMBER && isBehind.test(wanted)) {
+      return false;
     }
     // Otherwise no server can take over before another member, or this one, has returned.
     if (!(othersSuffice.getAsBoolean() && othersCount(state)) && now - requestedNanos < patienceNanos) {

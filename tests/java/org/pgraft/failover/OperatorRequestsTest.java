@@ -97,6 +97,21 @@ final class OperatorRequestsTest {
   }
 
   @Test
+  void when_onlyTheReplayIsFarBehind_then_theServerIsTheLastChoice() throws PgraftException {
+    reports.put(
+        3,
+        new ServerReport(
+            new Member(3, "10.0.0.3:5432", 200), CLUSTER, 0, UserData.NONE, Role.STANDBY, 2, true, true,
+            new WalEnd(2, 400 * MB), Upstream.NONE, Serving.NONE, Activity.STREAMING.condition(), 0,
+            new ServerReport.Flushed(500 * MB, false)));
+
+    assertEquals(2, accept(Kind.SWITCHOVER, "", false));
+    state = state.withOrders(Orders.NONE);
+    reports.remove(2);
+    assertEquals(3, accept(Kind.SWITCHOVER, "", false));
+  }
+
+  @Test
   void when_aServerCannotTakeOver_then_theErrorSaysWhy() {
     standby(3, 400 * MB, 100);
     assertEquals("It is 100 MB behind the primary.", refuse(Kind.SWITCHOVER, "n3", false).detail());

@@ -20,6 +20,9 @@ public final class UnmanagedServer implements PostgresServer {
   public void guard(boolean needed) {}
 
   @Override
+  public void catchUp(boolean awaited) {}
+
+  @Override
   public boolean isGuarded() {
     return false;
   }

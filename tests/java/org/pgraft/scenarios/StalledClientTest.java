@@ -92,6 +92,29 @@ final class StalledClientTest extends ClusterTest {
     }
   }
 
+  @Test
+  void when_stalled_clients_keep_the_replay_of_all_standbys_far_behind_then_a_switchover_ends_them(
+      FailoverCluster cluster) throws Exception {
+    TestNode old = prepare(cluster);
+    List<TestNode> standbys = cluster.standbys();
+    try (StalledClient first = StalledClient.reading(standbys.get(0), "item");
+        StalledClient second = StalledClient.reading(standbys.get(1), "item")) {
+      old.rows("TRUNCATE item");
+      old.rows("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 40000000))");
+      Await.until("the standbys have received the WAL, and have not replayed it", () -> old.truth("""
+          SELECT count(*) = 2 FROM pg_stat_replication
+           WHERE flush_lsn = pg_current_wal_flush_lsn() AND flush_lsn - replay_lsn > 40000000"""));
+      // the leader learns a moment later what they have received
+      Await.value("the order is accepted", () -> old.text("SELECT pgraft_switchover(?)", standbys.get(0).name()), name -> true);
+
+      assertEquals(standbys.get(0), cluster.successorOf(old));
+      String log = standbys.get(0).log();
+      int ended = log.lastIndexOf("terminating process " + first.pid() + ", because it can block replay");
+      assertTrue(ended >= 0 && ended < log.lastIndexOf("replication terminated by primary server"), "before the primary stops");
+      Await.until("the other standby follows", () -> standbys.get(1).logged("terminating process " + second.pid()) == 1);
+    }
+  }
+
   /** The function compares for hours, and does not look for signals. */
   @Test
   @Tag("long")

@@ -22,10 +22,12 @@ final class HandOverTest {
   private final List<Integer> transfers = new ArrayList<>();
   private boolean othersSuffice = true;
   private boolean ledElsewhere;
+  private int behind;
   private long now = 1;
 
   private HandOver handOver(boolean afterShutdown) {
-    return new HandOver(afterShutdown, () -> othersSuffice, () -> ledElsewhere, transfers::add, () -> now);
+    return new HandOver(
+        afterShutdown, () -> othersSuffice, () -> ledElsewhere, node -> node == behind, transfers::add, () -> now);
   }
 
   private static FailoverState state(CommitQuorum quorum, Orders orders) {
@@ -41,6 +43,21 @@ final class HandOverTest {
     assertEquals(List.of(3), transfers);
     ledElsewhere = true;
     assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+  }
+
+  @Test
+  void when_theReplayOfTheSuccessorIsFarBehind_then_thePrimaryContinuesUntilItHasCaughtUp() {
+    final HandOver handOver = handOver(true);
+    final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+    ledElsewhere = true;
+    behind = 3;
+    assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+    now += TimeUnit.SECONDS.toNanos(60);
+    assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+    behind = 2;
+    assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    behind = 3;
+    assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered), "the handover has begun");
   }
 
   @Test
