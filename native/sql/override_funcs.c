@@ -13,6 +13,7 @@
 #include "access/table.h"
 #include "access/xlog.h"
 #include "catalog/pg_db_role_setting.h"
+#include "catalog/pg_subscription.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "utils/array.h"
@@ -162,6 +163,30 @@ emit_default(FunctionCallInfo fcinfo, const ConfigVariable *settings, const char
 		emit(fcinfo, name, psprintf("%s (of a role or a database)", configured), used, reason, NULL);
 }
 
+/* See subscription.c. */
+static void
+emit_subscriptions(FunctionCallInfo fcinfo)
+{
+	Relation	catalog = table_open(SubscriptionRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	HeapTuple	tuple;
+
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		bool		missing;
+		Datum		level = heap_getattr(tuple, Anum_pg_subscription_subsynccommit, RelationGetDescr(catalog), &missing);
+
+		if (!missing && is_below_on(TextDatumGetCString(level)))
+		{
+			emit(fcinfo, "synchronous_commit", psprintf("%s (of a subscription)", TextDatumGetCString(level)), "on",
+				 "a failover could otherwise lose changes that the publisher no longer has", NULL);
+			break;
+		}
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+}
+
 /* As heartbeatIntervalMillis() in Settings.java, which limits the value. */
 static void
 emit_heartbeat(FunctionCallInfo fcinfo)
@@ -206,6 +231,7 @@ pgraft_overridden_settings(PG_FUNCTION_ARGS)
 	/* See commit.c, isolation.c and slots.c. */
 	emit_default(fcinfo, settings, "synchronous_commit", is_below_on, "on",
 				 "a failover could otherwise lose acknowledged commits");
+	emit_subscriptions(fcinfo);
 	if (RecoveryInProgress())
 		emit_default(fcinfo, settings, "default_transaction_isolation", is_serializable, "repeatable read",
 					 "a standby would otherwise refuse all queries");

@@ -54,6 +54,18 @@ public record ClusterTool(List<String> options) {
     return run(arguments).orFail("pgraft_cluster " + String.join(" ", arguments)).text().strip();
   }
 
+  /** Runs only the part of {@code setup} that connects to the databases of a server, and returns its output. */
+  public String warnOfUnloggedTables() {
+    return Command.run(List.of("bash", "-euo", "pipefail", "-c", """
+        . "$2/lib.sh"
+        for part in output nodes machine; do . "$2/cluster_$part.sh"; done
+        DSN=$1 SELF=n1
+        find_psql
+        warn_of_unlogged_tables
+        """, "pgraft_cluster", options.get(options.indexOf("--dsn") + 1), SCRIPT.getParent().toString()))
+        .orFail("setup").text();
+  }
+
   /** Applies a jq filter to the JSON output. */
   public String json(String filter, String... arguments) {
     return jq(filter, run(withJson(arguments)).orFail("pgraft_cluster " + String.join(" ", arguments)).text());

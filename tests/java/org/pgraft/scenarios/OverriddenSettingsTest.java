@@ -4,14 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.ClusterTool;
-import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
@@ -67,6 +65,8 @@ final class OverriddenSettingsTest extends ClusterTest {
       assertEquals(LOW_VALUES, limits(node), node.name());
     }
 
+    cluster.primary().rows("CREATE SUBSCRIPTION orders CONNECTION '' PUBLICATION orders WITH (connect = off)");
+    cluster.awaitReplay();
     TestNode mistaken = cluster.standbys().get(0);
     Map.of("max_connections", "50", "recovery_min_apply_delay", "1h", "synchronous_commit", "off", "hot_standby", "true",
         "full_page_writes", "false", "primary_conninfo", "host=old password=secret",
@@ -78,9 +78,10 @@ final class OverriddenSettingsTest extends ClusterTest {
         mistaken.name() + ": recovery_min_apply_delay is 0 instead of 1h, because this server can become the primary",
         "note: " + mistaken.name() + ": full_page_writes is on instead of false, because",
         "note: " + mistaken.name() + ": synchronous_commit is on instead of off, because",
+        "synchronous_commit is on instead of off (of a subscription), because",
         "note: " + mistaken.name() + ": pgraft.heartbeat_interval is ",
         "note: " + mistaken.name() + ": primary_conninfo is ")) {
-      assertTrue(shown.lines().anyMatch(found -> found.startsWith(line)), line + " in\n" + shown);
+      assertTrue(shown.lines().anyMatch(found -> found.startsWith(line) || found.startsWith("note: ") && found.contains(line)), line + " in\n" + shown);
     }
     assertFalse(shown.contains("secret") || shown.contains("hot_standby") || shown.contains("wal_log_hints"), shown);
   }
@@ -146,14 +147,7 @@ final class OverriddenSettingsTest extends ClusterTest {
     node.host().run(node.host().binaries() + "/psql", "-X", "-h", node.host().address(), "-p",
         Integer.toString(node.host().serverPort()), "-U", "postgres", "-d", "dbname='host=a `b`'", "-c",
         "CREATE UNLOGGED TABLE \"two\nlines\" ()").orFail("psql");
-    String shown = Command.run(List.of("bash", "-euo", "pipefail", "-c", """
-        . "$2/lib.sh"
-        for part in output nodes machine; do . "$2/cluster_$part.sh"; done
-        DSN=$1 SELF=n1
-        find_psql
-        warn_of_unlogged_tables
-        """, "pgraft_cluster", ClusterTool.through(node).options().get(1),
-        Path.of("scripts").toAbsolutePath().toString())).orFail("setup").text();
+    String shown = ClusterTool.through(node).warnOfUnloggedTables();
     assertEquals(
         List.of("  in the database host=a `b`: public.\"two lines\"", "  in the database postgres: public.cache"),
         shown.lines().filter(line -> line.contains("in the database")).toList(), shown);
