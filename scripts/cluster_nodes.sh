@@ -168,7 +168,7 @@ SESSION_START="$(printf 'SET %s; ' "${SESSION_SETTINGS[@]}")SET client_min_messa
 
 # session NODE PSQL-ARGUMENT…: runs psql. This is the only function that connects to a server, except the command psql.
 session() {
-	local node=$1
+	local node=$1 start=$SESSION_START
 	local -a psql=(env -u LC_ALL LC_MESSAGES=C "PGCONNECT_TIMEOUT=${PGCONNECT_TIMEOUT:-5}" "PGOPTIONS=$SESSION_OPTIONS")
 	shift
 	if [ -n "$DSN" ]; then
@@ -179,7 +179,9 @@ session() {
 	fi
 	# With --dsn, RUN_USER is empty or the user of the server of this machine; see use_local_server
 	[ -z "$RUN_USER" ] || psql=(run "${psql[@]}")
-	"${psql[@]}" -X -w -q -A -t -v ON_ERROR_STOP=1 -c "$SESSION_START" "$@"
+	# unless the operator has chosen a role
+	[[ "$DSN ${PGOPTIONS:-}" =~ role(=|%3[Dd]) ]] || start+='; SET role = none'
+	"${psql[@]}" -X -w -q -A -t -v ON_ERROR_STOP=1 -c "$start" "$@"
 }
 
 # printable: turns rows that end with a zero byte into lines. Names can contain any character, but must not add lines or control a

@@ -93,13 +93,19 @@ public final class HostileRole {
     try (Session session = cluster.connect()) {
       if (session.rows("SELECT FROM pg_roles WHERE rolname = ?", NAME).isEmpty()) {
         session.run("CREATE ROLE " + NAME + " LOGIN CREATEDB");
-        session.run("ALTER DATABASE postgres OWNER TO " + NAME);
-        role.plant("postgres");
-        role.changeSettings("postgres");
+        role.takeOver("postgres");
       }
     }
-    cluster.awaitReplay();
     return role;
+  }
+
+  /** Becomes the owner of a database, creates the hostile objects, and changes the defaults. */
+  public void takeOver(String database) throws SQLException, InterruptedException {
+    try (Session session = cluster.primary().connectTo(database)) {
+      session.run("ALTER DATABASE " + database + " OWNER TO " + NAME);
+    }
+    plant(database);
+    changeSettings(database);
   }
 
   /** Runs statements with the privileges of this role. */

@@ -10,8 +10,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
+import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
+import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.UnusualDefaults;
@@ -74,6 +76,28 @@ final class FormationTest extends ClusterTest {
       assertEquals("pgraft.allow_insecure pgraft.failover pgraft.initial_cluster pgraft.listen_address pgraft.name"
           + " shared_preload_libraries", settings(node));
     }
+  }
+
+  /** The search for user data begins in {@code template1}, as a superuser. {@link HostileRoleTest} has the other connections. */
+  @Test
+  void when_a_hostile_role_owns_the_databases_of_a_new_member_then_nobody_runs_its_code() throws Exception {
+    FailoverCluster cluster = separateServers();
+    TestNode owned = cluster.nodes().get(0);
+    owned.unset("shared_preload_libraries");
+    owned.startServer();
+    HostileRole mallory = HostileRole.in(cluster);
+    mallory.takeOver("template1");
+    owned.rows("SET role = none; CREATE UNLOGGED TABLE cache ()");
+    List<String> calls = mallory.calls();
+
+    assertTrue(ClusterTool.through(owned).warnOfUnloggedTables().contains("public.cache"));
+    owned.stop("fast");
+    owned.set("shared_preload_libraries", "pgraft");
+    cluster.startAll();
+
+    Await.until("the server has looked", () -> owned.logged("this server has user data") > 0);
+    assertEquals(owned, cluster.primary());
+    mallory.assertNoCallsSince(calls);
   }
 
   @Test

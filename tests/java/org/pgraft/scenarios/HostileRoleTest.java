@@ -49,6 +49,7 @@ final class HostileRoleTest extends ClusterTest {
   void plant(FailoverCluster shared) throws Exception {
     cluster = shared;
     mallory = HostileRole.in(cluster);
+    cluster.awaitReplay();
     calls = mallory.calls();
   }
 
@@ -77,15 +78,16 @@ final class HostileRoleTest extends ClusterTest {
     assertEquals("true", tool.json(".changed", "pause"));
     assertEquals("true", tool.json(".changed", "resume"));
     // Options in the connection string replace those of the tool.
-    new ClusterTool("--dsn", tool.options().get(1) + " options='-c role=none'").text("list");
+    new ClusterTool("--dsn", tool.options().get(1) + " options='-c work_mem=8MB'").text("list");
 
     Path created = directory.resolve("x");
     String command = "x\n\\echo `touch " + created + "`";
     List<String> names = List.of(command, "host=missing dbname=x", "-\u001b[2J'\"\\\nreplaced|/\n");
+    boolean icu = cluster.primary().truth("SELECT count(*) > 0 FROM pg_catalog.pg_collation WHERE collprovider = 'i'");
     for (String name : names) {
       // With this version, the doctor reports the name.
-      mallory.run("template1", "CREATE DATABASE " + quoted(name)
-          + " TEMPLATE template0 ENCODING UTF8 LOCALE_PROVIDER icu ICU_LOCALE 'en' COLLATION_VERSION '1'");
+      mallory.run("template1", "CREATE DATABASE " + quoted(name) + " TEMPLATE template0 ENCODING UTF8"
+          + (icu ? " LOCALE_PROVIDER icu ICU_LOCALE 'en' COLLATION_VERSION '1'" : ""));
     }
     try (Session session = cluster.primary().connectTo("host%3Dmissing+dbname%3Dx")) {
       session.run("CREATE FUNCTION lost() RETURNS int LANGUAGE sql RETURN 1");
@@ -95,7 +97,8 @@ final class HostileRoleTest extends ClusterTest {
     String findings = Await.value("the doctor has time for all checks", () -> tool.run("doctor").text(),
         text -> !text.contains("took longer"));
     assertFalse(Files.exists(created), "a name was run as a command");
-    assertTrue(findings.contains("use the library lost_library") && findings.contains("may sort text differently"), findings);
+    assertTrue(findings.contains("use the library lost_library"), findings);
+    assertEquals(icu, findings.contains("may sort text differently"), findings);
     for (String forged : List.of("\u001b", "rm -r", "not checked")) {
       assertFalse(findings.contains(forged), findings);
     }
