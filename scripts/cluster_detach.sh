@@ -40,7 +40,7 @@ find_copy() {
 
 # separate_settings: prints the settings. The copy has the credentials of the member, so it must not connect to other servers.
 separate_settings() {
-	local libraries
+	local libraries slots
 	libraries=$(setting shared_preload_libraries | tr , '\n' | sed -E '/(^|[ "/])pgraft(\.so)?[ "]*$/d' | paste -s -d ,)
 	cat <<-END
 
@@ -57,7 +57,9 @@ separate_settings() {
 	END
 	# pgraft has raised these only in memory, but a recovery needs them.
 	run env LC_ALL=C "$BINDIR/pg_controldata" "$DATA" | sed -nE 's/_prepared_xacts/_prepared_transactions/
-		s/_per_xact/_per_transaction/; s/^(wal_level|max_[a-z_]+) setting: */\1 = /p'
+		s/_per_xact/_per_transaction/; s/^(wal_level|max_[a-z_]+) setting: */\1 = /p' || return
+	slots=$(run find "$DATA/pg_replslot" -mindepth 1 -maxdepth 1 ! -name 'pgraft_*' | wc -l)
+	[ "$slots" -le "$(setting max_replication_slots)" ] || echo "max_replication_slots = $slots"
 }
 
 command_detach() {

@@ -193,6 +193,24 @@ final class StartWithoutPgraftTest extends ClusterTest {
     assertEquals(1, cluster.primary().number("SELECT sum(number) FROM item"));
   }
 
+  /** A member always has room for 20 slots. */
+  @Test
+  void when_a_snapshot_has_more_slots_than_its_files_allow_then_it_starts(FailoverCluster cluster) throws Exception {
+    TestNode node = cluster.primary();
+    String copy = node.host().directory() + "/slots";
+    node.rows("SELECT pg_create_physical_replication_slot('user_' || i) FROM generate_series(1, 12) i");
+    cluster.pause(node);
+    node.host().run("cp", "-a", node.data(), copy).orFail("cp");
+    cluster.resume(node);
+    node.rows("SELECT pg_drop_replication_slot('user_' || i) FROM generate_series(1, 12) i");
+
+    detach(node, copy).orFail("detach");
+    node.host().run("sh", "-ec", """
+        "$1/pg_ctl" -D "$2" -o "-k $2" -l "$2/log" -s -w start || { cat "$2/log"; exit 1; }
+        "$1/pg_ctl" -D "$2" -s -m immediate stop
+        """, "sh", node.host().binaries(), copy).orFail("starting the copy");
+  }
+
   @Test
   void when_a_stopped_member_is_detached_by_mistake_then_nothing_changes(FailoverCluster cluster) throws Exception {
     TestNode member = cluster.standbys().get(0);
