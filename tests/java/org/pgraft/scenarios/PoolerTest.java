@@ -369,6 +369,7 @@ final class PoolerTest extends ClusterTest {
       open.connection().commit();
       pooler.await("the client with the old password has an answer", fails::isDone);
       assertThrows(ExecutionException.class, fails::get);
+      assertNotEquals(0, pooler.logged("fail, so waiting clients get an error"), "the wait has not timed out by itself");
       continues.get();
       other.run("SELECT 1");
     }

@@ -395,7 +395,7 @@ enum DatabaseFault {
     cluster.awaitRecordedQuorum();
     TestNode primary = cluster.primary();
     List<TestNode> others = cluster.cluster().others(primary, restored);
-    List<TestNode> behind = others.subList(0, cluster.nodes().size() / 2);
+    List<TestNode> behind = others.subList(0, Math.min(others.size(), cluster.nodes().size() / 2));
     behind.forEach(standby -> cut(standby, List.of(primary.host()), NodeHost::serverPort));
     Thread.sleep(random.nextInt(100, 500));
     OldFiles.awaitRecorded(restored, primary);

@@ -104,6 +104,8 @@ enum LastingFault {
   static void prepare(List<TestNode> nodes, boolean relays) throws IOException, InterruptedException {
     Prometheus.enableMetrics(nodes);
     for (TestNode node : nodes) {
+      // the usual limit of a service, which a flood exceeds
+      node.setLauncher(List.of("prlimit", "--nofile=1024"));
       if (relays && SlowLink.obstacle(node.host()).isEmpty()) {
         SlowLink.install(node);
       }
