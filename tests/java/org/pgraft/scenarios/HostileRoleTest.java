@@ -83,7 +83,7 @@ final class HostileRoleTest extends ClusterTest {
     Path created = directory.resolve("x");
     String command = "x\n\\echo `touch " + created + "`";
     List<String> names = List.of(command, "host=missing dbname=x", "-\u001b[2J'\"\\\nreplaced|/\n");
-    boolean icu = cluster.primary().truth("SELECT count(*) > 0 FROM pg_catalog.pg_collation WHERE collprovider = 'i'");
+    boolean icu = cluster.primary().truth("SELECT count(*) > 0 FROM pg_catalog.pg_collation WHERE collname = 'en-x-icu'");
     for (String name : names) {
       // With this version, the doctor reports the name.
       mallory.run("template1", "CREATE DATABASE " + quoted(name) + " TEMPLATE template0 ENCODING UTF8"
