@@ -25,6 +25,7 @@
 #include "failover/limits.h"
 #include "failover/restart.h"
 #include "failover/timeline.h"
+#include "failover/two_phase.h"
 #include "shmem/shared.h"
 
 #define CHECK_MS			100
@@ -135,6 +136,7 @@ static RmgrData resource_manager = {
 	.rm_redo = redo,
 	.rm_desc = describe,
 	.rm_identify = identify,
+	.rm_startup = pgraft_two_phase_remove_future,
 	.rm_cleanup = end_of_recovery
 };
 

@@ -28,7 +28,8 @@ final class RejoinTest extends ClusterTest {
   /** Long enough for a commit that no standby receives, before the standbys no longer count. pg_rewind needs full pages in the WAL. */
   @RegisterExtension
   static final SharedFailoverCluster SHARED = new SharedFailoverCluster(
-      UnusualDefaults.with(Map.of("pgraft.standby_timeout", "5s", "full_page_writes", "off")));
+      UnusualDefaults.with(Map.of(
+          "pgraft.standby_timeout", "5s", "full_page_writes", "off", "max_prepared_transactions", "2")));
 
   private static void createItems(FailoverCluster cluster) throws Exception {
     try (Session session = cluster.connect()) {
@@ -186,9 +187,27 @@ final class RejoinTest extends ClusterTest {
     assertEquals(copies + 1, old.logged(COPIED), "copies of the primary");
   }
 
+  /** The rewind copies the file of the transaction, but recovery begins before the transaction did. */
+  @Test
+  void when_a_rewound_server_takes_over_then_it_has_the_prepared_transactions(FailoverCluster cluster) throws Exception {
+    assumeTrue(cluster.primary().text("SHOW debug_assertions").equals("off"), "an assertion of PostgreSQL itself fails");
+    createItems(cluster);
+    TestNode old = killWithOwnCommit(cluster);
+    try (Session session = cluster.connect()) {
+      session.run("BEGIN; INSERT INTO item VALUES (0); PREPARE TRANSACTION 'order'");
+      session.run("CHECKPOINT");
+    }
+    cluster.start(old);
+    cluster.awaitRecordedQuorum();
+    cluster.makePrimary(old);
+
+    cluster.primary().rows("COMMIT PREPARED 'order'");
+    assertEquals(1, cluster.primary().number("SELECT count(*) FROM item WHERE number = 0"));
+  }
+
   /** PostgreSQL completes the first checkpoint of a new primary only after minutes. */
   @Test
-  @Tag("long") // .ci/run names this test, to run it only with PostgreSQL 15
+  @Tag("processes") // pg_rewind needs this checkpoint only in PostgreSQL 15, and the containers have 17
   void when_a_new_primary_fails_before_its_first_checkpoint_then_it_is_rewound(FailoverCluster cluster) throws Exception {
     createItems(cluster);
     cluster.primary().rows("CREATE TABLE large AS SELECT generate_series(1, 300000) number");

@@ -53,6 +53,9 @@ final class DatabaseClient implements Runnable {
   /** Whether COMMIT PREPARED may already have succeeded. */
   private boolean maybeCommitted;
 
+  /** With assertions, PostgreSQL 18 itself cannot recover some prepared transactions; see two_phase.c. */
+  private boolean mayPrepare;
+
   DatabaseClient(int number, Connector connector, Type type, Random random, TransactionHistory history) {
     this.number = number;
     this.connector = connector;
@@ -69,6 +72,7 @@ final class DatabaseClient implements Runnable {
   public void run() {
     while (!finished()) {
       try (Session session = connector.open()) {
+        mayPrepare = type != Type.STICKY && session.text("SHOW debug_assertions").equals("off");
         session.run("SET synchronous_commit = " + (random.nextBoolean() ? "on" : random.nextBoolean() ? "off" : "local"));
         session.run("SET statement_timeout = " + (random.nextInt(4) == 0 ? random.nextInt(5, 200) : 0));
         while (!finished()) {
@@ -118,7 +122,7 @@ final class DatabaseClient implements Runnable {
       }
       case 4, 5 -> write(session, Kind.TRANSFER);
       case 6 -> write(session, Kind.INSERT);
-      case 7 -> write(session, type == Type.STICKY || random.nextBoolean() ? Kind.BLOCK : Kind.PREPARED);
+      case 7 -> write(session, mayPrepare && random.nextBoolean() ? Kind.PREPARED : Kind.BLOCK);
       default -> write(session, Kind.APPEND);
     }
   }
