@@ -23,6 +23,9 @@ PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 
 TARGET := target/pg$(or $(PG_MAJOR),none)
 SOURCES := pom.xml $(shell find native java -type f 2>/dev/null)
+# Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
+LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+export MAVEN_OPTS ?= $(LIGHT_JVM)
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never \
 	-Dpgraft.build.directory=$(CURDIR)/$(TARGET) \
 	$(if $(SANITIZE),-Dpgraft.sanitize=-fsanitize=$(SANITIZE)) \
@@ -35,7 +38,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress it guard long chaos assertions mutations bench \
-	panels check site demo demo-picture deb sbom dist matrix lint clean help FORCE require-server require-jdk
+	panels check check-all site demo demo-picture deb sbom dist matrix lint clean help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -121,9 +124,11 @@ regress: all ## run the SQL tests on a temporary server
 installcheck: ## run the SQL tests on a running server that preloads pgraft
 	$(PGXS_MAKE) installcheck
 
-# FORKS=2 runs two test classes in parallel. With TEST=MachinePagesTest, PAGE=upgrade selects guides.
+# FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example 'core'.
+# With TEST=MachinePagesTest, PAGE=upgrade selects guides.
 it: all ## run the tests with several servers (TEST=Name, FORKS=2)
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=cluster -DforkCount=$(or $(FORKS),1) \
+	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
+		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
 		$(if $(TEST),-Dtest.excludedGroups= -Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true,-Dtest.excludedGroups=long) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true) $(if $(PAGE),-Dpgraft.docs.page=$(PAGE))
 
@@ -166,15 +171,11 @@ panels: all ## create the dashboard pictures for docs/reference/metrics.md
 	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} scripts/cluster_tests $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
 
-# Each step is another call of make, which finds the server and the JDK that were just installed.
-check: ## install what is missing; run unit, regress, it, guard and the tests of FauxDB
-	@scripts/packages --tests
-	@$(MAKE) --no-print-directory all
-	@$(MAKE) --no-print-directory unit FORKS=$(or $(FORKS),2)
-	@$(MAKE) --no-print-directory regress
-	@$(MAKE) --no-print-directory it FORKS=$(or $(FORKS),2)
-	@$(MAKE) --no-print-directory guard
-	@$(MAKE) --no-print-directory -C fauxdb check
+check: ## install what is missing; run unit, regress and the core scenarios, in under 10 minutes
+	@scripts/check
+
+check-all: ## the same, and all that a change must pass: it, guard and the tests of FauxDB
+	@scripts/check --all
 
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" scripts/matrix

@@ -67,6 +67,8 @@
     <test.excludedGroups>cluster,guard,chaos,mutations,bench,panels</test.excludedGroups>
     <!-- With one, Java before 25 starts a thread for each asynchronous call. Many calls of the tests wait. -->
     <test.parallelism>1</test.parallelism>
+    <!-- further options for the JVM of the tests -->
+    <test.options/>
   </properties>
 
   <dependencies>
@@ -256,7 +258,7 @@
             </configurationParameters>
           </properties>
           <!-- the flags the worker gives its JVM for lmdbjava, and the number of threads for asynchronous calls -->
-          <argLine>--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism}</argLine>
+          <argLine>--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism} ${test.options}</argLine>
           <!-- the engine's own SLF4J provider writes to a PostgreSQL log that is not there in a test -->
           <systemPropertyVariables>
             <slf4j.provider>org.slf4j.simple.SimpleServiceProvider</slf4j.provider>

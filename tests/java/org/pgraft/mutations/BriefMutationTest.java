@@ -36,6 +36,7 @@ final class BriefMutationTest {
   }
 
   @ParameterizedTest
+  @Tag("processes")
   @EnumSource(names = {"SKIP_VOTE_FSYNC", "RETRY_WITH_NEW_ID"})
   void when_a_bug_is_inserted_then_the_fault_tests_detect_it(Mutation mutation) throws Exception {
     MutationRun.assertDetected(mutation, 1);

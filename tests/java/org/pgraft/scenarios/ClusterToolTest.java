@@ -22,6 +22,7 @@ import org.pgraft.harness.Ports;
 
 /** Uses {@code scripts/pgraft_cluster} like a user at a shell, with local servers. */
 @Tag("cluster")
+@Tag("processes")
 final class ClusterToolTest {
   private static final String BINDIR = System.getProperty("pgraft.test.bindir", "");
 

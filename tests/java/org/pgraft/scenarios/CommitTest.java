@@ -23,6 +23,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.harness.WaitingCommit;
 
 /** A commit becomes visible, and is acknowledged, only when enough standbys have it and this server is still the primary. */
+@Tag("core")
 final class CommitTest extends ClusterTest {
   private static final String COMMITTED = "committed";
   private static final String CANCELED = "57014";

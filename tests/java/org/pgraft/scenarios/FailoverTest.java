@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /** A standby takes over when the primary fails, and only then. */
+@Tag("core")
 final class FailoverTest extends ClusterTest {
   private static final int FENCE_WAIT_SECONDS = 10;
 

@@ -15,6 +15,7 @@ import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 
 /** The disks of servers are full for a while. When there is space again, the cluster recovers by itself. */
+@Tag("processes")
 final class FullDiskTest extends ClusterTest {
   @RegisterExtension
   static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
@@ -70,7 +71,6 @@ final class FullDiskTest extends ClusterTest {
 
   /** Sessions can still read, but not add data. */
   @Test
-  @Tag("long")
   void when_only_the_disk_of_the_data_is_full_then_a_standby_takes_over(FailoverCluster cluster) throws Exception {
     TestNode full = cluster.standbys().get(0);
     moveToSmallDisk(cluster, full);
@@ -123,7 +123,6 @@ final class FullDiskTest extends ClusterTest {
   }
 
   @Test
-  @Tag("long")
   void when_the_disks_of_all_servers_were_full_then_there_is_a_primary_again(FailoverCluster cluster) throws Exception {
     for (TestNode node : cluster.nodes()) {
       moveToSmallDisk(cluster, node);

@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
@@ -19,6 +20,7 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /** Sessions wait for the primary lease, unless the other members do not respond and can replace the primary. */
+@Tag("core")
 final class IsolatedPrimaryTest extends ClusterTest {
   /** How sessions of a fenced primary end: a commit without an answer, an idle session, and a statement that waits. */
   private static final Set<String> FENCED = Set.of("08006", "57P01", "57P03");

@@ -22,6 +22,7 @@ import org.pgraft.harness.TestNode;
  * An isolated or frozen leader loses its lease before another node becomes leader. After that, it acknowledges no write and
  * answers no linearizable read.
  */
+@Tag("core")
 final class LeaseTest extends ClusterTest {
   private static final Set<String> REFUSED = Set.of("PGR01", "08007");
 

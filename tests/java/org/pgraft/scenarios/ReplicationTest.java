@@ -15,6 +15,7 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /** Writes on any node are visible on every node, with the same revisions. */
+@Tag("core")
 final class ReplicationTest extends ClusterTest {
   private static TestCluster shared;
 

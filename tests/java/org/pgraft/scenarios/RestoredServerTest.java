@@ -89,6 +89,7 @@ final class RestoredServerTest extends ClusterTest {
   }
 
   @Test
+  @Tag("core")
   void when_the_last_server_with_all_commits_is_restored_from_a_backup_then_an_operator_decides() throws Exception {
     start(true);
     OldFiles backup = OldFiles.baseBackup(primary);

@@ -20,6 +20,7 @@ import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /** An operator makes another server the primary. */
+@Tag("core")
 final class SwitchoverTest extends ClusterTest {
   /** The server is handing over; it ends the session; it admits no clients; the connection has ended. */
   private static final Set<String> RETRYABLE = Set.of("40001", "57P01", "57P03", "08006");
@@ -139,7 +140,6 @@ final class SwitchoverTest extends ClusterTest {
 
   /** So each client knows the outcome, and can repeat what has failed. */
   @Test
-  @Tag("long") // .ci/run names this test, to run it only with PostgreSQL 15
   void when_many_clients_commit_during_switchovers_then_errors_mean_that_nothing_was_committed() throws Exception {
     FailoverCluster cluster = FailoverCluster.started(Map.of());
     closeAfterTest(cluster.cluster());
