@@ -56,7 +56,8 @@ typedef struct Limit
 static const Limit limits[] = {
 	{"max_connections", &MaxConnections, offsetof(ControlFileData, MaxConnections), 0,
 	"too many KnownAssignedXids"},
-	{"max_worker_processes", &max_worker_processes, offsetof(ControlFileData, max_worker_processes), 0, NULL},
+	{"max_worker_processes", &max_worker_processes, offsetof(ControlFileData, max_worker_processes),
+	PGRAFT_WORKERS_MIN, NULL},
 	{"max_wal_senders", &max_wal_senders, offsetof(ControlFileData, max_wal_senders), PGRAFT_CONNECTIONS_MIN, NULL},
 	{"max_prepared_transactions", &max_prepared_xacts, offsetof(ControlFileData, max_prepared_xacts), 0,
 	"maximum number of prepared transactions reached"},

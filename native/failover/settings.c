@@ -84,6 +84,8 @@ pgraft_settings_force(void)
 		force("max_wal_senders", CppAsString2(PGRAFT_CONNECTIONS_MIN), "members and their copies need connections");
 	if (max_replication_slots < PGRAFT_CONNECTIONS_MIN)
 		force("max_replication_slots", CppAsString2(PGRAFT_CONNECTIONS_MIN), "each member needs a slot");
+	if (max_worker_processes < PGRAFT_WORKERS_MIN)
+		force("max_worker_processes", CppAsString2(PGRAFT_WORKERS_MIN), "the engine runs in a background worker");
 
 	/* All WAL comes from the primary that was elected, and recovery never ends by itself. */
 	remove_recovery_target();

@@ -7,6 +7,9 @@
 /* Enough for the members, copies of the primary, and some connections of users. */
 #define PGRAFT_CONNECTIONS_MIN	20
 
+/* Enough for the four workers of pgraft, and the launcher of logical replication. */
+#define PGRAFT_WORKERS_MIN		5
+
 #if PG_VERSION_NUM >= 170000
 extern bool pgraft_settings_accept_missing_slots(void);
 #endif

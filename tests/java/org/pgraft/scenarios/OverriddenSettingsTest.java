@@ -19,8 +19,10 @@ final class OverriddenSettingsTest extends ClusterTest {
   private static final Map<String, String> HIGH = Map.of("max_connections", "100", "max_locks_per_transaction", "200",
       "max_prepared_transactions", "10", "max_wal_senders", "30", "max_worker_processes", "12");
   private static final Map<String, String> LOW = Map.of("max_connections", "60", "max_locks_per_transaction", "70",
-      "max_prepared_transactions", "0", "max_wal_senders", "22", "max_worker_processes", "6");
-  private static final String LOW_VALUES = "60 70 0 22 6";
+      "max_prepared_transactions", "0", "max_wal_senders", "22", "max_worker_processes", "0");
+
+  /** The workers of pgraft always have room. */
+  private static final String LOW_VALUES = "60 70 0 22 5";
 
   private FailoverCluster started(Map<String, String> settings) throws Exception {
     FailoverCluster cluster = FailoverCluster.started(settings);
