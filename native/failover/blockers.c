@@ -7,6 +7,10 @@
  * reads a message from it, or if its process is stopped.  Such sessions are terminated.
  * Some functions also ignore SIGTERM.  In that case, the server restarts.
  *
+ * New transactions can block each record again, and a role chooses how many records there
+ * are.  So if sessions still block replay after some seconds, the server ends all sessions,
+ * and is fenced until replay is no longer awaited.
+ *
  * A session needs no transaction to block replay: DROP DATABASE waits for all processes.
  *
  * Threads: the worker's main thread.  Locks: ProcArrayLock.
@@ -34,6 +38,9 @@
 /* After this many calls, about 10 seconds, the server restarts. */
 #define RESTART_CALLS		50
 
+/* After replay was awaited for this time, all sessions end if one of them blocks it. */
+#define EVICT_AFTER_NS		(5 * PGRAFT_NS_PER_S)
+
 /* What the last call has found in an entry of the array of processes. */
 typedef struct Suspect
 {
@@ -43,6 +50,9 @@ typedef struct Suspect
 } Suspect;
 
 static Suspect *suspects = NULL;
+
+/* BOOTTIME from which all sessions may be ended; 0 while replay is not awaited. */
+static int64 evict_ns = 0;
 
 static void
 cancel_transactions(void)
@@ -56,13 +66,40 @@ cancel_transactions(void)
 #endif
 }
 
-/* If replay waits for a disk, ending sessions does not help. */
-static bool
-replay_waits_for_disk(void)
+/* The class of the event for which the startup process waits, or 0. */
+static uint32
+replay_waits_for(void)
 {
 	PGPROC	   *startup = AuxiliaryPidGetProc(pgraft_sessions_find(B_STARTUP));
 
-	return startup != NULL && PGRAFT_WAIT_CLASS(startup) == PG_WAIT_IO;
+	return startup != NULL ? PGRAFT_WAIT_CLASS(startup) : 0;
+}
+
+/* The other classes are those of locks, buffer pins and conflicts. */
+static bool
+replay_waits_for_session(void)
+{
+	switch (replay_waits_for())
+	{
+		case 0:
+		case PG_WAIT_ACTIVITY:
+		case PG_WAIT_EXTENSION:
+		case PG_WAIT_IO:
+		case PG_WAIT_LWLOCK:
+		case PG_WAIT_TIMEOUT:
+			return false;
+		default:
+			return true;
+	}
+}
+
+/* These calls fail if the process has ended. */
+static void
+end_process(int pid)
+{
+	(void) kill(pid, SIGTERM);
+	pgraft_stalled_signal(pid, PGRAFT_STALLED_REPLAY);
+	(void) kill(pid, SIGCONT);
 }
 
 static void
@@ -73,10 +110,7 @@ terminate(const Suspect *suspect)
 				(errmsg("terminating process %d, because it can block replay", suspect->pid),
 				 errdetail("A change of the primary waits for replay. The process has ignored a cancel, "
 						   "for example because its client does not read.")));
-	/* The signals fail if the process has ended. */
-	(void) kill(suspect->pid, SIGTERM);
-	pgraft_stalled_signal(suspect->pid, PGRAFT_STALLED_REPLAY);
-	(void) kill(suspect->pid, SIGCONT);
+	end_process(suspect->pid);
 	if (suspect->calls >= RESTART_CALLS && !PGRAFT_PREVENTS_START(pgraft_failover()->problem))
 	{
 		ereport(LOG,
@@ -91,7 +125,8 @@ void
 pgraft_blockers_end(void)
 {
 	cancel_transactions();
-	if (replay_waits_for_disk())
+	/* Ending sessions does not help then. */
+	if (replay_waits_for() == PG_WAIT_IO)
 		return;
 	if (suspects == NULL)
 		suspects = MemoryContextAllocZero(TopMemoryContext, MaxBackends * sizeof(Suspect));
@@ -113,7 +148,7 @@ pgraft_blockers_end(void)
 	}
 }
 
-/* Called when replay has made progress, or is no longer awaited. */
+/* Called when replay has made progress. */
 void
 pgraft_blockers_forget(void)
 {
@@ -130,4 +165,40 @@ pgraft_blockers_remaining(void)
 		if (suspects[i].calls > CALLS_MAX)
 			return suspects[i].pid;
 	return 0;
+}
+
+/* Called in each round while replay is awaited, runs, and is not complete. */
+void
+pgraft_blockers_evict(void)
+{
+	PgraftFailover *failover = pgraft_failover();
+
+	if (evict_ns == 0)
+		evict_ns = pgraft_boottime() + EVICT_AFTER_NS;
+	if (pgraft_boottime() < evict_ns || !replay_waits_for_session())
+		return;
+	if (failover->evicting == 0)
+		ereport(LOG,
+				(errmsg("terminating all sessions, because they still block replay"),
+				 errdetail("A change of the primary waits for replay. New sessions are refused until then.")));
+	failover->evicting = 1;
+	pg_memory_barrier();
+	/* The first entries are those of clients. */
+	for (int i = 0; i < MaxConnections; i++)
+	{
+		int			pid = *(volatile int *) &ProcGlobal->allProcs[i].pid;
+
+		/* Before PostgreSQL 17, an unused entry keeps its last process id. */
+		if (BackendPidGetProc(pid) == &ProcGlobal->allProcs[i])
+			end_process(pid);
+	}
+}
+
+/* Called when replay is no longer awaited. */
+void
+pgraft_blockers_admit(void)
+{
+	pgraft_blockers_forget();
+	evict_ns = 0;
+	pgraft_failover()->evicting = 0;
 }

@@ -1,9 +1,11 @@
-/* Ends the sessions that block replay during an election; see blockers.c. */
+/* Ends the sessions that block replay during a change of the primary; see blockers.c. */
 #ifndef PGRAFT_BLOCKERS_H
 #define PGRAFT_BLOCKERS_H
 
 extern void pgraft_blockers_end(void);
 extern void pgraft_blockers_forget(void);
+extern void pgraft_blockers_evict(void);
+extern void pgraft_blockers_admit(void);
 extern int	pgraft_blockers_remaining(void);
 
 #endif							/* PGRAFT_BLOCKERS_H */

@@ -55,7 +55,7 @@ pgraft_fence_is_open(void)
 	if (!PostmasterIsAlive())
 		return false;
 	if (RecoveryInProgress())
-		return PGRAFT_READ(failover->readable) != 0;
+		return PGRAFT_READ(failover->readable) != 0 && PGRAFT_READ(failover->evicting) == 0;
 	epoch = PGRAFT_READ(failover->lease_epoch);
 	return epoch != 0 && epoch == (int64) GetWALInsertionTimeLine() &&
 		epoch == PGRAFT_READ(failover->admitted_epoch) &&
@@ -116,6 +116,8 @@ reason(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
 
+	if (RecoveryInProgress() && PGRAFT_READ(failover->evicting) != 0)
+		return "A change of the primary waits for the replay of this standby, and sessions have blocked it.";
 	if (RecoveryInProgress())
 		return "This standby has not yet been compared with the primary, or does not have its data.";
 	if (PGRAFT_READ(failover->closing) != 0)

@@ -95,6 +95,8 @@ pgraft_replay_complete(void)
 		ereport(LOG, (errmsg("resuming replay, because a primary is being elected")));
 		SetRecoveryPause(false);
 	}
+	if (HotStandbyActive() && !pgraft_replay_is_paused() && !is_complete(replayed))
+		pgraft_blockers_evict();
 	if (replayed != last)
 	{
 		last = replayed;
@@ -136,7 +138,7 @@ pgraft_replay_name_delay(bool completing, bool promoting)
 	{
 		due = 0;
 		failover->delayed_by[0] = '\0';
-		pgraft_blockers_forget();
+		pgraft_blockers_admit();
 		return;
 	}
 	if (due == 0)

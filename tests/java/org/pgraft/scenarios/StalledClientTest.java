@@ -5,10 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -112,6 +118,51 @@ final class StalledClientTest extends ClusterTest {
       int ended = log.lastIndexOf("terminating process " + first.pid() + ", because it can block replay");
       assertTrue(ended >= 0 && ended < log.lastIndexOf("replication terminated by primary server"), "before the primary stops");
       Await.until("the other standby follows", () -> standbys.get(1).logged("terminating process " + second.pid()) == 1);
+    }
+  }
+
+  /** Each lock in the WAL is another opportunity to block replay. */
+  @Test
+  void when_new_clients_block_replay_again_and_again_then_a_standby_takes_over(FailoverCluster cluster)
+      throws Exception {
+    TestNode failed = prepare(cluster);
+    TestNode attacked = cluster.standbys().get(0);
+    AtomicBoolean stopped = new AtomicBoolean();
+    FutureTask<Void> attack = new FutureTask<>(() -> stallUntil(stopped, attacked), null);
+    new Thread(attack, "attack").start();
+    try {
+      Await.until("a client stalls", () -> attacked.truth(
+          "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'ClientWrite'"));
+      failed.rows("DO $$ BEGIN FOR i IN 1..1000 LOOP LOCK item; COMMIT; END LOOP; END $$");
+      assertFailover(cluster, failed);
+      assertEquals(1, attacked.logged("terminating all sessions, because they still block replay"));
+      Await.until(attacked + " admits clients again", () -> {
+        attacked.connect("app").close();
+        return true;
+      });
+    } finally {
+      stopped.set(true);
+      attack.get();
+    }
+  }
+
+  /** Opens a session five times per second. Each sends many queries, and reads no result. */
+  private static void stallUntil(AtomicBoolean stopped, TestNode node) {
+    Deque<StalledClient> clients = new ArrayDeque<>();
+    while (!stopped.get() || !clients.isEmpty()) {
+      try {
+        if (stopped.get() || clients.size() > 60) {
+          clients.removeFirst().close();
+          continue;
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+        clients.add(StalledClient.connect(node, "app"));
+        for (int i = 0; i < 50; i++) {
+          clients.getLast().send("SELECT repeat('x', 10000) FROM item");
+        }
+      } catch (IOException refused) {
+        // the standby has ended the session, or admits none
+      }
     }
   }
 
