@@ -29,7 +29,6 @@
 
 #include "failover/limits.h"
 #include "failover/recovery.h"
-#include "failover/restart.h"
 #include "shmem/shared.h"
 
 /* The pause before the next attempt doubles with each failure. */
@@ -47,6 +46,7 @@
 #define FAILURES_MAX		100
 
 static emit_log_hook_type previous_log_hook = NULL;
+static void (*request_restart) (void);
 static int	failures = 0;
 static bool crashed_before = false;
 
@@ -109,7 +109,7 @@ see_message(ErrorData *message)
 		pgraft_limits_see_failure(message);
 		wait_for_next_attempt(message->message, message->detail, message->hint);
 		/* After a crash, the postmaster of PostgreSQL 18 would neither react to the exit nor stop. */
-		pgraft_restart_demote();
+		request_restart();
 		/* The cleanup of this process could need locks that it holds.  All others end, too. */
 		_exit(1);
 	}
@@ -189,12 +189,13 @@ pgraft_recovery_prepare_start(bool crashed)
 		(void) setenv(CRASHED_VARIABLE, "1", 1);
 }
 
-/* Called while the library is preloaded. */
+/* Called while the library is preloaded.  "restart" asks the postmaster for the next attempt. */
 void
-pgraft_recovery_install(void)
+pgraft_recovery_install(void (*restart) (void))
 {
 	const char *failed = getenv(FAILURES_VARIABLE);
 
+	request_restart = restart;
 	failures = failed == NULL ? 0 : atoi(failed);
 	crashed_before = getenv(CRASHED_VARIABLE) != NULL;
 	(void) unsetenv(FAILURES_VARIABLE);

@@ -2,7 +2,7 @@
 #ifndef PGRAFT_RECOVERY_H
 #define PGRAFT_RECOVERY_H
 
-extern void pgraft_recovery_install(void);
+extern void pgraft_recovery_install(void (*restart) (void));
 extern void pgraft_recovery_watch(void);
 extern bool pgraft_recovery_has_failed(void);
 extern TimeLineID pgraft_recovery_timeline(void);

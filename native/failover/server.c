@@ -93,7 +93,7 @@ pgraft_server_install(void)
 	shmem_startup_hook = start_as_standby;
 	pgraft_restart_install();
 	pgraft_guard_install();
-	pgraft_recovery_install();
+	pgraft_recovery_install(pgraft_restart_demote);
 	pgraft_settings_force();
 	pgraft_limits_raise();
 	pgraft_receiver_install();
