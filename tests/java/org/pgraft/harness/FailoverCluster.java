@@ -82,7 +82,7 @@ public class FailoverCluster {
         node.init(List.of());
         return;
       }
-      // the nodes are created in parallel; the first one becomes the template, unless the image of containers has one
+      // the nodes are created in parallel; the first one becomes the template, unless there is one already
       synchronized (templates) {
         node.init(templates.isEmpty() ? List.of(TestNode.INITIALIZED) : List.of(templates.get(0), TestNode.INITIALIZED));
         templates.add(node.data());

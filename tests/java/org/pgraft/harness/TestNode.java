@@ -20,8 +20,8 @@ import java.util.stream.Stream;
  * be used by several threads one after the other.
  */
 public final class TestNode {
-  /** An initialized data directory in the image of containers. Copying it takes a tenth of the time of initdb. */
-  static final String INITIALIZED = "/var/lib/postgresql/initialized";
+  /** An initialized data directory, by default in the image of containers. Copying it takes a tenth of the time of initdb. */
+  static final String INITIALIZED = System.getProperty("pgraft.test.initialized", "/var/lib/postgresql/initialized");
 
   private final int number;
   private final NodeHost host;
