@@ -113,9 +113,9 @@ uninstall: ## undo install
 
 ##@ Test
 
-# FORKS=2 runs two test classes in parallel.
+# FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
 unit: | require-jdk ## run the unit tests (TEST=Name, FORKS=2)
-	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) \
+	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) $(if $(TAGS),-Dtest.groups='$(TAGS)') \
 		$(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true)
 
 regress: all ## run the SQL tests on a temporary server
@@ -171,10 +171,10 @@ panels: all ## create the dashboard pictures for docs/reference/metrics.md
 	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} scripts/cluster_tests $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
 
-check: ## install what is missing; run unit, regress and the core scenarios, in under 10 minutes
+check: ## install what is missing; run the most important tests, in 10 minutes
 	@scripts/check
 
-check-all: ## the same, and all that a change must pass: it, guard and the tests of FauxDB
+check-all: ## the same, and all that a change must pass: unit, regress, it, guard and the tests of FauxDB
 	@scripts/check --all
 
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)

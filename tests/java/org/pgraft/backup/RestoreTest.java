@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.PgraftException;
 import org.pgraft.common.EngineStatus.Phase;
@@ -20,6 +21,7 @@ import org.pgraft.store.DetachedStore;
 import org.pgraft.store.LogPosition;
 
 /** Backups of running engines, and clusters that are restored from them. */
+@Tag("slow")
 final class RestoreTest extends EngineFixture {
   private static final int HASH = 51;
   private static final int BACKUP = 52;

@@ -7,11 +7,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The directories of a node stay within the configured limits, no matter how much is written. The sizes are drawn as a curve.
  */
+@Tag("slow")
 final class DiskUseTest extends EngineFixture {
   private static final int NODES = 3;
   private static final int KEYS = 10;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.SqlState;
@@ -22,6 +23,7 @@ import org.pgraft.common.EngineStatus.Phase;
 import org.pgraft.identity.IdentityFiles;
 
 /** Complete engines with Ratis and LMDB, in one process, connected expired loopback. */
+@Tag("slow")
 class EngineTest extends EngineFixture {
   private static final int ADD_NODE = 42;
   private static final int HASH = 51;

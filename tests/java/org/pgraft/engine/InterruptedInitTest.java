@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -23,6 +24,7 @@ import org.pgraft.disk.DirectorySync;
  * first durable step, then in new directories at the second, and so on, until the operation completes before that step.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("slow")
 final class InterruptedInitTest extends EngineFixture {
   private static final int BACKUP = 52;
   private static final int RESTORE = 54;

@@ -37,6 +37,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.config.TlsMode;
@@ -52,6 +53,7 @@ import org.pgraft.tls.TestAuthority;
 import org.pgraft.tls.TlsAcceptor;
 
 /** Which clients the peer port accepts, depending on their certificates. */
+@Tag("slow")
 final class PeerTlsTest {
   private static final UUID CLUSTER = RaftGroup.idOf("tls");
   private static final long TIMEOUT_MILLIS = 20_000;

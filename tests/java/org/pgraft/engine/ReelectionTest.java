@@ -5,11 +5,13 @@ import java.util.List;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpcWithProxy;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.PgraftException;
 import org.pgraft.raft.ratis.RatisPeers;
 
 /** A member that was down returns, and must soon be asked for its vote. */
+@Tag("slow")
 final class ReelectionTest extends EngineFixture {
   /** After each failed attempt to connect, gRPC waits longer, for up to two minutes. This is enough to reach that limit. */
   private static final int ATTEMPTS = 30;

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When snapshots are taken, and that the log is purged afterwards. */
+@Tag("slow")
 final class SnapshotTriggerTest {
   private static final int COMPACT = 5;
   private static final String MEGABYTE = "v".repeat(1_000_000);

@@ -28,6 +28,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +44,7 @@ import org.pgraft.tls.TlsAcceptor;
 import org.pgraft.tls.TlsAlerts;
 
 /** Explanations of failed connections. The failures are real where a test can produce them. */
+@Tag("slow")
 final class ConnectionFailureTest {
   private static final String HOST = "127.0.0.1";
   private static final long TIMEOUT_SECONDS = 2;

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Command;
@@ -25,6 +26,7 @@ import org.pgraft.harness.Output;
  * The changes that {@code pgraft_cluster setup} makes to the files of a server. Needs no server; {@link PackageTest} uses the
  * command on real ones.
  */
+@Tag("slow")
 final class ClusterSetupTest {
   private static final String MEMBERS = "n1=10.0.0.1 n2=10.0.0.2:7002 n3=[fd00::3]:7003";
 

@@ -16,7 +16,6 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /** The nodes of initial_cluster form a cluster automatically and elect one leader. */
-@Tag("core")
 final class ElectionTest extends ClusterTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 3})

@@ -24,7 +24,6 @@ import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /** A standby takes over when the primary fails, and only then. */
-@Tag("core")
 final class FailoverTest extends ClusterTest {
   private static final int FENCE_WAIT_SECONDS = 10;
 
@@ -62,6 +61,7 @@ final class FailoverTest extends ClusterTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("core")
   void when_the_primary_fails_then_a_standby_takes_over_with_all_commits(Primary state, FailoverCluster cluster)
       throws Exception {
     assumeTrue(state != Primary.ISOLATED || cluster.cluster().isolationObstacle().isEmpty());

@@ -22,11 +22,11 @@ import org.pgraft.harness.TestNode;
  * An isolated or frozen leader loses its lease before another node becomes leader. After that, it acknowledges no write and
  * answers no linearizable read.
  */
-@Tag("core")
 final class LeaseTest extends ClusterTest {
   private static final Set<String> REFUSED = Set.of("PGR01", "08007");
 
   @Test
+  @Tag("core")
   void when_the_leader_is_isolated_then_its_lease_expires_before_the_next_begins() throws Exception {
     TestCluster cluster = cluster(3);
     assumeIsolation(cluster);

@@ -20,12 +20,12 @@ import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /** An operator makes another server the primary. */
-@Tag("core")
 final class SwitchoverTest extends ClusterTest {
   /** The server is handing over; it ends the session; it admits no clients; the connection has ended. */
   private static final Set<String> RETRYABLE = Set.of("40001", "57P01", "57P03", "08006");
 
   @Test
+  @Tag("core")
   void when_a_switchover_is_ordered_then_the_target_takes_over_with_all_commits() throws Exception {
     FailoverCluster cluster = FailoverCluster.started(Map.of());
     closeAfterTest(cluster.cluster());

@@ -21,6 +21,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.Limits;
 import org.pgraft.engine.EngineFixture;
@@ -31,6 +32,7 @@ import org.pgraft.raft.RaftGroup;
 import org.pgraft.tls.TestAuthority;
 
 /** A follower whose log starts with an uncommitted entry of an earlier leader. */
+@Tag("slow")
 final class EarlierLeaderTest extends EngineFixture {
   private static final long EARLIER_TERM = 2;
 

@@ -31,6 +31,7 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.JavaUtils;
 import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.command.Limits;
@@ -40,6 +41,7 @@ import org.pgraft.harness.Ports;
 import org.pgraft.raft.ratis.transport.LogTransport;
 
 /** A follower whose leader, node 2, sends one message. The own timer of Ratis does not expire during these tests. */
+@Tag("slow")
 final class ElectionTimerTest {
   private static final long SHORT_MILLIS = 100;
   private static final long LONG_MILLIS = TimeUnit.HOURS.toMillis(1);

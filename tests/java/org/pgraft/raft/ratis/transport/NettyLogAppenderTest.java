@@ -14,6 +14,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.config.TlsMode;
@@ -24,6 +25,7 @@ import org.pgraft.tls.Credentials;
 import org.pgraft.tls.TestAuthority;
 
 /** Ratis servers that replicate texts. The members connect to each other through relays. */
+@Tag("slow")
 final class NettyLogAppenderTest {
   private static final int ENTRIES = 1000;
   private static final int ENTRIES_PER_CONNECTION = 20;
