@@ -96,6 +96,7 @@ nav:
       - Concepts: explanation/concepts.md
       - Guarantees and limits: explanation/guarantees-and-limits.md
       - Security: explanation/security.md
+      - What pgraft changes in PostgreSQL: explanation/changes-to-postgresql.md
       - Architecture: architecture.md
       - Fault testing: explanation/fault-testing.md
       - Performance: explanation/performance.md
