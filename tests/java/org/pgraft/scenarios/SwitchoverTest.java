@@ -140,6 +140,7 @@ final class SwitchoverTest extends ClusterTest {
 
   /** So each client knows the outcome, and can repeat what has failed. */
   @Test
+  @Tag("processes")
   void when_many_clients_commit_during_switchovers_then_errors_mean_that_nothing_was_committed() throws Exception {
     FailoverCluster cluster = FailoverCluster.started(Map.of());
     closeAfterTest(cluster.cluster());
