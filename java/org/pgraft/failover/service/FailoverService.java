@@ -161,7 +161,8 @@ public final class FailoverService {
     reporter = new FailoverReporter(events, names);
     decision = new ServerDecision(rules);
     primary = new FailoverPrimary(settings, server, rules, names, clock);
-    handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere, this::isBehind, transferLeadership, clock);
+    handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere,
+        node -> !server.isStopping() && isBehind(node), transferLeadership, clock);
     placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
     leader = new FailoverLeader(new PrimaryDecision(rules, settings.afterShutdown()), names, group::refusesConnections,
         group::slowDisks, clock, timeouts, rounds::request);

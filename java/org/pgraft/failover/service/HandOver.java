@@ -121,6 +121,7 @@ final class HandOver {
       transfers = 0;
     }
     if (wanted != ANY_MEMBER && isBehind.test(wanted)) {
+      requestedNanos = now;
       return false;
     }
     // Otherwise no server can take over before another member, or this one, has returned.

@@ -55,6 +55,9 @@ final class HandOverTest {
     now += TimeUnit.SECONDS.toNanos(60);
     assertEquals(Action.NONE, handOver.forSwitchover(ordered));
     behind = 2;
+    othersSuffice = false;
+    assertEquals(Action.NONE, handOver.forSwitchover(ordered), "the successor has failed");
+    othersSuffice = true;
     assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
     behind = 3;
     assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered), "the handover has begun");
