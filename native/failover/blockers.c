@@ -8,7 +8,7 @@
  * Some functions also ignore SIGTERM.  In that case, the server restarts.
  *
  * New transactions can block each record again, and a role chooses how many records there
- * are.  So if sessions still block replay after some seconds, the server ends all sessions,
+ * are.  So if replay has hardly advanced for some seconds, the server ends all sessions,
  * and is fenced until replay is no longer awaited.
  *
  * A session needs no transaction to block replay: DROP DATABASE waits for all processes.
@@ -38,8 +38,9 @@
 /* After this many calls, about 10 seconds, the server restarts. */
 #define RESTART_CALLS		50
 
-/* After replay was awaited for this time, all sessions end if one of them blocks it. */
-#define EVICT_AFTER_NS		(5 * PGRAFT_NS_PER_S)
+/* All sessions end if replay advances less than this in such a period. */
+#define PERIOD_NS			(5 * PGRAFT_NS_PER_S)
+#define PERIOD_BYTES		(5 * 1024 * 1024)
 
 /* What the last call has found in an entry of the array of processes. */
 typedef struct Suspect
@@ -51,8 +52,15 @@ typedef struct Suspect
 
 static Suspect *suspects = NULL;
 
-/* BOOTTIME from which all sessions may be ended; 0 while replay is not awaited. */
-static int64 evict_ns = 0;
+/* A period in which replay is awaited. */
+typedef struct Period
+{
+	int64		ends_ns;		/* BOOTTIME, 0: none has begun */
+	XLogRecPtr	start;			/* position of replay at its start */
+	int			blocked;		/* rounds in which a session could be the cause, minus the others */
+} Period;
+
+static Period period;
 
 static void
 cancel_transactions(void)
@@ -75,22 +83,13 @@ replay_waits_for(void)
 	return startup != NULL ? PGRAFT_WAIT_CLASS(startup) : 0;
 }
 
-/* The other classes are those of locks, buffer pins and conflicts. */
+/* After max_standby_streaming_delay, the startup process waits for sessions without a wait event. */
 static bool
-replay_waits_for_session(void)
+replay_may_wait_for_session(void)
 {
-	switch (replay_waits_for())
-	{
-		case 0:
-		case PG_WAIT_ACTIVITY:
-		case PG_WAIT_EXTENSION:
-		case PG_WAIT_IO:
-		case PG_WAIT_LWLOCK:
-		case PG_WAIT_TIMEOUT:
-			return false;
-		default:
-			return true;
-	}
+	uint32		class = replay_waits_for();
+
+	return class != PG_WAIT_IO && class != PG_WAIT_LWLOCK && class != PG_WAIT_ACTIVITY && class != PG_WAIT_TIMEOUT;
 }
 
 /* These calls fail if the process has ended. */
@@ -167,16 +166,11 @@ pgraft_blockers_remaining(void)
 	return 0;
 }
 
-/* Called in each round while replay is awaited, runs, and is not complete. */
-void
-pgraft_blockers_evict(void)
+static void
+evict(void)
 {
 	PgraftFailover *failover = pgraft_failover();
 
-	if (evict_ns == 0)
-		evict_ns = pgraft_boottime() + EVICT_AFTER_NS;
-	if (pgraft_boottime() < evict_ns || !replay_waits_for_session())
-		return;
 	if (failover->evicting == 0)
 		ereport(LOG,
 				(errmsg("terminating all sessions, because they still block replay"),
@@ -194,11 +188,23 @@ pgraft_blockers_evict(void)
 	}
 }
 
+/* Called in each round while replay is awaited, runs, and is not complete. */
+void
+pgraft_blockers_watch(XLogRecPtr replayed)
+{
+	period.blocked += replay_may_wait_for_session() ? 1 : -1;
+	if (pgraft_boottime() < period.ends_ns)
+		return;
+	if (period.ends_ns != 0 && period.blocked > 0 && replayed - period.start < PERIOD_BYTES)
+		evict();
+	period = (Period) {.ends_ns = pgraft_boottime() + PERIOD_NS, .start = replayed};
+}
+
 /* Called when replay is no longer awaited. */
 void
 pgraft_blockers_admit(void)
 {
 	pgraft_blockers_forget();
-	evict_ns = 0;
+	period.ends_ns = 0;
 	pgraft_failover()->evicting = 0;
 }

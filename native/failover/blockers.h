@@ -2,9 +2,11 @@
 #ifndef PGRAFT_BLOCKERS_H
 #define PGRAFT_BLOCKERS_H
 
+#include "access/xlogdefs.h"
+
 extern void pgraft_blockers_end(void);
 extern void pgraft_blockers_forget(void);
-extern void pgraft_blockers_evict(void);
+extern void pgraft_blockers_watch(XLogRecPtr replayed);
 extern void pgraft_blockers_admit(void);
 extern int	pgraft_blockers_remaining(void);
 

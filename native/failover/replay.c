@@ -96,7 +96,7 @@ pgraft_replay_complete(void)
 		SetRecoveryPause(false);
 	}
 	if (HotStandbyActive() && !pgraft_replay_is_paused() && !is_complete(replayed))
-		pgraft_blockers_evict();
+		pgraft_blockers_watch(replayed);
 	if (replayed != last)
 	{
 		last = replayed;

@@ -18,6 +18,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
@@ -122,11 +124,16 @@ final class StalledClientTest extends ClusterTest {
   }
 
   /** Each lock in the WAL is another opportunity to block replay. */
-  @Test
-  void when_new_clients_block_replay_again_and_again_then_a_standby_takes_over(FailoverCluster cluster)
+  @ParameterizedTest
+  @ValueSource(strings = {"0", "-1"})
+  void when_new_clients_block_replay_again_and_again_then_a_standby_takes_over(String delay, FailoverCluster cluster)
       throws Exception {
     TestNode failed = prepare(cluster);
     TestNode attacked = cluster.standbys().get(0);
+    attacked.set("max_standby_streaming_delay", delay);
+    attacked.reload();
+    String evicted = "terminating all sessions, because they still block replay";
+    long before = attacked.logged(evicted);
     AtomicBoolean stopped = new AtomicBoolean();
     FutureTask<Void> attack = new FutureTask<>(() -> stallUntil(stopped, attacked), null);
     new Thread(attack, "attack").start();
@@ -135,7 +142,7 @@ final class StalledClientTest extends ClusterTest {
           "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'ClientWrite'"));
       failed.rows("DO $$ BEGIN FOR i IN 1..1000 LOOP LOCK item; COMMIT; END LOOP; END $$");
       assertFailover(cluster, failed);
-      assertEquals(1, attacked.logged("terminating all sessions, because they still block replay"));
+      assertEquals(before + 1, attacked.logged(evicted));
       Await.until(attacked + " admits clients again", () -> {
         attacked.connect("app").close();
         return true;
@@ -143,6 +150,8 @@ final class StalledClientTest extends ClusterTest {
     } finally {
       stopped.set(true);
       attack.get();
+      attacked.set("max_standby_streaming_delay", "-1");
+      attacked.reload();
     }
   }
 
