@@ -369,7 +369,8 @@ final class PoolerTest extends ClusterTest {
       open.connection().commit();
       pooler.await("the client with the old password has an answer", fails::isDone);
       assertThrows(ExecutionException.class, fails::get);
-      assertNotEquals(0, pooler.logged("fail, so waiting clients get an error"), "the wait has not timed out by itself");
+      // PgBouncer 1.24 sends the error by itself. With older versions, the wait must not simply time out.
+      assertTrue(pooler.canEndClients() || pooler.logged("fail, so waiting clients get an error") > 0, pooler::log);
       continues.get();
       other.run("SELECT 1");
     }
