@@ -172,10 +172,10 @@ panels: all ## create the dashboard pictures for docs/reference/metrics.md
 		-Dtest.groups=panels -Dtest.excludedGroups=
 
 check: ## install what is missing; run the most important tests, in 10 minutes
-	@scripts/check
+	@tests/check
 
 check-all: ## the same, and all that a change must pass: unit, regress, it, guard and the tests of FauxDB
-	@scripts/check --all
+	@tests/check --all
 
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" scripts/matrix
@@ -184,7 +184,7 @@ matrix: ## build and test with all versions of PostgreSQL and Java, in container
 # warnings in man, nor in mandoc if it is installed.
 lint: ## check the scripts and the man pages
 	shellcheck -x -P scripts $(filter-out scripts/cluster_%.sh scripts/completion,$(wildcard scripts/*)) scripts/completion/* \
-		.ci/run tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh tests/pooler/pgbench packaging/container/entrypoint \
+		.ci/run tests/check tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh tests/pooler/pgbench packaging/container/entrypoint \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
 	shellcheck -x -a -P scripts scripts/pgraft_cluster
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
