@@ -42,7 +42,8 @@ final class HandshakeFailure {
         return Optional.of(
             "the client's certificate is not signed by an authority in pgraft.tls_ca_file; " + TlsAlerts.WRONG_SECRET);
       }
-      if (cause instanceof SSLException && message.startsWith("Empty client certificate chain")) {
+      // Newer versions of Java put the name of the alert before their messages.
+      if (cause instanceof SSLException && message.contains("Empty client certificate chain")) {
         return Optional.of("the client sent no certificate");
       }
       final Matcher alert = ALERT.matcher(message);
@@ -63,6 +64,6 @@ final class HandshakeFailure {
   private static boolean isClosed(Throwable cause, String message) {
     return cause instanceof ClosedChannelException
         || cause instanceof IOException && CLOSED.matcher(message).find()
-        || message.startsWith(PLAINTEXT_ALERT);
+        || message.contains(PLAINTEXT_ALERT);
   }
 }

@@ -62,25 +62,18 @@ public final class TestAuthority {
 
   /** As above, for a certificate that expires after some days. */
   public Member sign(String name, int days, String... alternatives) throws IOException {
-    return sign(name, List.of("-days", "" + days), alternatives);
-  }
-
-  /** Creates a certificate that expired yesterday. */
-  public Member signExpired(String name) throws IOException {
-    return sign(name, List.of("-days", "-1"), "IP:127.0.0.1");
-  }
-
-  private Member sign(String name, List<String> validity, String... alternatives) throws IOException {
     Files.writeString(directory.resolve(name + ".ext"), "subjectAltName=" + String.join(",", alternatives)
         + "\nextendedKeyUsage=serverAuth,clientAuth\n");
     openssl("req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=" + name, "-keyout", name + ".key", "-out", name + ".csr");
-    final List<String> signing =
-        new ArrayList<>(List.of("x509", "-req", "-in", name + ".csr", "-CA", "ca.crt", "-CAkey", "ca.key",
-            "-CAcreateserial", "-extfile", name + ".ext", "-out", name + ".crt"));
-    signing.addAll(validity);
-    openssl(signing.toArray(String[]::new));
+    openssl("x509", "-req", "-in", name + ".csr", "-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial",
+        "-extfile", name + ".ext", "-out", name + ".crt", "-days", "" + days);
     return new Member(
         directory.resolve(name + ".crt"), directory.resolve(name + ".key"), alternatives[0].replaceFirst("^[^:]*:", ""));
+  }
+
+  /** Creates a certificate that expired at the start of this second. OpenSSL 3.5 refuses a negative number of days. */
+  public Member signExpired(String name) throws IOException {
+    return sign(name, 0, "IP:127.0.0.1");
   }
 
   /** The certificate of the authority. */
