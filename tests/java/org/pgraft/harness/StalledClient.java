@@ -56,7 +56,8 @@ public final class StalledClient implements AutoCloseable {
   public static StalledClient reading(TestNode node, String table) throws IOException, InterruptedException {
     StalledClient client = connect(node, "postgres");
     try {
-      return client.send("SELECT generate_series(1, 1000000), repeat('x', 1000) FROM " + table).await("ClientWrite");
+      // A row is larger than the buffers of the connection. Between two rows, the session could be canceled.
+      return client.send("SELECT generate_series(1, 100), repeat('x', 16000000) FROM " + table).await("ClientWrite");
     } catch (IOException | InterruptedException | AssertionError e) {
       client.close();
       throw e;
