@@ -48,6 +48,8 @@ writer_main(Datum late)
 	BackgroundWorkerInitializeConnection("postgres", NULL, 0);
 	if (DatumGetBool(late))
 	{
+		/* The first read of a catalog page can write WAL.  A commit without a transaction id does not wait for it. */
+		execute("SELECT pg_current_xact_id() LIMIT 0");
 		/* This transaction writes nothing, so its commit does not wait. */
 		execute("SELECT pg_current_xact_id()");
 		pqsignal(SIGTERM, die);
