@@ -120,8 +120,7 @@ final class PoolerTest extends ClusterTest {
   void when_two_poolers_run_then_a_switchover_waits_for_both_and_no_client_sees_an_error() throws Exception {
     try (TestPooler second = pooler.startSecond(); Session idle = second.connect()) {
       try (Session open = begin()) {
-        old.rows("SELECT pgraft_switchover()");
-        second.await("both are paused", () -> old.number("SELECT count(*) FROM pgraft.poolers WHERE paused") == 2);
+        pauseForSwitchover(pooler, second);
         Future<Void> waiting = insert(idle, "waited");
         awaitReport(old, "waiting_clients = 1");
         open.connection().commit();
@@ -271,8 +270,7 @@ final class PoolerTest extends ClusterTest {
   void when_pgbouncer_restarts_during_a_pause_then_it_is_paused_again() throws Exception {
     try (Session otherAgent = old.connect()) {
       otherAgent.run("SELECT pgraft_pooler_poll('other')");
-      old.rows("SELECT pgraft_switchover()");
-      awaitReport(old, "paused");
+      pauseForSwitchover(pooler);
       pooler.signal("writes", "KILL");
       pooler.await("PgBouncer is paused again", () -> pooler.log().matches("(?s).*writes has ended.*writes: new transactions wait.*"));
       Future<Void> waiting = inBackground(() -> {
@@ -306,8 +304,7 @@ final class PoolerTest extends ClusterTest {
     long postponed = old.logged("postponing the switchover");
     PausedReceivers receivers;
     try (Session open = begin()) {
-      old.rows("SELECT pgraft_switchover()");
-      awaitReport(old, "paused");
+      pauseForSwitchover(pooler);
       receivers = PausedReceivers.of(cluster);
       open.connection().rollback();
     }
@@ -409,11 +406,22 @@ final class PoolerTest extends ClusterTest {
 
   /** Orders a switchover, for which an open transaction must be in the way. Returns when another transaction waits. */
   private Future<Void> pauseAndInsert(Session idle) throws Exception {
-    old.rows("SELECT pgraft_switchover()");
-    awaitReport(old, "paused");
+    pauseForSwitchover(pooler);
     Future<Void> waiting = insert(idle, "waited");
     awaitReport(old, "waiting_clients = 1");
     return waiting;
+  }
+
+  /**
+   * Orders a switchover, and returns when the poolers have paused for it. A pause alone does not show this. On a busy
+   * machine, the primary lease can expire during the transfer of the Raft leadership, which causes a short pause before.
+   */
+  private void pauseForSwitchover(TestPooler... poolers) throws InterruptedException {
+    old.rows("SELECT pgraft_switchover()");
+    for (TestPooler each : poolers) {
+      each.await("the agent sees that the primary closes", () -> each.logged(": closing") > 0);
+    }
+    pooler.await("all are paused", () -> old.number("SELECT count(*) FROM pgraft.poolers WHERE paused") == poolers.length);
   }
 
   private void awaitReport(TestNode node, String condition) throws InterruptedException {
