@@ -149,6 +149,9 @@ end_blocked_commits(void)
 {
 	if (pgraft_boottime() < yield_due)
 		return;
+	/* Even if this process runs late, the commits have time to end after the first signal. */
+	if (yield_due == closed_ns + YIELD_AFTER_NS)
+		step_ends = Max(step_ends, pgraft_boottime() + COMMITS_LIMIT_NS - YIELD_AFTER_NS);
 	pgraft_stalled_signal_all(PGRAFT_STALLED_COMMIT);
 	yield_due = pgraft_boottime() + YIELD_AGAIN_NS;
 }
@@ -237,7 +240,7 @@ pgraft_hand_over(void)
 			if (failover->stopping == 0)
 				write_record();
 			begin(COMMITS, COMMITS_LIMIT_NS);
-			yield_due = pgraft_boottime() + YIELD_AFTER_NS;
+			yield_due = closed_ns + YIELD_AFTER_NS;
 			/* FALLTHROUGH */
 		case COMMITS:
 			wait_for_slow_disks(failover);
