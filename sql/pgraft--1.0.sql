@@ -77,7 +77,7 @@ COMMENT ON FUNCTION pgraft_test() IS 'test this node; results are reported as no
 CREATE FUNCTION pgraft_set_debug(enabled boolean) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_set_debug'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_set_debug(boolean) IS 'turn debug messages on or off until the worker restarts';
+COMMENT ON FUNCTION pgraft_set_debug(boolean) IS 'turn debug messages on or off until the next reload';
 
 /* ---------- backup ---------- */
 
