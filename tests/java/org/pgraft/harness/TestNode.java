@@ -129,7 +129,9 @@ public final class TestNode {
       StringBuilder text = new StringBuilder();
       settings.forEach((key, setting) ->
           text.append(key).append(" = '").append(setting.replace("'", "''")).append("'\n"));
-      write(data + "/test.conf", text.toString());
+      // The worker reads the file once per second, and must not find it empty.
+      write(data + "/test.conf.new", text.toString());
+      host.run("mv", data + "/test.conf.new", data + "/test.conf").orFail("mv");
       settingsWritten = true;
     }
   }

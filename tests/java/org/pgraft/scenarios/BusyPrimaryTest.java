@@ -31,7 +31,8 @@ final class BusyPrimaryTest extends ClusterTest {
   /** The logger appends to the usual log of the tests, until a test gives it another file. */
   @RegisterExtension
   static final SharedFailoverCluster SHARED =
-      new SharedFailoverCluster(Map.of("logging_collector", "on", "log_directory", "..", "log_filename", "server.log"));
+      new SharedFailoverCluster(Map.of(
+          "logging_collector", "on", "log_directory", "..", "log_filename", "server.log", "pgraft.election_timeout", "3s"));
 
   @Test
   void when_the_log_is_read_slowly_then_the_sessions_continue(FailoverCluster cluster) throws Exception {

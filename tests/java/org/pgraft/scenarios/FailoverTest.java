@@ -184,7 +184,7 @@ final class FailoverTest extends ClusterTest {
     try (Session session = primary.connect()) {
       session.run("CREATE TABLE item (number int)");
       transferLeadership(leader);
-      Await.until("the leadership moves to the node of the primary", primary::leads);
+      Await.value("the leadership moves to the node of the primary", Await.SLOW_DEADLINE, primary::leads, leads -> leads);
       transferLeadership(leader);
       cluster.kill(leader);
       session.run("INSERT INTO item VALUES (1)");

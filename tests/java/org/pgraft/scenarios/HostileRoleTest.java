@@ -95,11 +95,10 @@ final class HostileRoleTest extends ClusterTest {
     }
     cluster.awaitReplay();
     String findings = Await.value("the doctor has time for all checks", () -> tool.run("doctor").text(),
-        text -> !text.contains("took longer"));
+        text -> !text.contains("took longer") && !text.contains("not checked")
+            && text.contains("use the library lost_library") && icu == text.contains("may sort text differently"));
     assertFalse(Files.exists(created), "a name was run as a command");
-    assertTrue(findings.contains("use the library lost_library"), findings);
-    assertEquals(icu, findings.contains("may sort text differently"), findings);
-    for (String forged : List.of("\u001b", "rm -r", "not checked")) {
+    for (String forged : List.of("\u001b", "rm -r")) {
       assertFalse(findings.contains(forged), findings);
     }
     for (String name : names) {

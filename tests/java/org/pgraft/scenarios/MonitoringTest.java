@@ -38,7 +38,7 @@ final class MonitoringTest extends ClusterTest {
     Map<TestNode, String> targets = Prometheus.enableMetrics(cluster.nodes());
     servers.form();
     // the leadership is transferred to the node of the primary, which would delay the load
-    Await.until("the primary leads", () -> servers.primary().leads());
+    servers.makeLeader(servers.primary());
     try (Prometheus prometheus = Prometheus.start(targets, directory); Session agent = cluster.node(1).connect()) {
       agent.run("SELECT pgraft_pooler_poll('app')");
       Load load = Load.during(cluster.nodes(), 2, writing -> {

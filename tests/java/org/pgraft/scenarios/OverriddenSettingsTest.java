@@ -74,7 +74,8 @@ final class OverriddenSettingsTest extends ClusterTest {
         "full_page_writes", "false", "primary_conninfo", "host=old password=secret",
         "pgraft.heartbeat_interval", "10s").forEach(mistaken::set);
     restart(cluster, mistaken);
-    String shown = ClusterTool.through(mistaken).run("doctor").text();
+    String shown = Await.value("the doctor shows overridden settings",
+        () -> ClusterTool.through(mistaken).run("doctor").text(), text -> text.contains(" instead of "));
     for (String line : List.of(
         mistaken.name() + ": max_connections is 60 instead of 50, because the primary allowed no less",
         mistaken.name() + ": recovery_min_apply_delay is 0 instead of 1h, because this server can become the primary",

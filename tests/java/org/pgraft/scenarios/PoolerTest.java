@@ -416,7 +416,7 @@ final class PoolerTest extends ClusterTest {
    * Orders a switchover, and returns when the poolers have paused for it. A pause alone does not show this. On a busy
    * machine, the primary lease can expire during the transfer of the Raft leadership, which causes a short pause before.
    */
-  private void pauseForSwitchover(TestPooler... poolers) throws InterruptedException {
+  private void pauseForSwitchover(TestPooler... poolers) throws Exception {
     old.rows("SELECT pgraft_switchover()");
     for (TestPooler each : poolers) {
       each.await("the agent sees that the primary closes", () -> each.logged(": closing") > 0);

@@ -177,6 +177,11 @@ final class ReplicationHazardsTest extends ClusterTest {
       // a majority of the engines runs at any time, because the standbys restart one after the other
       open.run("CREATE TABLE t AS SELECT 1 AS i");
     }
+    // otherwise standbys would restart in later tests, whenever this server takes over
+    cluster.awaitRecordedQuorum();
+    changed.set("max_connections", "100");
+    cluster.stop(changed, "fast");
+    cluster.start(changed);
   }
 
   /** PostgreSQL ignores a reload if a file has errors. So a new primary could not change its quorum. */
@@ -222,12 +227,18 @@ final class ReplicationHazardsTest extends ClusterTest {
     Await.until("the status shows the error in pg_hba.conf", () -> !primary.truth(works));
     assertEquals(1, primary.logged("invalid connection type"));
     assertEquals(before + 3, primary.logged("this server would not start again"));
-    run(cluster, "SELECT pgraft_switchover()");
-    Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > 0);
+    orderPostponedSwitchover(cluster, primary);
     assertEquals(primary, cluster.primary());
     primary.host().run("sed", "-i", "/^hots/d", rules).orFail("sed");
     Await.until("another server takes over", () -> !cluster.primary().equals(primary));
     cluster.awaitStreaming();
+  }
+
+  private static void orderPostponedSwitchover(FailoverCluster cluster, TestNode primary) throws Exception {
+    String postponed = "This server would not start again";
+    long before = primary.logged(postponed);
+    run(cluster, "SELECT pgraft_switchover()");
+    Await.until("the switchover is postponed", () -> primary.logged(postponed) > before);
   }
 
   /** PostgreSQL accepts these settings, and ends at the next start. */
@@ -248,8 +259,7 @@ final class ReplicationHazardsTest extends ClusterTest {
       primary.reload();
       Await.until("the log names the cause of " + error.getKey(), () -> primary.logged(error.getValue()) == 1);
     }
-    run(cluster, "SELECT pgraft_switchover()");
-    Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > 0);
+    orderPostponedSwitchover(cluster, primary);
     assertEquals(primary, cluster.primary());
     primary.rows("ALTER SYSTEM RESET ALL");
     primary.reload();
@@ -264,15 +274,14 @@ final class ReplicationHazardsTest extends ClusterTest {
     TestNode primary = cluster.primary();
     String library = primary.host().directory() + "/extra.so";
     String source = primary.text("SELECT setting || '/dict_snowball.so' FROM pg_config WHERE name = 'PKGLIBDIR'");
-    long postponed = primary.logged("This server would not start again");
     primary.rows("ALTER SYSTEM SET shared_preload_libraries = pgraft, '" + library + "'");
-    run(cluster, "SELECT pgraft_switchover()");
-    Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > postponed);
+    orderPostponedSwitchover(cluster, primary);
     assertEquals(1, primary.logged("could not access file \"" + library + "\""));
     primary.reload();
     Await.until("a restart is pending", () -> primary.truth("SELECT bool_or(pending_restart) FROM pg_settings"));
-    String findings = ClusterTool.through(primary).run("doctor").text();
-    assertTrue(findings.contains("would not start again") && !findings.contains("Restart PostgreSQL"), findings);
+    String findings = Await.value("the doctor reports the error", () -> ClusterTool.through(primary).run("doctor").text(),
+        text -> text.contains("would not start again"));
+    assertFalse(findings.contains("Restart PostgreSQL"), findings);
 
     primary.host().run("cp", source, library).orFail("cp");
     Await.until("another server takes over", () -> !cluster.primary().equals(primary));
@@ -280,9 +289,7 @@ final class ReplicationHazardsTest extends ClusterTest {
     cluster.makePrimary(primary);
     cluster.awaitRecordedQuorum();
     primary.host().run("rm", library).orFail("rm");
-    long before = primary.logged("This server would not start again");
-    run(cluster, "SELECT pgraft_switchover()");
-    Await.until("the switchover is postponed", () -> primary.logged("This server would not start again") > before);
+    orderPostponedSwitchover(cluster, primary);
     primary.rows("ALTER SYSTEM RESET shared_preload_libraries");
     Await.until("another server takes over", () -> !cluster.primary().equals(primary));
     cluster.awaitStreaming();

@@ -53,6 +53,7 @@ final class RestoredServerTest extends ClusterTest {
   private OldFiles snapshotOfMachine(TestNode node) throws Exception {
     primary.rows("SELECT pgraft_failover_pause()");
     OldFiles snapshot = OldFiles.snapshotOfMachine(node);
+    assertEquals(primary, cluster.primary(), "the primary has its lease again");
     Await.value("failover is resumed", () -> primary.rows("SELECT pgraft_failover_resume()"), rows -> true);
     return snapshot;
   }
@@ -103,8 +104,9 @@ final class RestoredServerTest extends ClusterTest {
     String hint = awaitRefusal(standby, primary);
     assertTrue(hint.contains("pgraft_failover('" + standby.name() + "', accept_data_loss => true)"), hint);
     try (Session session = standby.connect()) {
-      String refused = session.failure("SELECT pgraft_failover(?)", primary.name()).getMessage();
-      assertTrue(refused.contains("may lack acknowledged commits"), refused);
+      Await.value("the order is refused because of the old files",
+          () -> session.failure("SELECT pgraft_failover(?)", primary.name()).getMessage(),
+          refused -> refused.contains("may lack acknowledged commits"));
     }
     acceptLoss(standby);
     assertEquals(1000, orders());

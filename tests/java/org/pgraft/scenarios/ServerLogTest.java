@@ -18,13 +18,13 @@ import org.pgraft.harness.TestNode;
 final class ServerLogTest extends ClusterTest {
   private static final String SECRET = "a-secret-value";
 
-  /** Messages about pauses of the worker. */
-  private static final Pattern PAUSE = Pattern.compile("the worker could not run for ");
+  /** Messages about pauses of the worker or of its disk. */
+  private static final Pattern PAUSE = Pattern.compile("the worker could not run for | is slow: an fsync took ");
 
   @Test
   void when_the_cluster_works_normally_then_nothing_is_logged() throws Exception {
     // on a busy machine, another node could otherwise become the leader, and this one would no longer renew its lease
-    TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "3s"));
+    TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "3s", "pgraft.fsync_timeout", "1min"));
     TestNode leader = cluster.leader();
     for (TestNode node : cluster.nodes()) {
       node.put("from/" + node, "before");

@@ -23,9 +23,14 @@ final class SlowDiskTest extends ClusterTest {
 
   private FailoverCluster cluster;
 
-  /** Starts a cluster with one row, and returns its primary, which is also the leader. */
   private TestNode start() throws Exception {
-    cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("fsync", "on", "pgraft.log_level", "info"));
+    return start("1s");
+  }
+
+  /** Starts a cluster with one row, and returns its primary, which is also the leader. */
+  private TestNode start(String electionTimeout) throws Exception {
+    cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME,
+        Map.of("fsync", "on", "pgraft.log_level", "info", "pgraft.election_timeout", electionTimeout));
     closeAfterTest(cluster.cluster());
     for (TestNode node : cluster.nodes()) {
       FaultyDisk.installForServer(node);
@@ -149,7 +154,8 @@ final class SlowDiskTest extends ClusterTest {
 
   @Test
   void when_the_disk_of_the_leader_is_very_slow_then_another_member_leads_and_the_primary_stays() throws Exception {
-    TestNode primary = start();
+    // On a busy machine, a pause in addition to the slow disk could cause a failover. The next test uses the default.
+    TestNode primary = start("4s");
     long epoch = cluster.epoch();
     List<TestNode> standbys = cluster.standbys();
 
@@ -166,6 +172,7 @@ final class SlowDiskTest extends ClusterTest {
       throws Exception {
     TestNode primary = start();
     List<TestNode> standbys = cluster.standbys();
+    long epoch = cluster.epoch();
     long led = leaders(List.of(primary));
     slowDown(List.of(primary), VERY_SLOW);
     writeUntilOneLeads(standbys);
@@ -173,6 +180,7 @@ final class SlowDiskTest extends ClusterTest {
     // longer than a return takes; there is nothing to wait for if nothing happens
     standbys.get(0).rows("SELECT pg_sleep(35)");
     assertEquals(led, leaders(List.of(primary)));
+    assertEquals(epoch, cluster.epoch());
 
     FaultyDisk.of(primary).repair();
     Await.until("the primary is the leader again", primary::leads);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,8 @@ final class StalledClientTest extends ClusterTest {
   @RegisterExtension
   static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
       "max_standby_streaming_delay", "-1", "max_standby_archive_delay", "-1", "wal_level", "logical",
-      "hot_standby_feedback", "off", "wal_sender_timeout", "0"));
+      "hot_standby_feedback", "off", "wal_sender_timeout", "0",
+      "pgraft.standby_timeout", "1min", "pgraft.election_timeout", "3s"));
 
   /** Creates a table, and a role without privileges that may use it. */
   private static TestNode prepare(FailoverCluster cluster) throws Exception {
@@ -134,6 +136,7 @@ final class StalledClientTest extends ClusterTest {
     attacked.reload();
     String evicted = "terminating all sessions, because they still block replay";
     long before = attacked.logged(evicted);
+    List<StalledClient> reserve = stallAfterCancels(attacked);
     AtomicBoolean stopped = new AtomicBoolean();
     FutureTask<Void> attack = new FutureTask<>(() -> stallUntil(stopped, attacked), null);
     new Thread(attack, "attack").start();
@@ -150,9 +153,25 @@ final class StalledClientTest extends ClusterTest {
     } finally {
       stopped.set(true);
       attack.get();
+      for (StalledClient client : reserve) {
+        client.close();
+      }
       attacked.set("max_standby_streaming_delay", "-1");
       attacked.reload();
     }
+  }
+
+  /** Each cancel lets another of these sessions stall. So the attack has no gap if clients cannot connect for a moment. */
+  private static List<StalledClient> stallAfterCancels(TestNode node) throws IOException {
+    List<StalledClient> clients = new ArrayList<>();
+    for (int cancels = 1; cancels <= 30; cancels++) {
+      StalledClient client = StalledClient.connect(node, "app");
+      clients.add(client);
+      for (int i = 0; i < cancels + 50; i++) {
+        client.send(i < cancels ? "SELECT pg_sleep(900)" : "SELECT repeat('x', 10000) FROM item");
+      }
+    }
+    return clients;
   }
 
   /** Opens a session five times per second. Each sends many queries, and reads no result. */

@@ -183,6 +183,8 @@ final class StartWithoutPgraftTest extends ClusterTest {
       cluster.pause(node);
       node.host().run("cp", "-a", node.data(), copy).orFail("cp");
       cluster.resume(node);
+      // After a long pause, a former primary restarts.
+      cluster.awaitRecordedQuorum();
 
       node.host().run("sh", "-ec", "mv $1/pg_wal $1/own; ln -s $2/pg_wal $1", "sh", copy, node.data()).orFail("ln");
       String refused = detach(node, copy).text();
@@ -196,7 +198,8 @@ final class StartWithoutPgraftTest extends ClusterTest {
   /** A member always has room for 20 slots. */
   @Test
   void when_a_snapshot_has_more_slots_than_its_files_allow_then_it_starts(FailoverCluster cluster) throws Exception {
-    TestNode node = cluster.primary();
+    // A primary would be replaced during a long pause.
+    TestNode node = cluster.standbys().get(0);
     String copy = node.host().directory() + "/slots";
     node.rows("SELECT pg_create_physical_replication_slot('user_' || i) FROM generate_series(1, 12) i");
     cluster.pause(node);

@@ -87,8 +87,15 @@ final class UnusablePrimaryTest extends ClusterTest {
     String insert = "INSERT INTO item VALUES (1)";
     try (Session session = primary.connect()) {
       session.run("CREATE TABLE item (number int)");
-      primary.signal(postmaster, "STOP");
+      // A hanging postmaster causes a failover after 5 seconds. So it hangs only when the leadership has moved.
+      String begin = "another server is going to take over as the primary";
+      long before = primary.logged(begin);
+      long checkpointer = session.number("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
+      primary.signal(checkpointer, "STOP");
       session.run("SELECT pgraft_switchover()");
+      Await.until("the switchover waits for its checkpoint", () -> primary.logged(begin) > before);
+      primary.signal(postmaster, "STOP");
+      primary.signal(checkpointer, "CONT");
       Await.value("the server hands over", () -> failure(session, insert), "40001"::equals);
       // another server would take over because of the postmaster
       session.run("SELECT pgraft_failover_pause()");

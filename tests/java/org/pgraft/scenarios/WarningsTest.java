@@ -1,6 +1,5 @@
 package org.pgraft.scenarios;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
@@ -102,7 +101,7 @@ final class WarningsTest extends ClusterTest {
     cluster.switchOver(former);
     cluster.awaitRecordedQuorum();
     TestNode primary = cluster.primary();
-    assertEquals("", former.text(ALARMS));
+    awaitAlarms(former, "");
     primary.rows(TRANSACTIONS);
     awaitAlarms(former, "VACUUM");
     String remedy = "On " + former.name() + ", run SELECT pg_drop_replication_slot('feed')";
