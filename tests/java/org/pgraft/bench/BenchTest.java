@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.LogsOnFailure;
 
-/** "make bench": measures the store for docs/explanation/performance.md. Missed targets do not fail the test. */
+/** "make bench": measures the store for tests/bench/README.md. Missed targets do not fail the test. */
 @Tag("bench")
 @ExtendWith(LogsOnFailure.class)
 final class BenchTest {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.pgraft.harness.LogsOnFailure;
 
-/** "make bench": measures failover for docs/explanation/performance.md. Missed targets do not fail the test. */
+/** "make bench": measures failover for tests/bench/README.md. Missed targets do not fail the test. */
 @Tag("bench")
 @ExtendWith(LogsOnFailure.class)
 final class FailoverBenchTest {

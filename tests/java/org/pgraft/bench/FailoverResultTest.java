@@ -45,7 +45,7 @@ final class FailoverResultTest {
 
   @Test
   void when_results_are_published_then_the_page_shows_them() throws IOException {
-    String page = Files.readString(Path.of("docs/explanation/performance.md"));
+    String page = Files.readString(Path.of("tests/bench/README.md"));
     List<FailoverResult> results = FailoverResult.all(Path.of("tests/bench/failovers"));
     assertFalse(results.isEmpty());
     for (FailoverResult result : results) {

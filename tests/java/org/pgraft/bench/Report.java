@@ -9,8 +9,9 @@ import java.util.stream.Collectors;
 
 /** Prints the results, saves them in the build directory, and updates the documentation if requested. */
 final class Report {
-  private static final Path DOCUMENT = Path.of("docs/explanation/performance.md");
-  private static final Path PICTURES = Path.of("docs/images");
+  private static final Path DOCUMENT = Path.of("tests/bench/README.md");
+  private static final Path PICTURES = Path.of("tests/bench/images");
+  private static final Path SITE_PICTURES = Path.of("docs/images");
   private static final String BEGIN = "<!-- what make bench%s WRITE_DOCS=1 writes -->\n";
   private static final String END = "<!-- up to here -->\n";
   private static final String HEAD = """
@@ -68,8 +69,12 @@ final class Report {
       StringBuilder links = new StringBuilder();
       for (Picture picture : drawn ? pictures : List.<Picture>of()) {
         Files.createDirectories(PICTURES);
-        Files.copy(directory().resolve(picture.file()), PICTURES.resolve(picture.file()), StandardCopyOption.REPLACE_EXISTING);
-        links.append("\n![").append(picture.text()).append("](../images/").append(picture.file()).append(")\n");
+        // A picture that the website also shows stays in its directory.
+        Path onSite = SITE_PICTURES.resolve(picture.file());
+        Path file = Files.exists(onSite) ? onSite : PICTURES.resolve(picture.file());
+        Files.copy(directory().resolve(picture.file()), file, StandardCopyOption.REPLACE_EXISTING);
+        Path link = DOCUMENT.getParent().relativize(file);
+        links.append("\n![").append(picture.text()).append("](").append(link).append(")\n");
       }
       intoDocument(String.format(BEGIN, part.isEmpty() ? "" : " PARTS=" + part), table + links);
     }
