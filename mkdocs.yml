@@ -58,7 +58,6 @@ nav:
           - From streaming replication or repmgr: how-to/move-from-streaming-replication.md
           - From Patroni: how-to/move-from-patroni.md
       - Set up:
-          - Create a cluster without failover: how-to/create-a-cluster.md
           - TLS: how-to/tls.md
           - Containers: how-to/containers.md
           - systemd: how-to/systemd.md
@@ -79,7 +78,6 @@ nav:
           - pgBackRest: how-to/pgbackrest.md
           - Start a copy outside the cluster: how-to/use-a-copy.md
           - Run a delayed standby: how-to/delayed-standby.md
-          - Back up and restore keys: how-to/back-up-and-restore.md
           - Recover from a lost majority: how-to/recover-from-a-lost-majority.md
           - Upgrade: how-to/upgrade.md
           - Uninstall: how-to/uninstall.md
@@ -100,6 +98,10 @@ nav:
       - Architecture: architecture.md
       - Fault testing: explanation/fault-testing.md
       - Performance: explanation/performance.md
+  - Key-value store:
+      - Overview: key-value-store.md
+      - Create a cluster without failover: how-to/create-a-cluster.md
+      - Back up and restore keys: how-to/back-up-and-restore.md
   - Contributing:
       - Contributing: contributing.md
       - Testing: testing.md
