@@ -167,7 +167,7 @@ bench: all ## measure the performance, compared with etcd and Patroni (PARTS=nam
 		$(if $(SETTINGS),-Dpgraft.bench.settings='$(SETTINGS)') $(if $(WRITE_DOCS),-Dpgraft.bench.docs=true) \
 		-Dpgraft.bench.output=$(PGRAFT_TARGET)/bench
 
-panels: all ## create the dashboard pictures for docs/reference/metrics.md
+panels: all ## create the picture of the dashboard for docs/reference/metrics.md
 	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} scripts/cluster_tests $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
 

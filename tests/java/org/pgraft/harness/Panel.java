@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -52,11 +51,5 @@ public record Panel(String title, String unit, List<Target> targets) {
           panel.getAsJsonObject("fieldConfig").getAsJsonObject("defaults").get("unit").getAsString(), targets));
     }
     return panels;
-  }
-
-  /** File name of the panel's picture: the title up to the first comma, in lower case. */
-  public String file() {
-    return "panel-" + title.replaceFirst(",.*", "").replace("'", "").toLowerCase(Locale.ROOT)
-        .replaceAll("[^a-z0-9]+", "-") + ".svg";
   }
 }

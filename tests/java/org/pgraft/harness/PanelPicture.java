@@ -42,7 +42,8 @@ public record PanelPicture(double seconds, SortedMap<Double, String> marks) {
               Math.max(1, WIDEST - NARROWER * colour), COLOURS.get(colour % COLOURS.size()), quoted(line.getKey())));
       number++;
     }
-    text.append("set terminal svg size 720,300 dynamic noenhanced background rgb 'white' font 'sans,13'\n")
+    text.append("set terminal svg size " + DashboardPicture.PANEL_WIDTH + "," + DashboardPicture.PANEL_HEIGHT)
+        .append(" dynamic noenhanced background rgb 'white' font 'sans,13'\n")
         .append("set output ").append(quoted(file)).append('\n')
         .append("set title ").append(quoted(panel.title())).append(" offset 0,1\n")
         .append(String.format(Locale.ROOT, "set xrange [0:%.0f]\n", seconds))

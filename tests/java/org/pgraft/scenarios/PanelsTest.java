@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.DashboardPicture;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Gnuplot;
 import org.pgraft.harness.Load;
@@ -31,13 +32,13 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /**
- * "make panels" draws the pictures of docs/reference/metrics.md: the primary, which is also the leader, is killed under load and
+ * "make panels" draws the picture of docs/reference/metrics.md: the primary, which is also the leader, is killed under load and
  * restarts.
  */
 @Tag("panels")
 @ExtendWith(LogsOnFailure.class)
 final class PanelsTest {
-  private static final Path PICTURES = Path.of("docs/images");
+  private static final Path PICTURE = Path.of("docs/images/dashboard.svg");
   /** Time before the pictures begin. Most queries use the data of the last minute. */
   private static final Duration WARM_UP = Duration.ofSeconds(60);
   private static final Duration BEFORE = Duration.ofSeconds(45);
@@ -83,7 +84,7 @@ final class PanelsTest {
     }
   }
 
-  private static void draw(Prometheus prometheus, Map<String, String> names, String killed, List<Instant> times)
+  private void draw(Prometheus prometheus, Map<String, String> names, String killed, List<Instant> times)
       throws Exception {
     Instant begin = times.get(0);
     Instant end = times.get(3);
@@ -91,19 +92,18 @@ final class PanelsTest {
     marks.put(seconds(begin, times.get(1)), killed + " is killed");
     marks.put(seconds(begin, times.get(2)), "it is back");
     PanelPicture picture = new PanelPicture(seconds(begin, end), marks);
-    Map<String, String> commands = new LinkedHashMap<>();
+    Path file = directory.resolve("panel.svg");
+    List<String> panels = new ArrayList<>();
     for (Panel panel : Panel.ofTheDashboard()) {
       Map<String, List<double[]>> lines = lines(prometheus, panel, names, begin, end);
       if (panel.title().equals("Leader")) {
         assertLedByAnother(lines, killed, marks.firstKey());
       }
-      commands.put(panel.file(), picture.commands(panel, lines, PICTURES.resolve(panel.file()).toString()));
+      assertTrue(Gnuplot.draw(picture.commands(panel, lines, file.toString())), () -> panel.title() + " is not drawn");
+      panels.add(Files.readString(file));
     }
-    Files.createDirectories(PICTURES);
-    for (Map.Entry<String, String> each : commands.entrySet()) {
-      assertTrue(Gnuplot.draw(each.getValue()), () -> each.getKey() + " is not drawn");
-      System.out.println(PICTURES.resolve(each.getKey()) + " is drawn");
-    }
+    Files.writeString(PICTURE, DashboardPicture.of(panels));
+    System.out.println(PICTURE + " is drawn");
   }
 
   /** The lines of a panel. Nodes have their numbers instead of their addresses. */
