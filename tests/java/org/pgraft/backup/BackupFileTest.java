@@ -52,7 +52,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_aBackupIsWritten_then_itCanBeReadByItsOwnerOnly() throws Exception {
+  void when_a_backup_is_written_then_it_can_be_read_by_its_owner_only() throws Exception {
     final Backup backup = BackupFile.write(target, FACTS, store, () -> false);
     final Path to = temporary.resolve("to");
 
@@ -65,7 +65,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_theDigestIsComputedSeparately_then_itIsTheSame() throws Exception {
+  void when_the_digest_is_computed_separately_then_it_is_the_same() throws Exception {
     final byte[] bytes = written();
     final byte[] digest = MessageDigest.getInstance("SHA-256").digest(Arrays.copyOf(bytes, bytes.length - 32));
 
@@ -76,7 +76,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_theFileIsTruncated_then_itIsRejected() throws Exception {
+  void when_the_file_is_truncated_then_it_is_rejected() throws Exception {
     final byte[] bytes = written();
     for (int length = 1; length < bytes.length; length++) {
       final Failure failure = rejected(Arrays.copyOf(bytes, length));
@@ -87,7 +87,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_anyBitIsFlipped_then_theFileIsRejected() throws Exception {
+  void when_any_bit_is_flipped_then_the_file_is_rejected() throws Exception {
     final byte[] bytes = written();
     for (int bit = 0; bit < bytes.length * 8; bit++) {
       final byte[] altered = bytes.clone();
@@ -99,19 +99,19 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_theFileIsTooLong_then_itIsRejected() throws Exception {
+  void when_the_file_is_too_long_then_it_is_rejected() throws Exception {
     final byte[] bytes = written();
 
     assertTrue(rejected(Arrays.copyOf(bytes, bytes.length + 1)).message().endsWith("is corrupted"));
   }
 
   @Test
-  void when_theFileIsNotABackup_then_itIsRejected() throws Exception {
+  void when_the_file_is_not_a_backup_then_it_is_rejected() throws Exception {
     assertTrue(rejected("PGDMP, or anything else".getBytes()).message().endsWith("is not a pgraft backup"));
   }
 
   @Test
-  void when_theFormatIsNewer_then_theFileIsRejected() throws Exception {
+  void when_the_format_is_newer_then_the_file_is_rejected() throws Exception {
     final byte[] bytes = written();
     bytes[FORMAT_AT + 3]++;
     final Failure failure = rejected(bytes);
@@ -121,7 +121,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_theFileExists_then_itIsNotChanged() throws Exception {
+  void when_the_file_exists_then_it_is_not_changed() throws Exception {
     Files.writeString(target, "mine");
 
     assertEquals("58P02", assertThrows(PgraftException.class, this::written).failure().sqlState());
@@ -129,7 +129,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_anotherBackupIsWritingTheFile_then_itsPartialFileIsNotChanged() throws Exception {
+  void when_another_backup_is_writing_the_file_then_its_partial_file_is_not_changed() throws Exception {
     final Path partial = Files.writeString(temporary.resolve("backup.partial"), "another's");
 
     assertEquals("58P02", assertThrows(PgraftException.class, this::written).failure().sqlState());
@@ -138,7 +138,7 @@ final class BackupFileTest {
   }
 
   @Test
-  void when_theDeadlineHasPassed_then_thePartialFileIsDeleted() {
+  void when_the_deadline_has_passed_then_the_partial_file_is_deleted() {
     final PgraftException late =
         assertThrows(PgraftException.class, () -> BackupFile.write(target, FACTS, store, () -> true));
 

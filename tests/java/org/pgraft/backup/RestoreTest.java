@@ -77,7 +77,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_aBackupIsRestored_then_theKeysExistAndRevisionsAreSkipped() throws Exception {
+  void when_a_backup_is_restored_then_the_keys_exist_and_revisions_are_skipped() throws Exception {
     final TestEngine first = fresh(1);
     restore(first, file);
 
@@ -89,7 +89,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_membersAreAdded_then_theyHaveTheRestoredStateAndTheFirstMemberMayStop() throws Exception {
+  void when_members_are_added_then_they_have_the_restored_state_and_the_first_member_may_stop() throws Exception {
     final TestEngine first = fresh(1);
     restore(first, file);
     for (int node = 2; node <= 3; node++) {
@@ -112,7 +112,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theFirstMemberRestarts_then_itIsLeaderAgainWithTheRestoredState() throws Exception {
+  void when_the_first_member_restarts_then_it_is_leader_again_with_the_restored_state() throws Exception {
     final TestEngine first = fresh(1);
     restore(first, file);
     first.put("new", "here");
@@ -125,7 +125,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theRestoreIsInterruptedAfterTheRename_then_theNodeStartsAsTheFirstMember() throws Exception {
+  void when_the_restore_is_interrupted_after_the_rename_then_the_node_starts_as_the_first_member() throws Exception {
     final TestEngine first = fresh(1);
     restore(first, file);
     first.stop();
@@ -152,7 +152,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theRestoreIsInterruptedBeforeTheRename_then_itsFilesAreDeleted() throws Exception {
+  void when_the_restore_is_interrupted_before_the_rename_then_its_files_are_deleted() throws Exception {
     final Path staging = Files.createDirectories(temp.resolve("pgdata1.pgraft").resolve("staging").resolve("group"));
     Files.writeString(staging.resolve("half"), "of it");
     final TestEngine node = fresh(1);
@@ -164,7 +164,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theClusterHasTheSameNameAsTheBackup_then_theRestoreIsRejected() throws Exception {
+  void when_the_cluster_has_the_same_name_as_the_backup_then_the_restore_is_rejected() throws Exception {
     final TestEngine node = new TestEngine(temp, 1, "node_id=1", "port=" + ports[0]).start();
     engines.add(node);
 
@@ -175,7 +175,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theNodeIsAMember_then_theRestoreIsRejectedAndNothingChanges() throws Exception {
+  void when_the_node_is_a_member_then_the_restore_is_rejected_and_nothing_changes() throws Exception {
     final TestEngine node = fresh(1);
     node.init();
     node.put("mine", "1");
@@ -185,7 +185,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theBackupIsCorrupted_then_theNodeIsUnchangedAndAnotherBackupCanBeRestored() throws Exception {
+  void when_the_backup_is_corrupted_then_the_node_is_unchanged_and_another_backup_can_be_restored() throws Exception {
     final byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
     final Path corrupted = Files.write(temp.resolve("corrupted"), bytes);
@@ -198,7 +198,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theDigestMatchesButTheStoreIsInvalid_then_theRestoreIsRejected() throws Exception {
+  void when_the_digest_matches_but_the_store_is_invalid_then_the_restore_is_rejected() throws Exception {
     final BackupFacts facts = new BackupFacts("pgraft", 1, new LogPosition(1, 1), 1, 0, 0, 0);
     final Path none = Files.write(temp.resolve("none"), new byte[100_000]);
     final Path forged = temp.resolve("forged");
@@ -210,7 +210,7 @@ final class RestoreTest extends EngineFixture {
   }
 
   @Test
-  void when_theHeaderDoesNotMatchTheStore_then_verificationFails() throws Exception {
+  void when_the_header_does_not_match_the_store_then_verification_fails() throws Exception {
     final Path store = Files.createDirectory(temp.resolve("unpacked"));
     final BackupFacts facts = BackupFile.extract(file, DetachedStore.file(store), () -> false).facts();
     final BackupFacts other =

@@ -11,7 +11,7 @@ final class PgBenchTest {
   private static final int SECOND = 1_000_000;
 
   @Test
-  void when_clientsStartAndStopAtDifferentTimes_then_onlyTheTimeInWhichAllRunCounts() {
+  void when_clients_start_and_stop_at_different_times_then_only_the_time_in_which_all_run_counts() {
     List<PgBench.Done> all = new ArrayList<>();
     addClient(all, 1, 0, 20);
     addClient(all, 2, 7, 13);

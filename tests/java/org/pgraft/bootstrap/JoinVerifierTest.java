@@ -43,7 +43,7 @@ class JoinVerifierTest {
   }
 
   @Test
-  void when_aMemberMayStart_then_itDoesNotWaitToBeAddedToACluster() throws Exception {
+  void when_a_member_may_start_then_it_does_not_wait_to_be_added_to_a_cluster() throws Exception {
     final JoinVerifier verifier = member(identity(), Map.of(1, "10.0.0.1:7001"));
     verifier.ask(true);
 
@@ -52,7 +52,7 @@ class JoinVerifierTest {
   }
 
   @Test
-  void when_aNewClusterIsFormed_then_itsMembersAreStarting() throws Exception {
+  void when_a_new_cluster_is_formed_then_its_members_are_starting() throws Exception {
     final IdentityFiles identity = identity();
     final JoinVerifier verifier = verifier(identity, THREE);
     assertTrue(verifier.status().orElseThrow().startsWith("waits for all members"));
@@ -61,7 +61,7 @@ class JoinVerifierTest {
   }
 
   @Test
-  void when_theOtherServersWereReplacedByNewOnes_then_theHintIsToStartOver() throws Exception {
+  void when_the_other_servers_were_replaced_by_new_ones_then_the_hint_is_to_start_over() throws Exception {
     final JoinVerifier verifier = member(identity(), THREE);
     assertEquals("Start the servers that are down.", verifier.waitHint());
 
@@ -80,7 +80,7 @@ class JoinVerifierTest {
   }
 
   @Test
-  void when_aMemberOfAnEarlierClusterIsReplaced_then_thisNodeStartsAgain() throws Exception {
+  void when_a_member_of_an_earlier_cluster_is_replaced_then_this_node_starts_again() throws Exception {
     final JoinVerifier verifier = verifier(identity(), THREE);
     verifier.received(Map.of(2, outsider(2), 3, new Handshake(3, true, false, Optional.empty(), Optional.empty())));
     assertEquals(Optional.empty(), verifier.waitReason(), "it does not form a cluster, but waits to be added to that one");

@@ -25,19 +25,19 @@ final class BatchTest {
   }
 
   @Test
-  void when_aBatchIsRead_then_itIsWhatWasWritten() throws Exception {
+  void when_a_batch_is_read_then_it_is_what_was_written() throws Exception {
     assertEquals(BATCH, Batch.decode(BATCH.encode()));
     final Batch empty = new Batch(1, 1, 1, 0, List.of());
     assertEquals(empty, Batch.decode(empty.encode()));
   }
 
   @Test
-  void when_aResultIsRead_then_itIsWhatWasWritten() throws Exception {
+  void when_a_result_is_read_then_it_is_what_was_written() throws Exception {
     assertEquals(RESULT, BatchResult.decode(RESULT.encode()));
   }
 
   @Test
-  void when_bytesAreCutOrGoOn_then_theyAreMalformed() {
+  void when_bytes_are_cut_or_go_on_then_they_are_malformed() {
     cutEverywhere(BATCH.encode(), Batch::decode);
     cutEverywhere(RESULT.encode(), BatchResult::decode);
     malformed(longer(BATCH.encode()), Batch::decode);
@@ -46,14 +46,14 @@ final class BatchTest {
   }
 
   @Test
-  void when_versionOrKindIsAnother_then_itIsMalformed() {
+  void when_version_or_kind_is_another_then_it_is_malformed() {
     malformed(BATCH.encode().put(0, (byte) 2), Batch::decode);
     malformed(BATCH.encode().put(1, (byte) 2), Batch::decode);
     malformed(RESULT.encode().put(0, (byte) 2), BatchResult::decode);
   }
 
   @Test
-  void when_bytesAreNoise_then_theyAreReadOrMalformedAndNothingElse() {
+  void when_bytes_are_noise_then_they_are_read_or_malformed_and_nothing_else() {
     final Random random = new Random(5);
     for (int i = 0; i < 5000; i++) {
       final byte[] noise = new byte[random.nextInt(80)];
@@ -73,7 +73,7 @@ final class BatchTest {
   }
 
   @Test
-  void when_aResponseIsAnError_then_allOfItArrives() throws Exception {
+  void when_a_response_is_an_error_then_all_of_it_arrives() throws Exception {
     final ByteBuffer response = Responses.error(FAILURE);
 
     assertFalse(Responses.isOk(response));
@@ -82,7 +82,7 @@ final class BatchTest {
   }
 
   @Test
-  void when_aResponseIsAResult_then_itsBodyArrivesAndItIsNoError() throws Exception {
+  void when_a_response_is_a_result_then_its_body_arrives_and_it_is_no_error() throws Exception {
     final ByteBuffer response = Responses.ok(Samples.bytes("body"));
 
     assertTrue(Responses.isOk(response));
@@ -93,7 +93,7 @@ final class BatchTest {
   }
 
   @Test
-  void when_keysAreCompared_then_octetsAreUnsignedAndAPrefixComesFirst() {
+  void when_keys_are_compared_then_octets_are_unsigned_and_a_prefix_comes_first() {
     final ByteBuffer[] ordered = {
       Samples.bytes(""), Samples.bytes("a"), Samples.bytes("aa"), Samples.bytes("b"), Samples.bytes("\u0080")
     };
@@ -106,7 +106,7 @@ final class BatchTest {
   }
 
   @Test
-  void when_numbersAreWrittenLater_then_onlyTheirBytesChange() {
+  void when_numbers_are_written_later_then_only_their_bytes_change() {
     final WireWriter out = new WireWriter().u8(9).i64(0).u8(0).i32(0).u8(9);
     out.i64At(1, 0x0102030405060708L);
     out.u8At(9, 10);

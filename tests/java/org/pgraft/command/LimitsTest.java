@@ -20,7 +20,7 @@ final class LimitsTest {
   private static final String TOO_LONG_VALUE = "v".repeat(VALUE_MAX + 1);
 
   @Test
-  void when_aKeyIsTooLong_then_everyRequestThatHasOneNamesTheLimit() throws Exception {
+  void when_a_key_is_too_long_then_every_request_that_has_one_names_the_limit() throws Exception {
     for (ByteBuffer request : requestsWith(LONGEST_KEY, "v")) {
       Requests.decode(request);
     }
@@ -30,7 +30,7 @@ final class LimitsTest {
   }
 
   @Test
-  void when_anEndIsTooLong_then_theLimitIsNamed() throws Exception {
+  void when_an_end_is_too_long_then_the_limit_is_named() throws Exception {
     Requests.decode(Samples.op(2).text("k").text(LONGEST_KEY).u8(0).done());
     exceeds(Samples.op(2).text("k").text(TOO_LONG_KEY).u8(0).done(), "480", "481");
     exceeds(Samples.op(4).text("k").text(TOO_LONG_KEY).i64(0).i64(0).u8(0).done(), "480", "481");
@@ -38,13 +38,13 @@ final class LimitsTest {
   }
 
   @Test
-  void when_aKeyHasFewCharactersOfManyBytes_then_theBytesCount() throws Exception {
+  void when_a_key_has_few_characters_of_many_bytes_then_the_bytes_count() throws Exception {
     Requests.decode(put("é".repeat(240), "v"));
     exceeds(put("é".repeat(240) + "x", "v"), "480", "481");
   }
 
   @Test
-  void when_aValueIsTooLong_then_theLimitIsNamed() throws Exception {
+  void when_a_value_is_too_long_then_the_limit_is_named() throws Exception {
     Requests.decode(put("k", LONGEST_VALUE));
     Requests.decode(txn(1, "k", LONGEST_VALUE));
     Requests.decode(Samples.op(10).i64(0).text(LONGEST_VALUE).done());
@@ -54,24 +54,24 @@ final class LimitsTest {
   }
 
   @Test
-  void when_longestKeyAndValueComeTogether_then_theRequestFits() throws Exception {
+  void when_longest_key_and_value_come_together_then_the_request_fits() throws Exception {
     assertInstanceOf(Request.Put.class, Requests.decode(put(LONGEST_KEY, LONGEST_VALUE)));
   }
 
   @Test
-  void when_theRequestIsTooLong_then_theLimitIsNamed() {
+  void when_the_request_is_too_long_then_the_limit_is_named() {
     exceeds(ByteBuffer.allocate(Limits.REQUEST_BYTES_MAX + 1), "1245184");
   }
 
   @Test
-  void when_aKeyIsEmpty_then_itIsRefused() {
+  void when_a_key_is_empty_then_it_is_refused() {
     for (ByteBuffer request : requestsWith("", "v")) {
       assertEquals(SqlState.BAD_ARGUMENT, refusal(request).sqlState());
     }
   }
 
   @Test
-  void when_aRangeBeginsWithNothing_then_itIsThatOfAllKeys() throws Exception {
+  void when_a_range_begins_with_nothing_then_it_is_that_of_all_keys() throws Exception {
     final Request request = Requests.decode(Samples.op(4).text("").text("\0").i64(0).i64(0).u8(0).done());
 
     final KeyRange keys = ((Request.Range) request).keys();
@@ -80,7 +80,7 @@ final class LimitsTest {
   }
 
   @Test
-  void when_limitOrRevisionIsNegative_then_itIsRefused() {
+  void when_limit_or_revision_is_negative_then_it_is_refused() {
     assertEquals(
         SqlState.BAD_ARGUMENT, refusal(Samples.op(4).text("k").text("").i64(-1).i64(0).u8(0).done()).sqlState());
     assertEquals(
@@ -88,14 +88,14 @@ final class LimitsTest {
   }
 
   @Test
-  void when_plainPutsTravelTogether_then_thousandsMayAndNoMore() throws Exception {
+  void when_plain_puts_travel_together_then_thousands_may_and_no_more() throws Exception {
     final Request.Txn most = (Request.Txn) Requests.decode(puts(10_000));
     assertEquals(10_000, most.success().size());
     exceeds(puts(10_001), "10000", "10001");
   }
 
   @Test
-  void when_aTransactionIsMoreThanPuts_then_itsBranchesAreShort() throws Exception {
+  void when_a_transaction_is_more_than_puts_then_its_branches_are_short() throws Exception {
     Requests.decode(mixed(128, 128, 128));
     exceeds(mixed(129, 1, 1), "128", "129");
     exceeds(mixed(1, 129, 1), "128", "129");
@@ -103,7 +103,7 @@ final class LimitsTest {
   }
 
   @Test
-  void when_aTransactionReadsThePast_then_itIsRefused() {
+  void when_a_transaction_reads_the_past_then_it_is_refused() {
     final ByteBuffer request =
         Samples.op(3).u16(0).u16(1).u8(2).text("k").text("").i64(0).i64(5).u8(0).u16(0).done();
 
@@ -111,14 +111,14 @@ final class LimitsTest {
   }
 
   @Test
-  void when_aComparisonNamesARange_then_itIsRefused() {
+  void when_a_comparison_names_a_range_then_it_is_refused() {
     final ByteBuffer request = Samples.op(3).u16(1).u8(0).u8(0).text("k").text("z").i64(1).u16(0).u16(0).done();
 
     assertEquals(SqlState.BAD_ARGUMENT, refusal(request).sqlState());
   }
 
   @Test
-  void when_aKeyIsChangedTwiceByOneBranch_then_itIsNamed() {
+  void when_a_key_is_changed_twice_by_one_branch_then_it_is_named() {
     final Failure refused =
         refusal(
             Samples.op(3).u16(0).u16(2)

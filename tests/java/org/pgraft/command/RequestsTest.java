@@ -25,7 +25,7 @@ final class RequestsTest {
   private final Map<Request, ByteBuffer> samples = Samples.requests();
 
   @Test
-  void when_samplesAreListed_then_noOperationIsForgotten() {
+  void when_samples_are_listed_then_no_operation_is_forgotten() {
     final Set<Op> ops = new HashSet<>(Requests.OPS);
     samples.keySet().forEach(request -> ops.remove(request.op()));
 
@@ -33,7 +33,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_aRequestIsRead_then_itIsWhatWasSent() throws Exception {
+  void when_a_request_is_read_then_it_is_what_was_sent() throws Exception {
     for (Map.Entry<Request, ByteBuffer> sample : samples.entrySet()) {
       final ByteBuffer bytes = sample.getValue();
       final int length = bytes.remaining();
@@ -44,7 +44,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_theEngineWritesItsOwnRequests_then_theyAreTheBytesThatAreRead() {
+  void when_the_engine_writes_its_own_requests_then_they_are_the_bytes_that_are_read() {
     int written = 0;
     for (Map.Entry<Request, ByteBuffer> sample : samples.entrySet()) {
       if (sample.getKey().op().access() == Op.Access.ENGINE || sample.getKey() instanceof Request.Compact) {
@@ -56,7 +56,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_aRequestLiesWithinALargerBuffer_then_onlyItsPartIsRead() throws Exception {
+  void when_a_request_lies_within_a_larger_buffer_then_only_its_part_is_read() throws Exception {
     for (Map.Entry<Request, ByteBuffer> sample : samples.entrySet()) {
       final ByteBuffer large = ByteBuffer.allocate(sample.getValue().remaining() + 20);
       large.position(7).put(sample.getValue().duplicate()).flip().position(7);
@@ -66,7 +66,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_aRequestIsCutAnywhere_then_itIsMalformed() {
+  void when_a_request_is_cut_anywhere_then_it_is_malformed() {
     samples.forEach(
         (request, bytes) -> {
           for (int length = 0; length < bytes.remaining(); length++) {
@@ -79,7 +79,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_somethingFollowsARequest_then_itIsMalformed() {
+  void when_something_follows_a_request_then_it_is_malformed() {
     samples.forEach(
         (request, bytes) -> {
           final ByteBuffer longer = ByteBuffer.allocate(bytes.remaining() + 1).put(bytes.duplicate()).rewind();
@@ -88,7 +88,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_theVersionIsAnother_then_itIsMalformed() {
+  void when_the_version_is_another_then_it_is_malformed() {
     samples.forEach(
         (request, bytes) -> {
           final ByteBuffer other = ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).put(0, (byte) 2);
@@ -97,7 +97,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_theOperationIsNotKnown_then_theSenderIsToldThatItMayBeNewer() {
+  void when_the_operation_is_not_known_then_the_sender_is_told_that_it_may_be_newer() {
     final Set<Integer> known = new HashSet<>(Set.of(Authorized.CODE));
     for (Op op : Requests.OPS) {
       assertTrue(known.add(op.code()), "two operations have the code " + op.code());
@@ -113,7 +113,7 @@ final class RequestsTest {
 
   @ParameterizedTest
   @MethodSource("ops")
-  void when_theBodyIsNoise_then_itIsReadOrRefusedAndNothingElse(Op op) {
+  void when_the_body_is_noise_then_it_is_read_or_refused_and_nothing_else(Op op) {
     final Random random = new Random(op.code());
     for (int i = 0; i < 1000; i++) {
       final byte[] noise = new byte[2 + random.nextInt(60)];
@@ -132,7 +132,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_bytesOfARequestAreFlipped_then_itIsReadOrRefusedAndNothingElse() {
+  void when_bytes_of_a_request_are_flipped_then_it_is_read_or_refused_and_nothing_else() {
     final Random random = new Random(3);
     final List<ByteBuffer> bases = new ArrayList<>(samples.values());
     int refused = 0;
@@ -149,7 +149,7 @@ final class RequestsTest {
   }
 
   @Test
-  void when_aRequestIsDescribed_then_itsValuesStaySecret() {
+  void when_a_request_is_described_then_its_values_stay_secret() {
     samples.forEach(
         (request, bytes) -> {
           if (!(request instanceof Request.LogAppend)) {

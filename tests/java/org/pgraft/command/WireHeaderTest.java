@@ -34,7 +34,7 @@ final class WireHeaderTest {
   WireHeaderTest() throws IOException {}
 
   @Test
-  void when_aSessionSendsAnOperation_then_theEngineHasTheSameCode() {
+  void when_a_session_sends_an_operation_then_the_engine_has_the_same_code() {
     final Map<String, Integer> java = new TreeMap<>(Map.of("AUTHORIZED", Authorized.CODE));
     Requests.OPS.stream()
         .filter(op -> op.access() != Op.Access.ENGINE)
@@ -46,7 +46,7 @@ final class WireHeaderTest {
   }
 
   @Test
-  void when_aSessionChecksALimit_then_itIsThatOfTheEngine() {
+  void when_a_session_checks_a_limit_then_it_is_that_of_the_engine() {
     final Map<String, Long> c = new TreeMap<>();
     LIMIT.matcher(header).results().forEach(limit -> c.put(limit.group(1), product(limit.group(2))));
 

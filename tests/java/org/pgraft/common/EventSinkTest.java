@@ -11,7 +11,7 @@ import org.pgraft.engine.TestEngine;
 /** Events of real engines. */
 final class EventSinkTest extends EngineFixture {
   @Test
-  void when_aClusterIsCreatedAndChanged_then_eachEventIsReportedOnceAlsoAfterARestart() throws Exception {
+  void when_a_cluster_is_created_and_changed_then_each_event_is_reported_once_also_after_a_restart() throws Exception {
     final int[] ports = TestEngine.freePorts(2);
     startWithoutCluster(ports);
     final TestEngine first = engines.get(0);

@@ -37,7 +37,7 @@ final class HostNamesTest {
   }
 
   @Test
-  void when_noNameServerResponds_then_theLastAddressIsUsed() throws Exception {
+  void when_no_name_server_responds_then_the_last_address_is_used() throws Exception {
     final CompletableFuture<List<InetAddress>> first = names.resolve("db1");
     assertFalse(first.isDone());
     answers.put("10.0.0.1");
@@ -50,7 +50,7 @@ final class HostNamesTest {
   }
 
   @Test
-  void when_aHostWasNeverKnown_then_theRequestFails() throws Exception {
+  void when_a_host_was_never_known_then_the_request_fails() throws Exception {
     answers.put("");
     assertInstanceOf(UnknownHostException.class, assertThrows(ExecutionException.class, this::resolve).getCause());
   }

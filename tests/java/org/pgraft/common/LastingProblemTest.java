@@ -24,27 +24,27 @@ final class LastingProblemTest {
   }
 
   @Test
-  void when_aProblemLasts_then_itIsLoggedAgainAfterGrowingPauses() {
+  void when_a_problem_lasts_then_it_is_logged_again_after_growing_pauses() {
     assertEquals(List.of(10, 70, 190, 430, 910, 1870), logged(second -> "next attempt in " + second % 30 + " s: disk full"));
   }
 
   @Test
-  void when_theReasonChanges_then_itIsLoggedSoon() {
+  void when_the_reason_changes_then_it_is_logged_soon() {
     assertEquals(List.of(10, 70, 110, 350, 830, 1790), logged(second -> second < 100 ? "waiting for n1" : "waiting for n2"));
   }
 
   @Test
-  void when_theReasonAlternates_then_theLogStaysShort() {
+  void when_the_reason_alternates_then_the_log_stays_short() {
     assertEquals(List.of(10, 30, 150, 390, 870, 1830), logged(second -> "waiting for n" + second / 20 % 2));
   }
 
   @Test
-  void when_anotherReasonAppearsRegularlyForAMoment_then_theLogStaysShort() {
+  void when_another_reason_appears_regularly_for_a_moment_then_the_log_stays_short() {
     assertEquals(List.of(10, 70, 190, 430, 910, 1870), logged(second -> second % 10 == 0 ? "process " + (9000 + second) : "refused"));
   }
 
   @Test
-  void when_aProblemEndsSoon_then_itIsNotLogged() {
+  void when_a_problem_ends_soon_then_it_is_not_logged() {
     assertEquals(List.of(), logged(second -> second % 10 == 9 ? "" : "electing a primary"));
   }
 }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** All files that contain the version agree. */
 final class ReleaseTest {
   @Test
-  void when_theVersionChanges_then_allFilesHaveTheNewOne() throws IOException {
+  void when_the_version_changes_then_all_files_have_the_new_one() throws IOException {
     final String version = first("pom.xml", "<artifactId>pgraft</artifactId>\\s*<version>([^<]+)</version>");
     assertEquals(version, first("pgraft.control", "default_version = '([^']+)'"));
     assertTrue(Files.exists(Path.of("sql/pgraft--" + version + ".sql")));

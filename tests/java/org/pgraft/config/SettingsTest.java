@@ -20,7 +20,7 @@ final class SettingsTest {
   private static final String THREE = "initial_cluster=n1=10.0.0.1:7001,n2=10.0.0.2:7002,n3=10.0.0.3:7003";
 
   @Test
-  void when_nothingIsSet_then_theDocumentedDefaultsApply() throws Exception {
+  void when_nothing_is_set_then_the_documented_defaults_apply() throws Exception {
     final Settings settings = settings();
 
     assertEquals(1, settings.nodeId());
@@ -39,7 +39,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_unitTestsHaveASetting_then_theServerPassesIt() throws Exception {
+  void when_unit_tests_have_a_setting_then_the_server_passes_it() throws Exception {
     final String sources = Files.readString(Path.of("native/guc.c")) + Files.readString(Path.of("native/worker/engine_settings.c"));
     final Set<String> passed =
         Pattern.compile("\"pgraft\\.(\\w+)\"|lines, \"(\\w+)\"").matcher(sources).results()
@@ -49,7 +49,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theNameIsInInitialCluster_then_idAndAddressComeFromThere() throws Exception {
+  void when_the_name_is_in_initial_cluster_then_id_and_address_come_from_there() throws Exception {
     final Settings settings = settings("name=n2", THREE, "listen_address=0.0.0.0");
 
     assertEquals(2, settings.nodeId());
@@ -68,7 +68,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_onlyTheNodeIdIsSet_then_theNameComesFromInitialCluster() throws Exception {
+  void when_only_the_node_id_is_set_then_the_name_comes_from_initial_cluster() throws Exception {
     final Settings settings = settings("node_id=3", THREE);
 
     assertEquals(3, settings.nodeId());
@@ -78,7 +78,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_initialClusterIsNotSet_then_nodeIdAddressAndPortApply() throws Exception {
+  void when_initial_cluster_is_not_set_then_node_id_address_and_port_apply() throws Exception {
     final Settings settings = settings("node_id=2", "address=10.0.0.2", "port=7005", "listen_address=0.0.0.0");
 
     assertEquals(2, settings.nodeId());
@@ -89,7 +89,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_redundantSettingsAgree_then_theyAreAccepted() throws Exception {
+  void when_redundant_settings_agree_then_they_are_accepted() throws Exception {
     final Settings settings = settings("name=n2", THREE, "node_id=2", "address=10.0.0.2", "port=7002");
 
     assertEquals(2, settings.nodeId());
@@ -98,7 +98,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theListenAddressHasAPort_then_itIsThePeerPort() throws Exception {
+  void when_the_listen_address_has_a_port_then_it_is_the_peer_port() throws Exception {
     final Settings settings = settings("node_id=1", "listen_address=10.0.0.1:7009");
 
     assertEquals("10.0.0.1", settings.listenHost());
@@ -107,7 +107,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_anIpv6AddressIsInBrackets_then_theHostHasNone() throws Exception {
+  void when_an_ipv6_address_is_in_brackets_then_the_host_has_none() throws Exception {
     final Settings settings =
         settings("name=a", "initial_cluster=a=[2001:db8::1]:7001, b=[2001:db8::2]:7002", "listen_address=[::]:7001");
 
@@ -118,7 +118,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_anIpv6AddressHasNoBrackets_then_itHasNoPort() throws Exception {
+  void when_an_ipv6_address_has_no_brackets_then_it_has_no_port() throws Exception {
     final Settings settings = settings("listen_address=::1", "port=7011");
 
     assertEquals("::1", settings.listenHost());
@@ -126,7 +126,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theListenAddressIsAnAsterisk_then_theNodeListensOnAllAddresses() throws Exception {
+  void when_the_listen_address_is_an_asterisk_then_the_node_listens_on_all_addresses() throws Exception {
     final Settings settings = settings("listen_address=*", "address=10.0.0.1");
 
     assertEquals("0.0.0.0", settings.listenHost());
@@ -134,7 +134,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theElectionTimeoutChanges_then_theLeaseFollowsItDownToAMinimum() throws Exception {
+  void when_the_election_timeout_changes_then_the_lease_follows_it_down_to_a_minimum() throws Exception {
     assertEquals(3000, settings("election_timeout=10000").leaseMillis());
     assertEquals(303, settings("election_timeout=1010").leaseMillis());
     assertEquals(300, settings("election_timeout=990").leaseMillis());
@@ -142,20 +142,20 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theHeartbeatIntervalIsLong_then_itIsLimitedToAThirdOfTheLease() throws Exception {
+  void when_the_heartbeat_interval_is_long_then_it_is_limited_to_a_third_of_the_lease() throws Exception {
     assertEquals(100, settings("election_timeout=1000", "heartbeat_interval=101").heartbeatIntervalMillis());
     assertEquals(99, settings("election_timeout=1000", "heartbeat_interval=99").heartbeatIntervalMillis());
     assertEquals(300, settings("election_timeout=3000", "heartbeat_interval=1000").heartbeatIntervalMillis());
   }
 
   @Test
-  void when_theElectionTimeoutIsShort_then_theHeartbeatIntervalIsLimitedToAQuarterOfIt() throws Exception {
+  void when_the_election_timeout_is_short_then_the_heartbeat_interval_is_limited_to_a_quarter_of_it() throws Exception {
     assertEquals(75, settings("election_timeout=300").heartbeatIntervalMillis());
     assertEquals(25, settings("election_timeout=100").heartbeatIntervalMillis());
   }
 
   @Test
-  void when_otherSettingsAreSet_then_theyAreParsed() throws Exception {
+  void when_other_settings_are_set_then_they_are_parsed() throws Exception {
     final Settings settings =
         settings(
             "cluster_id=paris", "pgdata=/data/pg", "data_dir=/data/raft", "fsync_timeout=2000",
@@ -184,7 +184,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_theAdvertisedAddressIsNotListenedOn_then_theNodeIsUnreachable() throws Exception {
+  void when_the_advertised_address_is_not_listened_on_then_the_node_is_unreachable() throws Exception {
     assertTrue(settings("name=n1", THREE).isUnreachable());
     assertTrue(settings("address=10.0.0.1", "listen_address=localhost").isUnreachable());
     assertFalse(settings("name=n1", THREE, "listen_address=10.0.0.1").isUnreachable());
@@ -192,7 +192,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_aTlsFileIsRelative_then_itIsInTheDataDirectory() throws Exception {
+  void when_a_tls_file_is_relative_then_it_is_in_the_data_directory() throws Exception {
     final TlsSettings tls =
         settings(
                 "pgdata=/data/pg", "tls_enabled=on", "tls_cert_file=server.crt", "tls_key_file=/etc/keys/server.key",
@@ -207,7 +207,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_onlyTlsIsAccepted_then_listeningOnOtherAddressesIsSecure() throws Exception {
+  void when_only_tls_is_accepted_then_listening_on_other_addresses_is_secure() throws Exception {
     final String[] files = {"tls_cert_file=c", "tls_key_file=k", "tls_ca_file=a"};
     assertTrue(settings("listen_address=10.0.0.1").isInsecure());
     assertTrue(settings("listen_address=10.0.0.1", "tls_enabled=prefer", files[0], files[1], files[2]).isInsecure());
@@ -216,7 +216,7 @@ final class SettingsTest {
   }
 
   @Test
-  void when_initialMembersAreReturned_then_theyAreImmutable() throws Exception {
+  void when_initial_members_are_returned_then_they_are_immutable() throws Exception {
     final List<ClusterMember> members = settings("name=n1", THREE).initialMembers();
 
     assertThrows(UnsupportedOperationException.class, () -> members.remove(0));

@@ -17,7 +17,7 @@ final class TroubleshootingTest {
   private static final Pattern MESSAGE = Pattern.compile("`([^`]+)`");
 
   @Test
-  void when_theTroubleshootingPageQuotesAMessage_then_theSourcesContainIt() throws IOException {
+  void when_the_troubleshooting_page_quotes_a_message_then_the_sources_contain_it() throws IOException {
     final String sources = sources();
     final List<String> messages =
         Files.readAllLines(Path.of("docs/how-to/troubleshooting.md")).stream()

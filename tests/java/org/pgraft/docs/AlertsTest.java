@@ -19,13 +19,13 @@ final class AlertsTest {
   private static final Path TESTS = Path.of("tests/monitoring/alerts_test.yml");
 
   @Test
-  void when_aClusterHasAProblem_then_onlyItsAlertsFire() {
+  void when_a_cluster_has_a_problem_then_only_its_alerts_fire() {
     Assumptions.assumeTrue(Prometheus.installed(), "Prometheus is not installed");
     Command.run(List.of("promtool", "test", "rules", TESTS.toAbsolutePath().toString())).orFail("promtool");
   }
 
   @Test
-  void when_thereIsAnAlertRule_then_aTestExpectsItsAlert() throws IOException {
+  void when_there_is_an_alert_rule_then_a_test_expects_its_alert() throws IOException {
     assertEquals(
         named("(?m)^ +- alert: (\\w+)$", Prometheus.DOCUMENTS.resolve("alerts.yml")), named("alertname=\"(\\w+)\"", TESTS));
   }

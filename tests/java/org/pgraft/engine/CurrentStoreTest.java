@@ -15,7 +15,7 @@ final class CurrentStoreTest {
 
   /** Otherwise a member that was replaced could not start while another one replays what was before the replacement. */
   @Test
-  void when_aStoreIsBeingRebuilt_then_itsMemberRecordsAreNotUsed() throws Exception {
+  void when_a_store_is_being_rebuilt_then_its_member_records_are_not_used() throws Exception {
     try (TestStore opened = TestStore.create(temporary.resolve("store"))) {
       final CurrentStore current = new CurrentStore(new Sessions(), () -> {});
       current.hide();

@@ -35,7 +35,7 @@ class EngineTest extends EngineFixture {
   private static final int LEASE_KEEP_ALIVE = 30;
 
   @Test
-  void when_aKeyIsPutOnEachNode_then_everyNodeReadsIt() throws Exception {
+  void when_a_key_is_put_on_each_node_then_every_node_reads_it() throws Exception {
     startThree();
     for (int writer = 0; writer < 3; writer++) {
       engines.get(writer).put("key" + writer, "value" + writer);
@@ -48,7 +48,7 @@ class EngineTest extends EngineFixture {
 
   /** The worker then shows the new status to sessions. */
   @Test
-  void when_aKeyIsPut_then_everyNodeReportsProgress() throws Exception {
+  void when_a_key_is_put_then_every_node_reports_progress() throws Exception {
     startThree();
     for (TestEngine engine : engines) {
       final long before = engine.engine().progress();
@@ -58,7 +58,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_anEngineRuns_then_ratisDoesNotLookForPauses() throws Exception {
+  void when_an_engine_runs_then_ratis_does_not_look_for_pauses() throws Exception {
     startMembers(1);
     TestEngine.await(
         "the end of the monitor",
@@ -66,7 +66,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_theLeaderStops_then_anotherNodeLeadsAndNoWriteIsLost() throws Exception {
+  void when_the_leader_stops_then_another_node_leads_and_no_write_is_lost() throws Exception {
     startThree();
     final TestEngine first = leader();
     first.put("before", "1");
@@ -83,7 +83,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_aReadFindsACorruptedStore_then_theEngineStopsWithoutAWrite() throws Exception {
+  void when_a_read_finds_a_corrupted_store_then_the_engine_stops_without_a_write() throws Exception {
     final TestEngine engine = new TestEngine(temp, 1, "node_id=1", "port=" + TestEngine.freePorts(1)[0]).start();
     engines.add(engine);
     engine.init();
@@ -99,7 +99,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_anEngineStarts_then_filesOfInterruptedSnapshotsAreRemoved() throws Exception {
+  void when_an_engine_starts_then_files_of_interrupted_snapshots_are_removed() throws Exception {
     final TestEngine engine = new TestEngine(temp, 1, "node_id=1", "port=" + TestEngine.freePorts(1)[0]).start();
     engine.init();
     engine.put("k", "v");
@@ -123,7 +123,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_historyExceedsTheMaximumAge_then_itIsCompacted() throws Exception {
+  void when_history_exceeds_the_maximum_age_then_it_is_compacted() throws Exception {
     final TestEngine engine =
         new TestEngine(temp, 1, "node_id=1", "port=" + TestEngine.freePorts(1)[0], "compaction_age=1000").start();
     engines.add(engine);
@@ -145,7 +145,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_aTtlLeaseExpires_then_itsKeysAreDeletedOnEveryNode_andKeepAliveFails() throws Exception {
+  void when_a_ttl_lease_expires_then_its_keys_are_deleted_on_every_node_and_keep_alive_fails() throws Exception {
     startThree();
     final TestEngine follower = engines.stream().filter(engine -> !engine.holdsLease()).findFirst().orElseThrow();
     final long lease = follower.call(TestEngine.request(LEASE_GRANT).i64(1000)).getLong();
@@ -168,7 +168,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_everyNodeRestarts_then_everyKeyIsThere() throws Exception {
+  void when_every_node_restarts_then_every_key_is_there() throws Exception {
     startThree();
     for (int i = 0; i < 50; i++) {
       engines.get(i % 3).put("k" + i, "v" + i);
@@ -185,7 +185,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_oneNodeInitsAndAddsTwo_then_allThreeAreMembersOfOneCluster() throws Exception {
+  void when_one_node_inits_and_adds_two_then_all_three_are_members_of_one_cluster() throws Exception {
     final int[] ports = TestEngine.freePorts(3);
     startWithoutCluster(ports);
     assertEquals(Phase.WAITING, engines.get(1).engine().status().phase());
@@ -211,7 +211,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_aRemovedNodeIsAddedAgainWithAnEmptyDirectory_then_anyTwoMembersCanStart() throws Exception {
+  void when_a_removed_node_is_added_again_with_an_empty_directory_then_any_two_members_can_start() throws Exception {
     final int[] ports = startThree();
     final TestEngine first = engines.get(0);
     first.put("a", "1");
@@ -241,7 +241,7 @@ class EngineTest extends EngineFixture {
 
   /** Nodes 1, 3 and 5 are the last majority, and node 3 only knows the old directory of node 1. */
   @Test
-  void when_aMemberMissedTheReplacementOfAnother_then_bothCanStartTogether() throws Exception {
+  void when_a_member_missed_the_replacement_of_another_then_both_can_start_together() throws Exception {
     final int[] ports = startMembers(5);
     final TestEngine behind = engines.get(2);
     final TestEngine last = engines.get(4);
@@ -268,7 +268,7 @@ class EngineTest extends EngineFixture {
 
   /** Node 1 knows nodes 2 to 5. Only node 5 is left when it returns. */
   @Test
-  void when_aMajorityWasReplacedMeanwhile_then_aReturningNodeLearnsTheMembersFromTheLeader() throws Exception {
+  void when_a_majority_was_replaced_meanwhile_then_a_returning_node_learns_the_members_from_the_leader() throws Exception {
     startMembers(5);
     final TestEngine behind = engines.remove(0);
     behind.stop();
@@ -294,7 +294,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_addedMembersRestartEmptyAsInitialMembers_then_theyDoNotTakePart() throws Exception {
+  void when_added_members_restart_empty_as_initial_members_then_they_do_not_take_part() throws Exception {
     final int[] ports = TestEngine.freePorts(3);
     startWithoutCluster(ports);
     final TestEngine first = engines.get(0);
@@ -319,7 +319,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_initialMembersStopBeforeTheyApplyTheFirstConfiguration_then_theyCanRestart() throws Exception {
+  void when_initial_members_stop_before_they_apply_the_first_configuration_then_they_can_restart() throws Exception {
     startThree();
     engines.get(0).put("a", "1");
     stopAll();
@@ -337,7 +337,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_theLeaderHasPurgedEntriesThatANodeNeeds_then_theNodeCatchesUpBySnapshot() throws Exception {
+  void when_the_leader_has_purged_entries_that_a_node_needs_then_the_node_catches_up_by_snapshot() throws Exception {
     startThree("max_log_entries=0");
     final TestEngine leader = leader();
     final TestEngine absent = engines.stream().filter(engine -> engine != leader).findFirst().orElseThrow();
@@ -370,7 +370,7 @@ class EngineTest extends EngineFixture {
   }
 
   @Test
-  void when_aMajorityIsDown_then_writesAreNotAcknowledged() throws Exception {
+  void when_a_majority_is_down_then_writes_are_not_acknowledged() throws Exception {
     startThree();
     final TestEngine left = leader();
     for (TestEngine engine : List.copyOf(engines)) {

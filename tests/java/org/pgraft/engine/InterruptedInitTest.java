@@ -118,12 +118,12 @@ final class InterruptedInitTest extends EngineFixture {
   }
 
   @Test
-  void when_everyInitialMemberStopsAfterAnyDurableStep_then_theyFormTheClusterAtTheNextStart() throws Exception {
+  void when_every_initial_member_stops_after_any_durable_step_then_they_form_the_cluster_at_the_next_start() throws Exception {
     for (int steps = 0; isInterrupted(steps, 3); steps++) {}
   }
 
   @Test
-  void when_oneInitialMemberStopsAfterAnyDurableStep_then_itJoinsTheOthersAtTheNextStart() throws Exception {
+  void when_one_initial_member_stops_after_any_durable_step_then_it_joins_the_others_at_the_next_start() throws Exception {
     for (int steps = 0; isInterrupted(steps, 1); steps++) {}
   }
 
@@ -159,7 +159,7 @@ final class InterruptedInitTest extends EngineFixture {
   }
 
   @Test
-  void when_aNodeStopsAfterAnyDurableStepOfAnInit_then_itLeadsAtTheNextStartOrCanBeInitialized() throws Exception {
+  void when_a_node_stops_after_any_durable_step_of_an_init_then_it_leads_at_the_next_start_or_can_be_initialized() throws Exception {
     boolean interrupted = true;
     for (int steps = 0; interrupted; steps++) {
       final TestEngine node = withoutCluster(directory("init" + steps), 1, TestEngine.freePorts(1)[0], SHORT_ELECTION);
@@ -177,7 +177,7 @@ final class InterruptedInitTest extends EngineFixture {
   }
 
   @Test
-  void when_aNodeStopsAfterAnyDurableStepOfARestore_then_itHasTheBackupAtTheNextStartOrCanBeRestored() throws Exception {
+  void when_a_node_stops_after_any_durable_step_of_a_restore_then_it_has_the_backup_at_the_next_start_or_can_be_restored() throws Exception {
     final Path backup = temp.resolve("backup");
     final TestEngine source = withoutCluster(directory("source"), 1, TestEngine.freePorts(1)[0], SHORT_ELECTION);
     start(source);
@@ -206,7 +206,7 @@ final class InterruptedInitTest extends EngineFixture {
   }
 
   @Test
-  void when_aNewNodeStopsAfterAnyDurableStepOfItsAddition_then_theSameCallAddsItAfterTheNextStart() throws Exception {
+  void when_a_new_node_stops_after_any_durable_step_of_its_addition_then_the_same_call_adds_it_after_the_next_start() throws Exception {
     boolean interrupted = true;
     for (int steps = 0; interrupted; steps++) {
       final int[] ports = TestEngine.freePorts(2);
@@ -224,7 +224,7 @@ final class InterruptedInitTest extends EngineFixture {
 
   /** A new node also receives the configurations from before its addition, and may stop before it receives the next one. */
   @Test
-  void when_aMembersStoredConfigurationDoesNotContainIt_then_itStartsAndTakesPart() throws Exception {
+  void when_a_members_stored_configuration_does_not_contain_it_then_it_starts_and_takes_part() throws Exception {
     final int[] ports = TestEngine.freePorts(2);
     final Path root = directory("old");
     final TestEngine first = withoutCluster(root, 1, ports[0], SHORT_ELECTION);
@@ -250,7 +250,7 @@ final class InterruptedInitTest extends EngineFixture {
   }
 
   @Test
-  void when_aMemberStopsAfterAnyDurableStepOfAnAddition_then_theSameCallCompletesItAfterTheNextStart() throws Exception {
+  void when_a_member_stops_after_any_durable_step_of_an_addition_then_the_same_call_completes_it_after_the_next_start() throws Exception {
     boolean interrupted = true;
     for (int steps = 0; interrupted; steps++) {
       final int[] ports = TestEngine.freePorts(2);
@@ -269,7 +269,7 @@ final class InterruptedInitTest extends EngineFixture {
   }
 
   @Test
-  void when_aMemberStopsAfterAnyDurableStepOfARemoval_then_theSameCallCompletesItAfterTheNextStart() throws Exception {
+  void when_a_member_stops_after_any_durable_step_of_a_removal_then_the_same_call_completes_it_after_the_next_start() throws Exception {
     boolean interrupted = true;
     for (int steps = 0; interrupted; steps++) {
       final int[] ports = TestEngine.freePorts(2);

@@ -100,7 +100,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_aLeaseIsNotKeptAlive_then_itExpiresAfterItsTtl() throws Exception {
+  void when_a_lease_is_not_kept_alive_then_it_expires_after_its_ttl() throws Exception {
     final long lease = grant();
     after(0);
     after(9);
@@ -112,7 +112,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_thereAreLeases_then_theyAreCheckedUntilTheLastOneHasExpired() throws Exception {
+  void when_there_are_leases_then_they_are_checked_until_the_last_one_has_expired() throws Exception {
     lessor.scheduleCheck();
     assertTrue(scheduler.isIdle());
     grant();
@@ -126,7 +126,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_aLeaseIsKeptAlive_then_itsTtlRestarts() throws Exception {
+  void when_a_lease_is_kept_alive_then_its_ttl_restarts() throws Exception {
     final long lease = grant();
     after(9);
     final ByteBuffer answer = lessor.keepAlive(term, store, lease);
@@ -138,7 +138,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_theLeaderChanges_then_everyTtlRestarts() throws Exception {
+  void when_the_leader_changes_then_every_ttl_restarts() throws Exception {
     final long lease = grant();
     after(0);
     after(9);
@@ -152,7 +152,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_thisNodeIsNotTheLeader_then_itExpiresNoLease() throws Exception {
+  void when_this_node_is_not_the_leader_then_it_expires_no_lease() throws Exception {
     grant();
     after(0);
     term = 0;
@@ -161,7 +161,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_theExpiryIsProposed_then_keepAliveFails_andOnlyOneProposalIsInFlight() throws Exception {
+  void when_the_expiry_is_proposed_then_keep_alive_fails_and_only_one_proposal_is_in_flight() throws Exception {
     final long lease = grant();
     after(0);
     outcome = new CompletableFuture<>();
@@ -181,7 +181,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_theExpiryWasProposedInAnEarlierTerm_then_theNewLeaderCanKeepTheLeaseAlive() throws Exception {
+  void when_the_expiry_was_proposed_in_an_earlier_term_then_the_new_leader_can_keep_the_lease_alive() throws Exception {
     final long lease = grant();
     after(0);
     outcome = new CompletableFuture<>();
@@ -194,7 +194,7 @@ final class LessorTest {
   }
 
   @Test
-  void when_manyLeasesExpire_then_severalEntriesDeleteThem() throws Exception {
+  void when_many_leases_expire_then_several_entries_delete_them() throws Exception {
     for (int i = 0; i < 250; i++) {
       grant();
     }

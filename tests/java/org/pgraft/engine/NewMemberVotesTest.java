@@ -28,7 +28,7 @@ final class NewMemberVotesTest extends EngineFixture {
   private static final String SHORT_ELECTION = "election_timeout=200";
 
   @Test
-  void when_aNewNodeVotesBeforeItIsAMember_then_itsEngineRestartsIfNoLeaderContactsIt() throws Exception {
+  void when_a_new_node_votes_before_it_is_a_member_then_its_engine_restarts_if_no_leader_contacts_it() throws Exception {
     final int[] ports = TestEngine.freePorts(2);
     final TestEngine first = new TestEngine(temp, 1, "node_id=1", "port=" + ports[0], SHORT_ELECTION);
     final TestEngine added = new TestEngine(temp, 2, "node_id=2", "port=" + ports[1], SHORT_ELECTION, "hang_timeout=1000");
@@ -64,7 +64,7 @@ final class NewMemberVotesTest extends EngineFixture {
 
   /** A member that was down since the cluster was created may be needed for a majority. Ratis ignores votes of empty logs. */
   @Test
-  void when_aMemberVotes_then_theCandidateDoesNotLearnWhetherItsLogIsEmpty() throws Exception {
+  void when_a_member_votes_then_the_candidate_does_not_learn_whether_its_log_is_empty() throws Exception {
     final int port = startMembers(2)[1];
     final RequestVoteReplyProto vote = requestVote(port);
     assertEquals("2", vote.getServerReply().getReplyId().toStringUtf8());

@@ -85,33 +85,33 @@ final class PeerTlsTest {
   }
 
   @Test
-  void when_bothCertificatesAreValid_then_theConnectionSucceeds() throws Exception {
+  void when_both_certificates_are_valid_then_the_connection_succeeds() throws Exception {
     final int port = listen(credentials(TlsMode.ON, member));
     assertArrayEquals(ANSWER, ask(port, credentials(TlsMode.ON, other)));
   }
 
   @Test
-  void when_aClientHasNoCertificate_then_itIsRejected() throws Exception {
+  void when_a_client_has_no_certificate_then_it_is_rejected() throws Exception {
     final int port = listen(credentials(TlsMode.ON, member));
     refused(port, TestAuthority.none());
     assertInvalidClientsRejected(port);
   }
 
   @Test
-  void when_theServersCertificateIsForAnotherAddress_then_theClientDisconnects() throws Exception {
+  void when_the_servers_certificate_is_for_another_address_then_the_client_disconnects() throws Exception {
     final int port = listen(credentials(TlsMode.ON, other));
     refused(port, credentials(TlsMode.ON, member));
     assertEquals(0, served.get());
   }
 
   @Test
-  void when_aNodeConnectsToItself_then_itsCertificateMayOmitTheListenAddress() throws Exception {
+  void when_a_node_connects_to_itself_then_its_certificate_may_omit_the_listen_address() throws Exception {
     final int port = listen(credentials(TlsMode.ON, other));
     assertArrayEquals(ANSWER, ask(port, credentials(TlsMode.ON, member), "10.0.0.2"));
   }
 
   @Test
-  void when_allowedNamesAreSet_then_otherNamesAreRejected() throws Exception {
+  void when_allowed_names_are_set_then_other_names_are_rejected() throws Exception {
     final int port =
         listen(Credentials.load(authority.settings(TlsMode.ON, member, "127.0.0.1", "10.0.0.2", "n9.example"), "127.0.0.1"));
     assertArrayEquals(ANSWER, ask(port, credentials(TlsMode.ON, other)));
@@ -123,7 +123,7 @@ final class PeerTlsTest {
   }
 
   @Test
-  void when_theClusterMigratesToTls_then_plainAndEncryptedConnectionsAreAccepted() throws Exception {
+  void when_the_cluster_migrates_to_tls_then_plain_and_encrypted_connections_are_accepted() throws Exception {
     for (TlsMode mode : List.of(TlsMode.ACCEPT, TlsMode.PREFER)) {
       final int port = listen(credentials(mode, member));
       assertArrayEquals(ANSWER, ask(port, TestAuthority.none()), "plain, by " + mode);
@@ -132,14 +132,14 @@ final class PeerTlsTest {
   }
 
   @Test
-  void when_theClusterMigratesToTls_then_invalidCertificatesAreRejected() throws Exception {
+  void when_the_cluster_migrates_to_tls_then_invalid_certificates_are_rejected() throws Exception {
     for (TlsMode mode : List.of(TlsMode.ACCEPT, TlsMode.PREFER)) {
       assertInvalidClientsRejected(listen(credentials(mode, member)));
     }
   }
 
   @Test
-  void when_theServersCertificateIsReloaded_then_onlyNewConnectionsUseIt() throws Exception {
+  void when_the_servers_certificate_is_reloaded_then_only_new_connections_use_it() throws Exception {
     final Credentials listening = credentials(TlsMode.ON, member);
     final int port = listen(listening);
     final PeerClients standing = clients(credentials(TlsMode.ON, other), "127.0.0.1");
@@ -155,7 +155,7 @@ final class PeerTlsTest {
   }
 
   @Test
-  void when_theClientsCertificateIsReloaded_then_itsNextConnectionUsesIt() throws Exception {
+  void when_the_clients_certificate_is_reloaded_then_its_next_connection_uses_it() throws Exception {
     final TestAuthority next = new TestAuthority(root.resolve("next"));
     final Credentials dialing = credentials(TlsMode.ON, other);
     final int before = listen(credentials(TlsMode.ON, member));
@@ -169,7 +169,7 @@ final class PeerTlsTest {
   }
 
   @Test
-  void when_aClientSupportsOnlyAnOldTlsVersion_then_theHandshakeFails() throws Exception {
+  void when_a_client_supports_only_an_old_tls_version_then_the_handshake_fails() throws Exception {
     final int port = listen(credentials(TlsMode.ON, member));
     assertFalse(handshake(port, "-tls1_1").contains("New, TLS"));
     assertTrue(handshake(port, "-tls1_2").contains("New, TLSv1.2"));

@@ -20,7 +20,7 @@ final class ReportedEventsTest {
   private final MembershipEvents members = new MembershipEvents(eventSink);
 
   @Test
-  void when_theLeaderChanges_then_itIsReportedOnceWithItsTerm() {
+  void when_the_leader_changes_then_it_is_reported_once_with_its_term() {
     leaders.elected(2, 5);
     leaders.elected(2, 5);
     leaders.check(() -> 2);
@@ -36,7 +36,7 @@ final class ReportedEventsTest {
   }
 
   @Test
-  void when_thereIsNoLeader_then_itIsReportedOnceWithTheLastLeader() {
+  void when_there_is_no_leader_then_it_is_reported_once_with_the_last_leader() {
     leaders.check(() -> 0);
     leaders.elected(2, 5);
     leaders.check(() -> 0);
@@ -52,7 +52,7 @@ final class ReportedEventsTest {
   }
 
   @Test
-  void when_aMembershipChangeCompletes_then_addedAndRemovedNodesAreReported() {
+  void when_a_membership_change_completes_then_added_and_removed_nodes_are_reported() {
     members.applied(Set.of(1, 2, 3), NONE, false);
     members.applied(Set.of(1, 2, 3, 4), Set.of(1, 2, 3), false);
     assertEquals(List.of(), events, "the change is not complete");
@@ -68,7 +68,7 @@ final class ReportedEventsTest {
   }
 
   @Test
-  void when_aNewLeaderConfirmsTheMembers_then_nothingIsReported() {
+  void when_a_new_leader_confirms_the_members_then_nothing_is_reported() {
     members.applied(Set.of(1, 2, 3), NONE, false);
     members.applied(Set.of(1, 2, 3), NONE, false);
 
@@ -76,7 +76,7 @@ final class ReportedEventsTest {
   }
 
   @Test
-  void when_theLogIsReplayed_then_onlyNewChangesAreReported() {
+  void when_the_log_is_replayed_then_only_new_changes_are_reported() {
     members.applied(Set.of(1), NONE, true);
     members.applied(Set.of(1, 2), Set.of(1), true);
     members.applied(Set.of(1, 2), NONE, true);
@@ -87,7 +87,7 @@ final class ReportedEventsTest {
   }
 
   @Test
-  void when_aChangeStartsAfterASnapshot_then_itIsComparedWithItsOwnStart() {
+  void when_a_change_starts_after_a_snapshot_then_it_is_compared_with_its_own_start() {
     members.applied(Set.of(1), NONE, false);
     members.applied(Set.of(1, 2, 3, 4), Set.of(1, 2, 3), false);
     members.applied(Set.of(1, 2, 3, 4), NONE, false);

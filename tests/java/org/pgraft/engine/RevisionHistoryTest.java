@@ -17,7 +17,7 @@ final class RevisionHistoryTest {
   }
 
   @Test
-  void when_timePasses_then_theOldestNeededRevisionAdvances() {
+  void when_time_passes_then_the_oldest_needed_revision_advances() {
     for (long second = 0; second < 100; second++) {
       assertEquals(OptionalLong.empty(), at(second, second));
     }
@@ -27,7 +27,7 @@ final class RevisionHistoryTest {
   }
 
   @Test
-  void when_thereWasALongGap_then_theNewestOldSampleCounts() {
+  void when_there_was_a_long_gap_then_the_newest_old_sample_counts() {
     at(0, 5);
     at(10, 6);
     assertEquals(OptionalLong.of(6), at(1000, 7));
@@ -35,7 +35,7 @@ final class RevisionHistoryTest {
   }
 
   @Test
-  void when_samplesAreCleared_then_theAgeCountsFromTheNextSample() {
+  void when_samples_are_cleared_then_the_age_counts_from_the_next_sample() {
     at(0, 5);
     age.clear();
     assertEquals(OptionalLong.empty(), at(150, 6));

@@ -58,7 +58,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_theServersAreCopiesOfTheSameStoppedServer_then_theyFollowAtOnce() {
+  void when_the_servers_are_copies_of_the_same_stopped_server_then_they_follow_at_once() {
     ALL.forEach(node -> report(node, 5, UserData.NONE, 500));
 
     assertEquals(1, elect());
@@ -67,7 +67,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_clonesWithoutUserDataWereStartedSince_then_theyCopyThePrimary() {
+  void when_clones_without_user_data_were_started_since_then_they_copy_the_primary() {
     report(1, 5, UserData.NONE, 400);
     report(2, 6, UserData.NONE, 500);
     report(3, 7, UserData.NONE, 500);
@@ -78,7 +78,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_oneServerHasUserData_then_itIsElectedAlthoughOthersHaveMoreWal() {
+  void when_one_server_has_user_data_then_it_is_elected_although_others_have_more_wal() {
     report(1, 5, UserData.NONE, 500);
     report(2, 6, UserData.PRESENT, 300);
     report(3, 7, UserData.NONE, 400);
@@ -89,7 +89,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_theFirstServerIsExcluded_then_anotherOneIsElectedUnlessItLacksUserData() {
+  void when_the_first_server_is_excluded_then_another_one_is_elected_unless_it_lacks_user_data() {
     priorities.put(1, 0);
     report(1, 5, UserData.PRESENT, 500);
     report(2, 6, UserData.NONE, 300);
@@ -104,7 +104,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_aServerIsAWitness_then_itsDataIsIgnored() {
+  void when_a_server_is_a_witness_then_its_data_is_ignored() {
     priorities.put(1, FailoverSettings.WITNESS);
     report(1, 5, UserData.UNKNOWN, 500);
     report(2, 6, UserData.PRESENT, 300);
@@ -119,7 +119,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_thePrimaryHadStandbys_then_theyKeepTheirData() {
+  void when_the_primary_had_standbys_then_they_keep_their_data() {
     report(1, STANDBY, UserData.PRESENT, 500);
     report(2, 5, UserData.PRESENT, 500);
     report(3, STANDBY, UserData.PRESENT, 400);
@@ -130,7 +130,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_thePrimaryOfExistingStandbysIsExcluded_then_theReasonIsItsPriority() {
+  void when_the_primary_of_existing_standbys_is_excluded_then_the_reason_is_its_priority() {
     priorities.put(2, 0);
     report(1, STANDBY, UserData.PRESENT, 500);
     report(2, 5, UserData.PRESENT, 500);
@@ -142,7 +142,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_twoClonesHaveUserData_then_nothingChanges() {
+  void when_two_clones_have_user_data_then_nothing_changes() {
     report(1, 5, UserData.PRESENT, 400);
     report(2, 6, UserData.PRESENT, 500);
     report(3, 7, UserData.NONE, 300);
@@ -153,14 +153,14 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_aCopyWasPromotedBefore_then_nothingChanges() {
+  void when_a_copy_was_promoted_before_then_nothing_changes() {
     ALL.forEach(node -> report(node, STANDBY, UserData.PRESENT, new WalEnd(node == 3 ? 2 : 1, 500), 1));
 
     assertEquals(0, elect());
   }
 
   @Test
-  void when_aCloneJoinsLater_then_itNeverFollowsWithItsOwnData() {
+  void when_a_clone_joins_later_then_it_never_follows_with_its_own_data() {
     ALL.forEach(node -> report(node, 5, UserData.NONE, 500));
     elect();
 
@@ -171,7 +171,7 @@ final class FirstPrimaryTest {
   }
 
   @Test
-  void when_aServerHasNotReplayedItsWal_then_theElectionWaits() {
+  void when_a_server_has_not_replayed_its_wal_then_the_election_waits() {
     ALL.forEach(node -> report(node, STANDBY, UserData.PRESENT, 500));
     report(3, STANDBY, UserData.PRESENT, new WalEnd(1, 400), 0);
 

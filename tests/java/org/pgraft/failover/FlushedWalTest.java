@@ -34,12 +34,12 @@ final class FlushedWalTest {
   }
 
   @Test
-  void when_theNewPrimaryLacksOnlyWhatNoStandbyHad_then_nothingIsCorrected() {
+  void when_the_new_primary_lacks_only_what_no_standby_had_then_nothing_is_corrected() {
     assertEquals(Optional.empty(), knownByPrimary(1000, 600).correct(elect(FIRST, 2, 1000)));
   }
 
   @Test
-  void when_aRestoredStandbyHasCountedForAnotherWinner_then_theOldPrimaryKeepsItsFiles() {
+  void when_a_restored_standby_has_counted_for_another_winner_then_the_old_primary_keeps_its_files() {
     final FlushedWal known = knownByPrimary(1000, 600);
     final FailoverState lossy = elect(FIRST, 3, 600);
     assertFalse(lossy.mayLackCommitsOf(new WalEnd(2, 1200)));
@@ -51,13 +51,13 @@ final class FlushedWalTest {
   }
 
   @Test
-  void when_aStandbyHasMoreThanTheRestartedPrimary_then_itsReportAloneShowsTheLoss() {
+  void when_a_standby_has_more_than_the_restarted_primary_then_its_report_alone_shows_the_loss() {
     final FailoverState lossy = elect(FIRST, 1, 500);
     assertTrue(FlushedWal.NONE.with(server(2, Role.STANDBY, 2, 1000), lossy).correct(lossy).isPresent());
   }
 
   @Test
-  void when_aPromotionFailsAndTheServerThenReceivesMore_then_nothingIsCorrected() {
+  void when_a_promotion_fails_and_the_server_then_receives_more_then_nothing_is_corrected() {
     final FailoverState later = elect(elect(FIRST, 2, 900), 1, 1000);
     assertEquals(Optional.empty(), FlushedWal.NONE.with(server(2, Role.STANDBY, 2, 950), later).correct(later));
   }

@@ -33,7 +33,7 @@ final class LaterVersionTest {
   }
 
   @Test
-  void when_anElectionHasAnotherReason_then_itIsUnknown() throws PgraftException {
+  void when_an_election_has_another_reason_then_it_is_unknown() throws PgraftException {
     final FailoverState created = FailoverState.INITIAL.create(SERVER, 2, 0);
     final FailoverState electing = created.openElection(Reason.SWITCHOVER, 0);
     final FailoverState elected = electing.grant(SERVER, 0);
@@ -47,7 +47,7 @@ final class LaterVersionTest {
   }
 
   @Test
-  void when_aServerReportsSomethingElse_then_itIsUnknown() throws PgraftException {
+  void when_a_server_reports_something_else_then_it_is_unknown() throws PgraftException {
     assertEquals(SERVER, ServerReport.decode(SERVER.encode()));
     final ByteBuffer later = replace(SERVER.encode(), "streaming", "listening");
     assertEquals(ServerState.UNKNOWN, ServerReport.decode(later).condition().state());
@@ -63,7 +63,7 @@ final class LaterVersionTest {
   }
 
   @Test
-  void when_theLeaderKnowsAnotherState_then_itIsUnknown() throws PgraftException {
+  void when_the_leader_knows_another_state_then_it_is_unknown() throws PgraftException {
     final LeaderView view =
         new LeaderView(0, 5, true, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(1, new LastingState(ServerState.COPYING, 1000, ServerState.STREAMING)),
             FlushedWal.NONE);

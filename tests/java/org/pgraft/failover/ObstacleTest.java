@@ -59,7 +59,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_aCauseEndsWithAHintOfPostgres_then_thereIsOnePeriod() {
+  void when_a_cause_ends_with_a_hint_of_postgres_then_there_is_one_period() {
     assertEquals("recovery has failed. Free disk space.", new Obstacle("recovery has failed", "Free disk space.").text());
     assertEquals("no space. Check the disk. Free disk space.", new Obstacle("no space. Check the disk.", "Free disk space.").text());
   }
@@ -91,7 +91,7 @@ final class ObstacleTest {
   /* ---------- no primary ---------- */
 
   @Test
-  void when_nobodyElseMayHaveAllCommits_then_theHintNamesTheMissingServersAndThePrice() throws PgraftException {
+  void when_nobody_else_may_have_all_commits_then_the_hint_names_the_missing_servers_and_the_price() throws PgraftException {
     reports.remove(3);
     assertEquals(
         new Obstacle(
@@ -111,7 +111,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_aServerRespondsButCannotTakePart_then_itsReasonIsShown() {
+  void when_a_server_responds_but_cannot_take_part_then_its_reason_is_shown() {
     report(3, Role.FAILED, 100, 400);
     reports.computeIfPresent(
         3, (node, server) -> server.withCondition(PostgresErrors.recovery("recovery has failed", "No space left on device")));
@@ -140,7 +140,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_serversWereReplaced_then_theyDoNotCount() throws PgraftException {
+  void when_servers_were_replaced_then_they_do_not_count() throws PgraftException {
     replace(1);
     replace(2);
     assertEquals(
@@ -154,7 +154,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_aServerHasOtherUserData_then_theHintSaysThatItIsNotReplaced() {
+  void when_a_server_has_other_user_data_then_the_hint_says_that_it_is_not_replaced() {
     replace(3);
     reports.computeIfPresent(3, (node, server) -> new ServerReport(
         server.member(), 8, 0, UserData.PRESENT, Role.STANDBY, state.epoch(), true, true, server.end(), Upstream.NONE, Serving.NONE));
@@ -163,14 +163,14 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_commitsDidNotWait_then_theOldPrimaryIsNeeded() throws PgraftException {
+  void when_commits_did_not_wait_then_the_old_primary_is_needed() throws PgraftException {
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
     assertEquals("waiting for n1; the others may lack more than pgraft.maximum_lag", obstacle().cause());
     follow(obstacle().hint());
   }
 
   @Test
-  void when_onlyAServerWithPriority0HasAllData_then_theHintChangesThat() {
+  void when_only_a_server_with_priority_0_has_all_data_then_the_hint_changes_that() {
     report(2, Role.STANDBY, 0, 500);
     assertEquals(
         new Obstacle(
@@ -180,7 +180,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_failoverIsPaused_then_theHintResumesIt() throws PgraftException {
+  void when_failover_is_paused_then_the_hint_resumes_it() throws PgraftException {
     state = state.withOrders(state.orders().withMode(Mode.PAUSED));
     final Obstacle silent =
         new Obstacle(
@@ -209,7 +209,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_thePrimaryWasShutDown_then_theHintNamesBothWays() throws PgraftException {
+  void when_the_primary_was_shut_down_then_the_hint_names_both_ways() throws PgraftException {
     state = state.withStopped();
     assertEquals("n1 was shut down, and pgraft.failover_on_shutdown is off", obstacle().cause());
     assertTrue(obstacle().hint().startsWith("Start PostgreSQL on n1."), obstacle().hint());
@@ -217,7 +217,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_thereHasNotBeenAPrimary_then_allMembersAreNeeded() {
+  void when_there_has_not_been_a_primary_then_all_members_are_needed() {
     state = FailoverState.INITIAL;
     assertEquals(
         new Obstacle(
@@ -246,7 +246,7 @@ final class ObstacleTest {
   /* ---------- no leader ---------- */
 
   @Test
-  void when_thereIsNoLeader_then_theHintNamesTheServersAndTheErrors() {
+  void when_there_is_no_leader_then_the_hint_names_the_servers_and_the_errors() {
     final Obstacle refused = new Obstacle("connection refused", "Check the port.");
     final Map<Integer, Obstacle> silent = new HashMap<>(Map.of(1, refused, 3, refused));
     assertEquals(
@@ -274,7 +274,7 @@ final class ObstacleTest {
   /* ---------- single servers ---------- */
 
   @Test
-  void when_aServerWaits_then_thereIsAHint() {
+  void when_a_server_waits_then_there_is_a_hint() {
     final Set<Activity> normal = Set.of(Activity.RUNNING, Activity.STREAMING, Activity.DELAYED, Activity.VOTING);
     for (Activity activity : Activity.values()) {
       assertEquals(normal.contains(activity), activity.condition().isNormal(), activity::toString);
@@ -286,7 +286,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_thereIsAPrimary_then_theStatusSaysWhatEachServerNeeds() {
+  void when_there_is_a_primary_then_the_status_says_what_each_server_needs() {
     expired = false;
     assertEquals(List.of(
             "unreachable does not respond", "connecting connecting to the primary", "connecting connecting to the primary"), states());
@@ -314,14 +314,14 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_bothAttemptsToConnectFailForTheSameReason_then_itIsShownOnce() {
+  void when_both_attempts_to_connect_fail_for_the_same_reason_then_it_is_shown_once() {
     final String error = "connection to server at \"n1\" failed: FATAL:  password authentication failed for user \"postgres\"";
     assertEquals("connecting to the primary: " + error, PostgresErrors.replication(error + "\n" + error, "n1").obstacle().cause());
   }
 
   /** PostgreSQL can run there, so the hint must not only say to start it. */
   @Test
-  void when_aServerDoesNotRespond_then_theStatusSaysWhyAndWhereToLook() {
+  void when_a_server_does_not_respond_then_the_status_says_why_and_where_to_look() {
     reports.remove(3);
     assertEquals("unreachable does not respond", states().get(2));
     assertEquals("Start PostgreSQL on n3 if it is down. " + Errors.RUN_DOCTOR, hint(2));
@@ -347,7 +347,7 @@ final class ObstacleTest {
       "invalid page in block 5 of relation base/5/7 | SELECT pgraft_reinit('n3') on the primary",
       "the startup process was terminated | After signal 9",
       "something else | Remove the cause"})
-  void when_recoveryHasFailed_then_theHintFitsTheError(String error, String hint) {
+  void when_recovery_has_failed_then_the_hint_fits_the_error(String error, String hint) {
     final Obstacle found = PostgresErrors.recovery("recovery has failed", error).of("n3").obstacle();
     assertTrue(found.hint().contains(hint), found::hint);
   }
@@ -373,7 +373,7 @@ final class ObstacleTest {
       "server does not support SSL, but SSL was required | Compare the parameters for SSL",
       "highest timeline 3 of the primary is behind recovery timeline 4 | SELECT pgraft_reinit('n3') on the primary",
       "something else | SELECT * FROM pgraft_check_replication() on n3"})
-  void when_aStandbyDoesNotStream_then_theHintFitsTheError(String error, String hint) {
+  void when_a_standby_does_not_stream_then_the_hint_fits_the_error(String error, String hint) {
     final Obstacle found = PostgresErrors.replication(error, "n1").of("n3").obstacle();
     assertEquals("connecting to the primary: " + error, found.cause());
     assertTrue(found.hint().contains(hint), found::hint);
@@ -388,7 +388,7 @@ final class ObstacleTest {
       "FAILED | copying the primary has failed: the primary runs PostgreSQL 17, this server PostgreSQL 16 | Install PostgreSQL 17 on n3.",
       "FAILED | copying the primary has failed: FATAL: password authentication failed for user \"x\" | correct the password",
       "FAILED | copying the primary has failed: something else | Correct the problem."})
-  void when_aCopyFails_then_theHintFitsTheError(ServerState state, String text, String hint) {
+  void when_a_copy_fails_then_the_hint_fits_the_error(ServerState state, String text, String hint) {
     final Condition found = PostgresErrors.rebuild(new Condition(state, new Obstacle(text, "")), "n1").of("n3");
     assertEquals(state, found.state());
     assertEquals(text, found.obstacle().cause());
@@ -396,7 +396,7 @@ final class ObstacleTest {
   }
 
   @Test
-  void when_aHintNamesAFunction_then_itExists() throws IOException {
+  void when_a_hint_names_a_function_then_it_exists() throws IOException {
     final String sql = Files.readString(Path.of("sql/pgraft--1.0.sql"));
     try (Stream<Path> sources = Files.walk(Path.of("java/org/pgraft/failover"))) {
       for (Path source : sources.filter(Files::isRegularFile).toList()) {

@@ -87,7 +87,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_noTargetIsGiven_then_theBestStandbyIsChosen() throws PgraftException {
+  void when_no_target_is_given_then_the_best_standby_is_chosen() throws PgraftException {
     standby(3, 499 * MB, 200);
 
     assertEquals(3, accept(Kind.SWITCHOVER, "", false), "priority");
@@ -97,7 +97,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_onlyTheReplayIsFarBehind_then_theServerIsTheLastChoice() throws PgraftException {
+  void when_only_the_replay_is_far_behind_then_the_server_is_the_last_choice() throws PgraftException {
     reports.put(
         3,
         new ServerReport(
@@ -112,7 +112,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aServerCannotTakeOver_then_theErrorSaysWhy() {
+  void when_a_server_cannot_take_over_then_the_error_says_why() {
     standby(3, 400 * MB, 100);
     assertEquals("It is 100 MB behind the primary.", refuse(Kind.SWITCHOVER, "n3", false).detail());
     connected.remove(3);
@@ -129,7 +129,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_failoverIsPaused_then_noSwitchoverBegins() throws PgraftException {
+  void when_failover_is_paused_then_no_switchover_begins() throws PgraftException {
     accept(Kind.SWITCHOVER, "n2", false);
     accept(Kind.PAUSE, "", false);
     assertEquals(0, state.orders().successor(), "the switchover is canceled");
@@ -139,7 +139,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_failoverIsDisabled_then_itResumesAfterThePrimaryHasResponded() throws PgraftException {
+  void when_failover_is_disabled_then_it_resumes_after_the_primary_has_responded() throws PgraftException {
     accept(Kind.DISABLE, "", false);
     accept(Kind.PAUSE, "", false);
     assertEquals(Mode.DISABLED, state.orders().mode());
@@ -150,14 +150,14 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_thereIsAPrimary_then_noFailoverIsOrdered() {
+  void when_there_is_a_primary_then_no_failover_is_ordered() {
     assertEquals("server \"n1\" is the primary", refuse(Kind.FAILOVER, "n2", true).message());
     reports.remove(1);
     assertEquals("server \"n1\" may still be the primary", refuse(Kind.FAILOVER, "n2", true).message());
   }
 
   @Test
-  void when_aServerMayLackCommits_then_theOperatorMustAcceptTheLoss() throws PgraftException {
+  void when_a_server_may_lack_commits_then_the_operator_must_accept_the_loss() throws PgraftException {
     losePrimary();
     standby(2, 400 * MB, 100);
     assertEquals("Server \"n3\" has more data.", refuse(Kind.FAILOVER, "n2", false).detail());
@@ -173,7 +173,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aServerIsExcluded_then_operatorsCannotMakeItThePrimary() {
+  void when_a_server_is_excluded_then_operators_cannot_make_it_the_primary() {
     standby(3, 500 * MB, 0);
     assertEquals("It has pgraft.failover_priority 0.", refuse(Kind.SWITCHOVER, "n3", false).detail());
     losePrimary();
@@ -181,7 +181,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aServerIsAWitness_then_itOnlyVotes() {
+  void when_a_server_is_a_witness_then_it_only_votes() {
     standby(3, 1, FailoverSettings.WITNESS);
     assertEquals("It is a witness.", refuse(Kind.SWITCHOVER, "n3", false).detail());
     assertEquals("server \"n3\" is a witness", refuse(Kind.COPY, "n3", false).message());
@@ -190,7 +190,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aMemberIsRemoved_then_itIsNotThePrimary() throws PgraftException {
+  void when_a_member_is_removed_then_it_is_not_the_primary() throws PgraftException {
     final Failure refused = assertThrows(PgraftException.class, () -> requests.checkRemoval(1, state, cluster())).failure();
     assertEquals("server \"n1\" is the primary", refused.message());
     assertTrue(refused.hint().contains("SELECT pgraft_switchover()"), refused.hint());
@@ -205,7 +205,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aStandbyShallBeCopied_then_thatIsRecordedOnce() throws PgraftException {
+  void when_a_standby_shall_be_copied_then_that_is_recorded_once() throws PgraftException {
     accept(Kind.COPY, "n2", false);
     assertEquals(Set.of(2), state.orders().copies());
     assertEquals("server \"n1\" is the primary", refuse(Kind.COPY, "n1", false).message());
@@ -214,7 +214,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_theServersRespond_then_theStatusShowsTheirRoles() {
+  void when_the_servers_respond_then_the_status_shows_their_roles() {
     standby(3, 400 * MB, 100);
     connected.remove(3);
     primary();
@@ -225,7 +225,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_electionsStillNeedTheOldQuorum_then_noStandbyIsSynchronous() {
+  void when_elections_still_need_the_old_quorum_then_no_standby_is_synchronous() {
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0), new CommitQuorum(ALL, 1)));
     assertEquals(List.of(), synchronous());
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1, 2), 1), new CommitQuorum(ALL, 1)));
@@ -242,7 +242,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_thePrimaryIsLost_then_theStatusSaysWhatIsMissing() {
+  void when_the_primary_is_lost_then_the_status_says_what_is_missing() {
     losePrimary();
     reports.remove(3);
     assertEquals(
@@ -252,7 +252,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_anOperatorHasOrderedSomething_then_theStatusShowsIt() throws PgraftException {
+  void when_an_operator_has_ordered_something_then_the_status_shows_it() throws PgraftException {
     accept(Kind.PAUSE, "", false);
     accept(Kind.COPY, "n3", false);
     assertEquals(
@@ -270,7 +270,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aPersonAsks_then_theOverviewShowsWhatIsKnownNow() {
+  void when_a_person_asks_then_the_overview_shows_what_is_known_now() {
     final List<ServerStatus> servers = ServerStatus.of(state, cluster(), node -> "n" + node, node -> Obstacle.NONE);
     final WireWriter out = Responses.begin().u16(servers.size());
     servers.forEach(server -> server.encode(out));
@@ -294,7 +294,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aLoadBalancerAsks_then_itLearnsForWhatClientsCanUseTheServer() {
+  void when_a_load_balancer_asks_then_it_learns_for_what_clients_can_use_the_server() {
     assertEquals(ServerHealth.Use.WRITES, health(1, true).use());
     assertEquals(2, health(1, true).copies());
     assertEquals(ServerHealth.Use.NONE, health(1, false).use());
@@ -323,7 +323,7 @@ final class OperatorRequestsTest {
   }
 
   @Test
-  void when_aCommitLossWasAccepted_then_theHistorySaysSo() {
+  void when_a_commit_loss_was_accepted_then_the_history_says_so() {
     state = state.openElection(Promotion.Reason.LOST, 0).grantAlone(reports.get(2), 5, Promotion.Reason.FORCED, Promotion.UNKNOWN);
     assertEquals(Optional.of(Promotion.Reason.FORCED), state.promotions().stream().map(Promotion::reason).reduce((a, b) -> b));
   }

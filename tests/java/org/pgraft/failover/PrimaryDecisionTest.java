@@ -85,12 +85,12 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_theLeaseOfThePrimaryIsValid_then_nothingHappens() {
+  void when_the_lease_of_the_primary_is_valid_then_nothing_happens() {
     assertEquals(false, decide());
   }
 
   @Test
-  void when_thePrimaryIsLost_then_theStandbyWithTheMostDataWins() {
+  void when_the_primary_is_lost_then_the_standby_with_the_most_data_wins() {
     reports.remove(1);
     primaryExpired = true;
 
@@ -104,7 +104,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_theArchiveHasLaterTimelines_then_theNextPrimaryDoesNotUseThem() {
+  void when_the_archive_has_later_timelines_then_the_next_primary_does_not_use_them() {
     archived = 7;
     reports.remove(1);
     primaryExpired = true;
@@ -119,7 +119,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_theNextPrimaryCannotBeUsedEither_then_itStaysForAWhile() {
+  void when_the_next_primary_cannot_be_used_either_then_it_stays_for_a_while() {
     reports.computeIfPresent(1, (node, server) -> server.withFault(Fault.WAL));
     assertEquals(true, decision.givesUpPrimary(state, cluster()));
     reports.replaceAll((node, server) -> server.withFault(Fault.WAL));
@@ -138,7 +138,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_anOldPrimaryHasTheLongestLog_then_theLaterEpochWins() {
+  void when_an_old_primary_has_the_longest_log_then_the_later_epoch_wins() {
     report(1, Role.STANDBY, new WalEnd(1, 900), Upstream.NONE);
     reports.remove(3);
     primaryExpired = true;
@@ -151,7 +151,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aServerHasLostItsData_then_itDoesNotCount() {
+  void when_a_server_has_lost_its_data_then_it_does_not_count() {
     reports.remove(1);
     final ServerReport empty = reports.get(2);
     reports.put(
@@ -165,7 +165,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aServerWasPromotedWithoutPgraft_then_itsLaterTimelineDoesNotWin() {
+  void when_a_server_was_promoted_without_pgraft_then_its_later_timeline_does_not_win() {
     reports.remove(1);
     final ServerReport standby = reports.get(3);
     reports.put(
@@ -182,7 +182,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_anExcludedServerIsNotNeeded_then_anotherOneWinsWithLessData() {
+  void when_an_excluded_server_is_not_needed_then_another_one_wins_with_less_data() {
     excluded.add(2);
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1, 3), 1)));
     reports.remove(1);
@@ -196,7 +196,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_onlyAnExcludedServerHasSomeCommits_then_nobodyWins() {
+  void when_only_an_excluded_server_has_some_commits_then_nobody_wins() {
     excluded.add(2);
     reports.remove(1);
     primaryExpired = true;
@@ -213,7 +213,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_commitsDoNotWait_then_theMostAdvancedServerWinsUnlessItLacksTooMuch() {
+  void when_commits_do_not_wait_then_the_most_advanced_server_wins_unless_it_lacks_too_much() {
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
     reports.remove(1);
     primaryExpired = true;
@@ -233,7 +233,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_anEarlierPrimaryReturns_then_theCommitsThatOnlyItHasDoNotMakeUpForThoseThatItLacks() {
+  void when_an_earlier_primary_returns_then_the_commits_that_only_it_has_do_not_make_up_for_those_that_it_lacks() {
     state = state.withLossMax(50).openElection(Reason.LOST, 0).grantAlone(reports.get(2), 0, Reason.LOST, Promotion.UNKNOWN);
     reports.clear();
     report(1, Role.STANDBY, new WalEnd(2, 600), Upstream.NONE);
@@ -250,7 +250,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_commitsDoNotWait_then_theElectionDoesNotWaitForAnExcludedServer() {
+  void when_commits_do_not_wait_then_the_election_does_not_wait_for_an_excluded_server() {
     state = state.withLossMax(50);
     written = new WalEnd(2, 500);
     excluded.add(3);
@@ -265,7 +265,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_recoveryHasFailed_then_theServerCountsAsOneThatDoesNotRespond() {
+  void when_recovery_has_failed_then_the_server_counts_as_one_that_does_not_respond() {
     final FailoverState before = state;
     report(3, Role.FAILED, new WalEnd(2, 400), Upstream.NONE);
     reports.remove(1);
@@ -281,7 +281,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_commitsDoNotWaitAndThePrimaryRestarts_then_theElectionWaitsForItsData() {
+  void when_commits_do_not_wait_and_the_primary_restarts_then_the_election_waits_for_its_data() {
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
     written = new WalEnd(2, 510);
     primaryExpired = true;
@@ -311,7 +311,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aCopyIsIncomplete_then_itIsNotElectedAndNobodyWaitsForIt() {
+  void when_a_copy_is_incomplete_then_it_is_not_elected_and_nobody_waits_for_it() {
     incomplete.add(2);
     reports.remove(1);
     primaryExpired = true;
@@ -329,7 +329,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_commitsDoNotWaitAndThePrimaryCrashesAgain_then_itIsReplacedByAServerWithAllData() {
+  void when_commits_do_not_wait_and_the_primary_crashes_again_then_it_is_replaced_by_a_server_with_all_data() {
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
     crash(0);
     assertEquals(1, state.primary(), "the first time");
@@ -338,7 +338,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_commitsDoNotWaitAndOnlyTheCrashedPrimaryHasAllData_then_itContinuesThreeTimes() {
+  void when_commits_do_not_wait_and_only_the_crashed_primary_has_all_data_then_it_continues_three_times() {
     state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
     for (int crashes = 1; crashes <= 3; crashes++) {
       crash(10);
@@ -349,7 +349,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_tooFewStandbysRespond_then_thePrimaryIsNotReplaced() {
+  void when_too_few_standbys_respond_then_the_primary_is_not_replaced() {
     reports.remove(1);
     reports.remove(2);
     primaryExpired = true;
@@ -358,7 +358,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aSwitchoverIsRequested_then_itsTargetIsElectedWhenItHasTheCompleteWal() {
+  void when_a_switchover_is_requested_then_its_target_is_elected_when_it_has_the_complete_wal() {
     state = state.withOrders(state.orders().withSuccessor(3, false));
     reports.remove(1);
     report(2, Role.STANDBY, new WalEnd(2, 600), new Upstream(false, 2));
@@ -375,7 +375,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_thePrimaryWasShutDown_then_theSettingDecidesWhetherItIsReplaced() {
+  void when_the_primary_was_shut_down_then_the_setting_decides_whether_it_is_replaced() {
     reports.remove(1);
     report(2, Role.STANDBY, new WalEnd(2, 600), new Upstream(false, 2));
     primaryExpired = true;
@@ -393,7 +393,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_onlyThePrimaryMayReturnAfterAShutdown_then_itIsPreferred() {
+  void when_only_the_primary_may_return_after_a_shutdown_then_it_is_preferred() {
     final PrimaryDecision patient = new PrimaryDecision(new Rules(), false);
     state = state.openElection(Reason.LOST, 0);
     ALL.forEach(node -> report(node, Role.STANDBY, new WalEnd(2, 600), Upstream.NONE));
@@ -421,7 +421,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aPromotionTakesTooLong_then_anotherServerWithTheSameDataIsElected() {
+  void when_a_promotion_takes_too_long_then_another_server_with_the_same_data_is_elected() {
     promoteSlowly(new WalEnd(2, 500));
 
     decide();
@@ -432,7 +432,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aPromotionDoesNotBegin_then_anotherServerWithTheSameDataIsElected() {
+  void when_a_promotion_does_not_begin_then_another_server_with_the_same_data_is_elected() {
     promoteSlowly(new WalEnd(2, 500));
     promise();
 
@@ -448,7 +448,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_onlyTheServerThatIsBeingPromotedHasAllData_then_itIsNotInterrupted() {
+  void when_only_the_server_that_is_being_promoted_has_all_data_then_it_is_not_interrupted() {
     promoteSlowly(new WalEnd(2, 400));
     assertEquals(false, decide());
     assertEquals("", NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
@@ -462,7 +462,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_aPromotionTakesTooLongDuringAPause_then_itIsNotInterrupted() {
+  void when_a_promotion_takes_too_long_during_a_pause_then_it_is_not_interrupted() {
     promoteSlowly(new WalEnd(2, 500));
     state = state.withOrders(state.orders().withMode(Mode.PAUSED));
 
@@ -470,7 +470,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_failoverIsPaused_then_onlyTheSamePrimaryIsElectedAgain() {
+  void when_failover_is_paused_then_only_the_same_primary_is_elected_again() {
     state = state.withOrders(state.orders().withMode(Mode.PAUSED));
     reports.remove(1);
     primaryExpired = true;
@@ -485,7 +485,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_thePromotionFailsDuringAPause_then_thePrimaryIsElectedAgain() {
+  void when_the_promotion_fails_during_a_pause_then_the_primary_is_elected_again() {
     state = state.withOrders(state.orders().withMode(Mode.PAUSED));
     report(1, Role.STANDBY, new WalEnd(1, 100), Upstream.NONE);
     assertEquals(false, decide(), "it is being promoted");
@@ -496,7 +496,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_failoverIsPausedDuringAnElection_then_theReasonIsThePause() {
+  void when_failover_is_paused_during_an_election_then_the_reason_is_the_pause() {
     reports.remove(1);
     primaryExpired = true;
     decide();
@@ -512,7 +512,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_thePrimaryRestarts_then_itContinuesTheFirstTimeOnly() {
+  void when_the_primary_restarts_then_it_continues_the_first_time_only() {
     report(1, Role.STANDBY, new WalEnd(2, 600), Upstream.NONE);
     decide();
     promise();
@@ -529,7 +529,7 @@ final class PrimaryDecisionTest {
   }
 
   @Test
-  void when_anOperatorAcceptsTheLossOfData_then_theTargetAloneCounts() {
+  void when_an_operator_accepts_the_loss_of_data_then_the_target_alone_counts() {
     reports.remove(1);
     reports.remove(2);
     state = state.withOrders(state.orders().withSuccessor(3, true));

@@ -39,14 +39,14 @@ final class PrimaryQuorumTest {
   }
 
   @Test
-  void when_thePrimaryRestartsAlone_then_strictDurabilityHidesWaitingCommits() {
+  void when_the_primary_restarts_alone_then_strict_durability_hides_waiting_commits() {
     assertEquals(true, admits(Reason.RESTARTED, 0, ALONE, Map.of()));
     assertEquals(false, admits(Reason.RESTARTED, 1, ALONE, Map.of()));
     assertEquals(true, admits(Reason.CREATED, 1, ALONE, Map.of()), "nothing has waited yet");
   }
 
   @Test
-  void when_theNumberOfCopiesChanges_then_electionsConsiderTheLowerOneOnAllStandbys() {
+  void when_the_number_of_copies_changes_then_elections_consider_the_lower_one_on_all_standbys() {
     final CommitQuorum four = new CommitQuorum(Set.of(1, 2, 3, 4), 2);
     final CommitQuorum three = new CommitQuorum(Set.of(1, 2, 3), 1);
 
@@ -56,7 +56,7 @@ final class PrimaryQuorumTest {
   }
 
   @Test
-  void when_aStandbyHasTheEndOfRecovery_then_clientsAreAdmitted() {
+  void when_a_standby_has_the_end_of_recovery_then_clients_are_admitted() {
     final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
 
     assertEquals(false, admits(Reason.RESTARTED, 1, both, Map.of(2, new Standby(599, 0))));

@@ -38,19 +38,19 @@ final class ReplacedFilesTest {
   }
 
   @Test
-  void when_thePrimaryHasEverythingInTheFiles_then_theyAreDeleted() {
+  void when_the_primary_has_everything_in_the_files_then_they_are_deleted() {
     final FailoverState state = state(CREATED, promotion(3, new WalEnd(2, 500), Reason.FORCED, Promotion.UNKNOWN));
     assertTrue(ReplacedFiles.mayDelete(state, new WalEnd(2, 500)));
     assertTrue(ReplacedFiles.mayDelete(state, new WalEnd(3, Long.MAX_VALUE)), "they are from the primary itself");
   }
 
   @Test
-  void when_anElectionWithAllCommitsFollowed_then_theFilesAreDeleted() {
+  void when_an_election_with_all_commits_followed_then_the_files_are_deleted() {
     assertTrue(ReplacedFiles.mayDelete(state(CREATED, promotion(3, new WalEnd(2, 500), Reason.LOST, 0)), new WalEnd(2, 600)));
   }
 
   @Test
-  void when_anElectionMayHaveLostCommits_then_theFilesStay() {
+  void when_an_election_may_have_lost_commits_then_the_files_stay() {
     final WalEnd more = new WalEnd(2, 501);
     final FailoverState forced = state(CREATED, promotion(3, new WalEnd(2, 500), Reason.FORCED, Promotion.UNKNOWN));
     assertFalse(ReplacedFiles.mayDelete(forced, more));
@@ -59,7 +59,7 @@ final class ReplacedFilesTest {
   }
 
   @Test
-  void when_theFilesAreOlderThanTheKnownElections_then_theyStay() {
+  void when_the_files_are_older_than_the_known_elections_then_they_stay() {
     final FailoverState state = state(promotion(9, new WalEnd(8, 500), Reason.LOST, 0));
     assertFalse(ReplacedFiles.mayDelete(state, new WalEnd(2, 100)));
     assertFalse(ReplacedFiles.mayDelete(state, WalEnd.EMPTY));
@@ -67,12 +67,12 @@ final class ReplacedFilesTest {
   }
 
   @Test
-  void when_aPrimaryIsBeingElected_then_theFilesStay() {
+  void when_a_primary_is_being_elected_then_the_files_stay() {
     assertFalse(ReplacedFiles.mayDelete(state(CREATED).openElection(Reason.LOST, 0), new WalEnd(2, 100)));
   }
 
   @Test
-  void when_theFilesAreReplaced_then_theirEndIsNotUnderestimated() {
+  void when_the_files_are_replaced_then_their_end_is_not_underestimated() {
     final FailoverState state = state(CREATED, promotion(3, new WalEnd(2, 500), Reason.LOST, 0));
     final WalEnd end = new WalEnd(2, 400);
     assertEquals(Optional.of(end), ReplacedFiles.end(state, server(UserData.PRESENT, 0, true, end)));

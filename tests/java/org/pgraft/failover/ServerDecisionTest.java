@@ -46,13 +46,13 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_aStandbyHasNotDiverged_then_itFollowsThePrimary() {
+  void when_a_standby_has_not_diverged_then_it_follows_the_primary() {
     assertEquals(Action.FOLLOW, next(3, true, new WalEnd(2, 500)));
     assertEquals(Action.FOLLOW, next(3, true, new WalEnd(3, 800)));
   }
 
   @Test
-  void when_aServerWasPromotedWithoutPgraftToTheTimelineOfThePrimary_then_itCopiesThePrimary() {
+  void when_a_server_was_promoted_without_pgraft_to_the_timeline_of_the_primary_then_it_copies_the_primary() {
     final ServerReport promoted =
         new ServerReport(
             new Member(STANDBY, "10.0.0.2:5432", 100), CLUSTER, 1, UserData.PRESENT, Role.STANDBY, 3, true, true,
@@ -61,7 +61,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_thePrimaryReturnsAfterManyElections_then_itCopiesTheNewOneAndKeepsItsFiles() {
+  void when_the_primary_returns_after_many_elections_then_it_copies_the_new_one_and_keeps_its_files() {
     FailoverState state = STATE;
     for (int i = 0; i < 2 * FailoverState.PROMOTIONS_MAX; i++) {
       final ServerReport winner = standby(1, state.epoch() + 1, new WalEnd(state.epoch(), 1000 + i), 0);
@@ -76,7 +76,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_anotherServerHasTheTimelineOfThePrimary_then_itRestartsAsStandby() {
+  void when_another_server_has_the_timeline_of_the_primary_then_it_restarts_as_standby() {
     final ServerReport promoted =
         new ServerReport(
             new Member(STANDBY, "10.0.0.2:5432", 100), CLUSTER, 0, UserData.PRESENT, Role.PRIMARY, 3, true, true,
@@ -85,12 +85,12 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_aStandbyHasDiverged_then_itIsRewound() {
+  void when_a_standby_has_diverged_then_it_is_rewound() {
     assertEquals(Action.REWIND, next(3, true, new WalEnd(2, 501)));
   }
 
   @Test
-  void when_anOperatorHasAcceptedTheLossOfItsCommits_then_aCopyKeepsTheOldFiles() {
+  void when_an_operator_has_accepted_the_loss_of_its_commits_then_a_copy_keeps_the_old_files() {
     final FailoverState forced =
         new FailoverState(
             5, 3, Optional.empty(), "10.0.0.1:5432", Set.of(new CommitQuorum(Set.of(1), 0)),
@@ -101,7 +101,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_theDataOfTheElectedServerWasReplaced_then_itIsNotPromoted() {
+  void when_the_data_of_the_elected_server_was_replaced_then_it_is_not_promoted() {
     final FailoverState elected =
         new FailoverState(
             5, 3, Optional.empty(), "10.0.0.2:5432", Set.of(new CommitQuorum(Set.of(1, 2, 3), 1)),
@@ -113,7 +113,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_anotherServerWasElectedDuringAPromotion_then_theServerRestartsAsStandby() {
+  void when_another_server_was_elected_during_a_promotion_then_the_server_restarts_as_standby() {
     final ServerReport promoting =
         new ServerReport(
             new Member(STANDBY, "10.0.0.2:5432", 100), CLUSTER, 0, UserData.PRESENT, Role.STANDBY, 3, true, true, new WalEnd(1, 400),
@@ -125,7 +125,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_aFailoverMayHaveLostCommits_then_theLastPrimaryCountsThemOnce() {
+  void when_a_failover_may_have_lost_commits_then_the_last_primary_counts_them_once() {
     final Promotion lossy = new Promotion(3, 1, new WalEnd(2, 500), 0, Reason.LOST, 0, Promotion.UNKNOWN);
     final Promotion before = new Promotion(2, STANDBY, new WalEnd(1, 100), 0, Reason.CREATED, 0, 0);
     final FailoverState state =
@@ -150,7 +150,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_recoveryHasFailed_then_onlyAnOperatorReplacesTheData() {
+  void when_recovery_has_failed_then_only_an_operator_replaces_the_data() {
     final ServerReport failed =
         new ServerReport(
             new Member(STANDBY, "10.0.0.2:5432", 100), CLUSTER, 0, UserData.UNKNOWN, Role.FAILED, 3, false, false, new WalEnd(2, 400),
@@ -165,7 +165,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_thePrimaryLacksTheNextWal_then_theServerCopiesIt() {
+  void when_the_primary_lacks_the_next_wal_then_the_server_copies_it() {
     final ServerReport behind =
         new ServerReport(
             new Member(STANDBY, "10.0.0.2:5432", 100), CLUSTER, 0, UserData.PRESENT, Role.STANDBY, 3, true, true, new WalEnd(2, 400),
@@ -175,7 +175,7 @@ final class ServerDecisionTest {
   }
 
   @Test
-  void when_aStandbyMayHaveMoreWal_then_itWaits() {
+  void when_a_standby_may_have_more_wal_then_it_waits() {
     assertEquals(Action.NONE, next(3, false, new WalEnd(2, 400)));
     assertEquals(Action.NONE, next(2, true, new WalEnd(2, 400)));
   }

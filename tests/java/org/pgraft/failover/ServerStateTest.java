@@ -25,7 +25,7 @@ final class ServerStateTest {
   }
 
   @Test
-  void when_aStateExists_then_sqlAndTheReferenceDescribeIt() throws IOException {
+  void when_a_state_exists_then_sql_and_the_reference_describe_it() throws IOException {
     final String comment = found("sql/pgraft--1.0.sql", "COLUMN pgraft\\.failover_status\\.state IS\\s+'([^']+)'").iterator().next();
     assertEquals(WORDS, Set.of(comment.split(", | or ")));
     final String reference = found("docs/reference/sql.md", "(?s)\\| `state` \\| Meaning \\|\\n(.*?)\\n\\n").iterator().next();
@@ -34,7 +34,7 @@ final class ServerStateTest {
   }
 
   @Test
-  void when_aProgramComparesAState_then_itExists() throws IOException {
+  void when_a_program_compares_a_state_then_it_exists() throws IOException {
     final Set<String> inC = found("native/shmem/protocol.h", "PGRAFT_STATE_\\w+\\s+\"(\\w+)\"");
     assertTrue(inC.size() == 2 && WORDS.containsAll(inC), inC::toString);
     final Set<String> inAlerts =
@@ -44,7 +44,7 @@ final class ServerStateTest {
   }
 
   @Test
-  void when_aLaterVersionSendsAnotherWord_then_theStateIsUnknown() {
+  void when_a_later_version_sends_another_word_then_the_state_is_unknown() {
     for (ServerState state : ServerState.values()) {
       assertEquals(state, ServerState.of(state.word()));
     }

@@ -41,7 +41,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_theSameNodeRestarts_then_itsIdentityAndLastRunAreKept() throws Exception {
+  void when_the_same_node_restarts_then_its_identity_and_last_run_are_kept() throws Exception {
     final IdentityFiles first = claim("c", 1);
     first.beginRun(RUN);
 
@@ -50,7 +50,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aDirectoryIsClaimedWithoutARun_then_itsFileDoesNotChange() throws Exception {
+  void when_a_directory_is_claimed_without_a_run_then_its_file_does_not_change() throws Exception {
     claim("c", 1).beginRun(RUN);
     final byte[] before = Files.readAllBytes(directory.resolve("identity"));
     claim("c", 1);
@@ -59,21 +59,21 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_anotherNodeUsesTheDirectory_then_itIsRejected() throws Exception {
+  void when_another_node_uses_the_directory_then_it_is_rejected() throws Exception {
     claim("c", 1).becomeMember();
     final EngineException failure = assertThrows(EngineException.class, () -> claim("c", 2));
     assertTrue(failure.getMessage().contains("belongs to node 1"), failure.getMessage());
   }
 
   @Test
-  void when_theDirectoryBelongsToAnotherCluster_then_itIsRejected() throws Exception {
+  void when_the_directory_belongs_to_another_cluster_then_it_is_rejected() throws Exception {
     claim("c", 1).becomeMember();
     final EngineException failure = assertThrows(EngineException.class, () -> claim("d", 1));
     assertTrue(failure.getMessage().contains("belongs to cluster \"c\""), failure.getMessage());
   }
 
   @Test
-  void when_theNodeWasNeverAMember_then_itsIdAndClusterCanBeCorrected() throws Exception {
+  void when_the_node_was_never_a_member_then_its_id_and_cluster_can_be_corrected() throws Exception {
     final Identity wrong = claim("c", 1).identity();
     final Identity corrected = claim("d", 2).identity();
 
@@ -84,7 +84,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_theDirectoryContainsARaftGroup_then_anotherNodeCannotUseIt() throws Exception {
+  void when_the_directory_contains_a_raft_group_then_another_node_cannot_use_it() throws Exception {
     claim("c", 1);
     Files.createDirectories(directory.resolve("raft").resolve("a-group"));
 
@@ -92,7 +92,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aWriteFails_then_theNextAttemptWritesAgain() throws Exception {
+  void when_a_write_fails_then_the_next_attempt_writes_again() throws Exception {
     final boolean[] fails = {false};
     final DirectorySync sync =
         where -> {
@@ -116,7 +116,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_theServerStopsBetweenIdentityAndMarker_then_itCanRestart() throws Exception {
+  void when_the_server_stops_between_identity_and_marker_then_it_can_restart() throws Exception {
     claim("c", 1);
     final byte[] marker = Files.readAllBytes(pgdata.resolve("pgraft.identity"));
     final Identity corrected = claim("d", 1).identity();
@@ -126,7 +126,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aMemberUsesTheUnusedDirectoryOfAnotherNode_then_itIsRejected() throws Exception {
+  void when_a_member_uses_the_unused_directory_of_another_node_then_it_is_rejected() throws Exception {
     claim("c", 1).becomeMember();
     directory = Files.createDirectory(temp.resolve("prepared.pgraft"));
     IdentityFiles.claim(directory, Files.createDirectory(temp.resolve("pgdata5")), "c", 5, DirectorySync.FSYNC);
@@ -136,7 +136,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aMembersDirectoryIsLost_then_theNodeDoesNotStartEmpty() throws Exception {
+  void when_a_members_directory_is_lost_then_the_node_does_not_start_empty() throws Exception {
     claim("c", 1).becomeMember();
     Files.delete(directory.resolve("identity"));
 
@@ -146,7 +146,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_theDirectoryWasReplaced_then_itIsRejected() throws Exception {
+  void when_the_directory_was_replaced_then_it_is_rejected() throws Exception {
     claim("c", 1).becomeMember();
     Files.delete(pgdata.resolve("pgraft.identity"));
     Files.move(directory.resolve("identity"), temp.resolve("kept"));
@@ -159,7 +159,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_pgdataIsACopyOfAnotherNodes_then_itsMarkerIsIgnored() throws Exception {
+  void when_pgdata_is_a_copy_of_another_nodes_then_its_marker_is_ignored() throws Exception {
     claim("c", 1).becomeMember();
     directory = Files.createDirectory(temp.resolve("copy.pgraft"));
     final Identity second = claim("c", 2).identity();
@@ -169,7 +169,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_theFileIsCorrupted_then_theNodeReportsIt() throws Exception {
+  void when_the_file_is_corrupted_then_the_node_reports_it() throws Exception {
     claim("c", 1);
     Files.writeString(directory.resolve("identity"), "node_id=one\n");
 
@@ -178,7 +178,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aMemberHasRecordedALaterRun_then_theDirectoryIsAnOldCopy() throws Exception {
+  void when_a_member_has_recorded_a_later_run_then_the_directory_is_an_old_copy() throws Exception {
     final PresentedDirectory mine = new PresentedDirectory(claim("c", 1).identity().directory(), RUN + 3, RUN + STEP + 5);
     for (long known : List.of(mine.previous(), mine.run(), RUN - STEP)) {
       handshake(new KnownDirectory(mine.directory(), known)).check(1, mine, false);
@@ -191,7 +191,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aMemberKnowsAnotherDirectoryOrARemoval_then_theNodeIsRejected() throws Exception {
+  void when_a_member_knows_another_directory_or_a_removal_then_the_node_is_rejected() throws Exception {
     final PresentedDirectory mine = new PresentedDirectory(claim("c", 1).identity().directory(), 0, RUN);
     final KnownDirectory other = new KnownDirectory(UUID.randomUUID(), 0);
 
@@ -214,7 +214,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aNodePresentsAnotherDirectory_then_aMemberRejectsItEvenAfterARestart() throws Exception {
+  void when_a_node_presents_another_directory_then_a_member_rejects_it_even_after_a_restart() throws Exception {
     final PresentedDirectory first = new PresentedDirectory(UUID.randomUUID(), 0, RUN);
     final PresentedDirectory second = new PresentedDirectory(UUID.randomUUID(), 0, STEP);
     final PresentedDirectory older = new PresentedDirectory(first.directory(), RUN - STEP, RUN + 9);
@@ -234,7 +234,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aMemberWasReplaced_then_theMemberTableOverridesTheLocalRecord() throws Exception {
+  void when_a_member_was_replaced_then_the_member_table_overrides_the_local_record() throws Exception {
     final IdentityFiles files = claim("c", 1);
     final KnownDirectory gone = new KnownDirectory(UUID.randomUUID(), RUN);
     final KnownDirectory registered = new KnownDirectory(UUID.randomUUID(), STEP);
@@ -260,7 +260,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aMemberMissedARemoval_then_itAcceptsOnlyTheDirectoryThatWasAddedNext() throws Exception {
+  void when_a_member_missed_a_removal_then_it_accepts_only_the_directory_that_was_added_next() throws Exception {
     final PresentedDirectory old = new PresentedDirectory(UUID.randomUUID(), RUN, RUN + STEP);
     claim("c", 1).becomeMember(Optional.of(old.directory()));
     claim("c", 1).becomeMember();
@@ -280,7 +280,7 @@ class IdentityFilesTest {
   }
 
   @Test
-  void when_aHandshakeIsEncoded_then_itDecodesUnchanged() {
+  void when_a_handshake_is_encoded_then_it_decodes_unchanged() {
     final Handshake sent =
         new Handshake(3, true, false, Optional.of(new KnownDirectory(UUID.randomUUID(), 42, true)), Optional.empty());
     assertEquals(sent, Handshake.decode(sent.encode()));

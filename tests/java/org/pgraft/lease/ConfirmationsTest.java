@@ -24,7 +24,7 @@ final class ConfirmationsTest {
   }
 
   @Test
-  void when_votersHaveConfirmedDifferentMessages_then_theTimeIsThatOfTheBestMajority() {
+  void when_voters_have_confirmed_different_messages_then_the_time_is_that_of_the_best_majority() {
     answer(1, 2, 3, 4, 5);
     assertTimes(10, 1, List.of(Set.of(1)));
     assertTimes(10, 2, List.of(Set.of(1, 2)));
@@ -34,7 +34,7 @@ final class ConfirmationsTest {
   }
 
   @Test
-  void when_thereAreTwoConfigurations_then_bothNeedAMajority() {
+  void when_there_are_two_configurations_then_both_need_a_majority() {
     answer(1, 2, 3, 4);
     assertTimes(20, 3, List.of(Set.of(1, 2, 3), Set.of(2, 3, 4)));
     assertNoMajority(List.of(Set.of(1, 2, 3), Set.of(4, 5, 6)));
@@ -46,7 +46,7 @@ final class ConfirmationsTest {
   }
 
   @Test
-  void when_tooFewVotersHaveConfirmed_then_noTimeIsReached() {
+  void when_too_few_voters_have_confirmed_then_no_time_is_reached() {
     assertNoMajority(List.of());
     answer(1);
     assertNoMajority(List.of(Set.of(1, 2)));
@@ -55,7 +55,7 @@ final class ConfirmationsTest {
   }
 
   @Test
-  void when_aVoterHasNotAnsweredALeaseRequest_then_itsResponsesToLogMessagesDoNotCount() {
+  void when_a_voter_has_not_answered_a_lease_request_then_its_responses_to_log_messages_do_not_count() {
     confirmations.responded(1, 0, 50);
     assertFalse(confirmations.takeResponded(1));
     assertNoMajority(List.of(Set.of(1)));
@@ -73,7 +73,7 @@ final class ConfirmationsTest {
 
   /** Another server may have been started at the address of the voter. */
   @Test
-  void when_aVoterWasConnectedAgain_then_itsResponsesCountAfterItHasAnsweredALeaseRequest() {
+  void when_a_voter_was_connected_again_then_its_responses_count_after_it_has_answered_a_lease_request() {
     answer(1);
     confirmations.responded(1, 40, 50);
     assertFalse(confirmations.takeResponded(1));
@@ -85,7 +85,7 @@ final class ConfirmationsTest {
   }
 
   @Test
-  void when_responsesArriveInAnotherOrder_then_theLatestMessageCounts() {
+  void when_responses_arrive_in_another_order_then_the_latest_message_counts() {
     answer(1);
     confirmations.responded(1, 0, 50);
     confirmations.responded(1, 0, 40);

@@ -39,7 +39,7 @@ class LeaderLeaseTest {
           (kind, detail) -> events.add(kind + " " + detail));
 
   @Test
-  void when_thereWasNoLease_then_aNewLeaderAcquiresItImmediately() {
+  void when_there_was_no_lease_then_a_new_leader_acquires_it_immediately() {
     quorum.setLeaderTerm(7);
     lease.ready();
     thread.runDue(now);
@@ -48,7 +48,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_anotherLeaderReleasedItsLease_then_whatItHasGrantedCanStillBeValid() {
+  void when_another_leader_released_its_lease_then_what_it_has_granted_can_still_be_valid() {
     quorum.last = Optional.of(new LeaderLeaseRecord(2, 6, LEASE, true));
     quorum.setLeaderTerm(7);
     lease.ready();
@@ -57,7 +57,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thePreviousLeaderReleasedALongerLease_then_theNextLeaderLearnsHowLongItsGrantsLast() {
+  void when_the_previous_leader_released_a_longer_lease_then_the_next_leader_learns_how_long_its_grants_last() {
     quorum.last = Optional.of(new LeaderLeaseRecord(2, 6, 10 * LEASE, true));
     quorum.setLeaderTerm(7);
     lease.ready();
@@ -67,7 +67,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thisNodeReleasedTheLastLease_then_itKnowsWhatItHasGranted() {
+  void when_this_node_released_the_last_lease_then_it_knows_what_it_has_granted() {
     quorum.last = Optional.of(new LeaderLeaseRecord(1, 6, LEASE, true));
     quorum.setLeaderTerm(7);
     lease.ready();
@@ -76,7 +76,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thePreviousLeaderDidNotReleaseItsLease_then_theNewLeaderWaitsUntilItHasExpired() {
+  void when_the_previous_leader_did_not_release_its_lease_then_the_new_leader_waits_until_it_has_expired() {
     quorum.silence(2);
     succeedLeaderWithoutRelease();
 
@@ -88,7 +88,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thePreviousLeaderConfirmsTheNewTerm_then_itHasNotFailed() {
+  void when_the_previous_leader_confirms_the_new_term_then_it_has_not_failed() {
     quorum.silence(2);
     succeedLeaderWithoutRelease();
     quorum.terms.put(2, 6L);
@@ -101,7 +101,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aMajorityConfirmedThePreviousLeaseEarlier_then_theWaitStartsThen() {
+  void when_a_majority_confirmed_the_previous_lease_earlier_then_the_wait_starts_then() {
     quorum.earlier.put(1, now - 700 * MS);
     quorum.earlier.put(3, now - 600 * MS);
     quorum.silence(2);
@@ -114,7 +114,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theVotersHaveChangedSince_then_theWaitStartsWithThatChange() {
+  void when_the_voters_have_changed_since_then_the_wait_starts_with_that_change() {
     quorum.earlier.put(1, now - 5000 * MS);
     quorum.earlier.put(3, now - 5000 * MS);
     quorum.votersChanged = now - 400 * MS;
@@ -128,7 +128,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_noOtherVoterResponds_then_theWaitStartsWithTheElection() {
+  void when_no_other_voter_responds_then_the_wait_starts_with_the_election() {
     quorum.earlier.put(1, now - 5000 * MS);
     quorum.silence(2);
     quorum.silence(3);
@@ -139,7 +139,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aVoterHasALowerTerm_then_itsResponseDoesNotShortenTheWait() {
+  void when_a_voter_has_a_lower_term_then_its_response_does_not_shorten_the_wait() {
     quorum.earlier.put(1, now - 5000 * MS);
     quorum.earlier.put(3, now - 5000 * MS);
     quorum.silence(2);
@@ -153,7 +153,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theMembershipChanges_then_theWaitIsShortenedOnlyByBothMajorities() {
+  void when_the_membership_changes_then_the_wait_is_shortened_only_by_both_majorities() {
     quorum.configurations = List.of(Set.of(1, 2, 3), Set.of(1, 4, 5));
     for (int voter : List.of(1, 3, 4)) {
       quorum.earlier.put(voter, now - 5000 * MS);
@@ -171,7 +171,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thePreviousLeaderReleasedItsLease_then_theNewLeaderDoesNotWait() {
+  void when_the_previous_leader_released_its_lease_then_the_new_leader_does_not_wait() {
     quorum.last = Optional.of(new LeaderLeaseRecord(2, 6, 800, true));
     quorum.setLeaderTerm(7);
     lease.ready();
@@ -182,7 +182,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theSameNodeIsElectedAgain_then_noLeaderHasFailed() {
+  void when_the_same_node_is_elected_again_then_no_leader_has_failed() {
     quorum.last = Optional.of(new LeaderLeaseRecord(1, 6, 800, false));
     quorum.setLeaderTerm(7);
     lease.ready();
@@ -191,7 +191,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theAcquisitionIsNotCommitted_then_thereIsNoLease() {
+  void when_the_acquisition_is_not_committed_then_there_is_no_lease() {
     quorum.commits = false;
     quorum.setLeaderTerm(7);
     lease.ready();
@@ -202,7 +202,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aMajorityConfirmsTheTerm_then_theLeaseStartsWhenTheRequestWasSent() {
+  void when_a_majority_confirms_the_term_then_the_lease_starts_when_the_request_was_sent() {
     acquireLease();
     final long sent = quorum.sentAt.get(quorum.sentAt.size() - 1);
 
@@ -211,7 +211,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_oneRequestCannotBeSent_then_theOthersAre() {
+  void when_one_request_cannot_be_sent_then_the_others_are() {
     quorum.unreachable = 2;
     acquireLease();
     pass(2 * LEASE);
@@ -219,7 +219,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_onlyAMinorityResponds_then_theLeaseExpires() {
+  void when_only_a_minority_responds_then_the_lease_expires() {
     acquireLease();
     final long until = publisher.lastExpiry();
     quorum.silence(2);
@@ -244,7 +244,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theLeaseExpiresBeforeItIsPublished_then_itWasNotAcquired() {
+  void when_the_lease_expires_before_it_is_published_then_it_was_not_acquired() {
     publisher.late = true;
     acquireLease();
     assertEquals(List.of(), events);
@@ -255,7 +255,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aVoterHasALaterTerm_then_itsResponseDoesNotCount() {
+  void when_a_voter_has_a_later_term_then_its_response_does_not_count() {
     acquireLease();
     final long until = publisher.lastExpiry();
     quorum.terms.put(2, 8L);
@@ -266,7 +266,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theMembershipChanges_then_aMajorityOfBothConfigurationsIsNeeded() {
+  void when_the_membership_changes_then_a_majority_of_both_configurations_is_needed() {
     quorum.configurations = List.of(Set.of(1, 2, 3), Set.of(1, 4, 5));
     quorum.silence(4);
     quorum.silence(5);
@@ -281,7 +281,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aResponseArrivesAfterTheLeaseExpired_then_itDoesNotRenewTheLease() {
+  void when_a_response_arrives_after_the_lease_expired_then_it_does_not_renew_the_lease() {
     acquireLease();
     quorum.delayed = true;
     pass(INTERVAL);
@@ -294,7 +294,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theThreadWasSuspendedForHalfALease_then_theLeaseIsRevoked() {
+  void when_the_thread_was_suspended_for_half_a_lease_then_the_lease_is_revoked() {
     acquireLease();
     now += LEASE * MS / 2 + MS;
     quorum.silence(2);
@@ -306,7 +306,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theWallClockJumps_then_theLeaseIsRevoked() {
+  void when_the_wall_clock_jumps_then_the_lease_is_revoked() {
     acquireLease();
     wallOffsetMillis += LEASE / 4 + 50;
     quorum.silence(2);
@@ -318,7 +318,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theFsyncOfTheLogHangs_then_theLeaseIsRevokedUntilItCompletes() {
+  void when_the_fsync_of_the_log_hangs_then_the_lease_is_revoked_until_it_completes() {
     acquireLease();
     quorum.stalled = true;
     pass(INTERVAL);
@@ -330,7 +330,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theLeaseWasInterrupted_then_itsDurationStartsAgain() {
+  void when_the_lease_was_interrupted_then_its_duration_starts_again() {
     acquireLease();
     pass(2 * LEASE);
     assertTrue(lease.heldNanos(now) >= 2 * LEASE * MS, "renewals do not interrupt it");
@@ -353,7 +353,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aRenewalIsLate_then_theDurationOfTheLeaseStartsAgainOnlyAfterALongGap() {
+  void when_a_renewal_is_late_then_the_duration_of_the_lease_starts_again_only_after_a_long_gap() {
     acquireLease();
     expireFor(INTERVAL);
     pass(INTERVAL);
@@ -366,7 +366,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aRenewalIsLate_then_theLeaseCanStillBeReleased() {
+  void when_a_renewal_is_late_then_the_lease_can_still_be_released() {
     assertFalse(lease.isRenewing());
     acquireLease();
     expireFor(INTERVAL);
@@ -377,7 +377,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_leadershipIsLost_then_theLeaseIsRevoked() {
+  void when_leadership_is_lost_then_the_lease_is_revoked() {
     acquireLease();
     quorum.setLeaderTerm(0);
     lease.lost();
@@ -387,7 +387,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theLeaseIsReleased_then_itIsClearedFirstAndNotRenewedInThatTerm() {
+  void when_the_lease_is_released_then_it_is_cleared_first_and_not_renewed_in_that_term() {
     acquireLease();
     quorum.onRelease = () -> assertEquals(0, lease.heldTerm(now), "the release was appended before the lease was cleared");
     lease.release();
@@ -400,7 +400,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_anErrorOccursAfterTheRelease_then_theLeaseIsNotAcquiredAgainInThatTerm() {
+  void when_an_error_occurs_after_the_release_then_the_lease_is_not_acquired_again_in_that_term() {
     acquireLease();
     lease.release();
     lease.lost();
@@ -415,7 +415,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thereIsOneVoter_then_itAcquiresTheLeaseAlone() {
+  void when_there_is_one_voter_then_it_acquires_the_lease_alone() {
     quorum.configurations = List.of(Set.of(1));
     quorum.setLeaderTerm(3);
     lease.ready();
@@ -434,7 +434,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_followersRespondToLogMessages_then_thisRenewsTheLease() {
+  void when_followers_respond_to_log_messages_then_this_renews_the_lease() {
     followByLog();
     quorum.sentAt.clear();
     pass(5 * LEASE);
@@ -444,7 +444,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_oneFollowerDoesNotRespondToLogMessages_then_itGetsRequestsAsOftenAsTheOtherHeartbeats() {
+  void when_one_follower_does_not_respond_to_log_messages_then_it_gets_requests_as_often_as_the_other_heartbeats() {
     followByLog();
     quorum.followers.remove(3);
     pass(INTERVAL);
@@ -454,7 +454,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theConfirmedTermIsNotThatOfTheLeader_then_theLeaseExpires() {
+  void when_the_confirmed_term_is_not_that_of_the_leader_then_the_lease_expires() {
     followByLog();
     quorum.followers.putAll(Map.of(2, 8L, 3, 6L));
     pass(LEASE);
@@ -462,7 +462,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_aServerWithAnotherDirectoryResponds_then_itDoesNotRenewTheLease() {
+  void when_a_server_with_another_directory_responds_then_it_does_not_renew_the_lease() {
     quorum.silence(3);
     followByLog();
     quorum.followers.remove(3);
@@ -473,7 +473,7 @@ class LeaderLeaseTest {
 
   /** The answer to a lease request shows that it is the same member, and not a new server with an empty directory. */
   @Test
-  void when_aFollowerWasConnectedAgain_then_itMustAnswerALeaseRequestBeforeItsResponsesCount() {
+  void when_a_follower_was_connected_again_then_it_must_answer_a_lease_request_before_its_responses_count() {
     followByLog();
     connectedAt = now + 1;
     pass(LEASE + INTERVAL);
@@ -487,7 +487,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theLeaseWasRevoked_then_onlyLaterMessagesRenewIt() {
+  void when_the_lease_was_revoked_then_only_later_messages_renew_it() {
     followByLog();
     final long sent = now;
     quorum.stalled = true;
@@ -504,7 +504,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theFsyncOfTheLogHangs_then_logMessagesDoNotRenewTheLease() {
+  void when_the_fsync_of_the_log_hangs_then_log_messages_do_not_renew_the_lease() {
     followByLog();
     quorum.stalled = true;
     now += LEASE * MS / 4;
@@ -514,7 +514,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_theThreadOfTheLeaseHangs_then_theLeaseExpiresAlthoughFollowersRespond() {
+  void when_the_thread_of_the_lease_hangs_then_the_lease_expires_although_followers_respond() {
     followByLog();
     for (long end = now + 2 * LEASE * MS; now < end; now += INTERVAL * MS) {
       lease.responded(2, 7, connectedAt, now);
@@ -524,7 +524,7 @@ class LeaderLeaseTest {
   }
 
   @Test
-  void when_thousandsOfMessagesAreConfirmed_then_theLeaseIsPublishedTenTimes() {
+  void when_thousands_of_messages_are_confirmed_then_the_lease_is_published_ten_times() {
     followByLog();
     publisher.published.clear();
     for (int i = 0; i < LEASE; i++) {

@@ -58,13 +58,13 @@ final class LeadershipTransferTest {
   }
 
   @Test
-  void when_aNewLeaderHasNotContactedTheMemberYet_then_theSenderRetries() {
+  void when_a_new_leader_has_not_contacted_the_member_yet_then_the_sender_retries() {
     assertEquals(Verdict.NOT_LEADER, transfer(2, null));
     assertEquals(Verdict.NOT_LEADER, transfer(ANY_MEMBER, null));
   }
 
   @Test
-  void when_theMemberDoesNotRespond_then_theTransferIsRefused() {
+  void when_the_member_does_not_respond_then_the_transfer_is_refused() {
     assertEquals(Verdict.REFUSED, transfer(2, false));
     assertEquals(Verdict.REFUSED, transfer(ANY_MEMBER, false));
     assertEquals(Verdict.REFUSED, transfer(3, null), "not a member");
@@ -80,18 +80,18 @@ final class LeadershipTransferTest {
   }
 
   @Test
-  void when_aTransferFails_then_theLeaderStepsDownBecauseItHasReleasedItsLease() {
+  void when_a_transfer_fails_then_the_leader_steps_down_because_it_has_released_its_lease() {
     assertEquals(1, stepDowns(new FailingTransfer(5, 5)));
   }
 
   @Test
-  void when_aTransferFails_then_itMayBeRepeatedOnlyAfterAnElection() {
+  void when_a_transfer_fails_then_it_may_be_repeated_only_after_an_election() {
     assertEquals(Verdict.UNKNOWN, verdict(new FailingTransfer(5, 6)));
     assertEquals(Verdict.ANSWERED, verdict(new FailingTransfer(5, 5)), "a final error");
   }
 
   @Test
-  void when_theSuccessorFailedAndThisNodeWasElectedAgain_then_itStaysTheLeader() {
+  void when_the_successor_failed_and_this_node_was_elected_again_then_it_stays_the_leader() {
     assertEquals(0, stepDowns(new FailingTransfer(5, 7)));
   }
 }

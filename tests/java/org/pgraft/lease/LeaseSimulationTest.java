@@ -15,7 +15,7 @@ final class LeaseSimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_anythingFailsAtAnyTime_then_thereAreNeverTwoLeases(int size) {
+  void when_anything_fails_at_any_time_then_there_are_never_two_leases(int size) {
     int leases = 0;
     for (int seed = 0; seed < RUNS; seed++) {
       leases += new LeaseSimulation(seed, size, Faults.ALL).run();
@@ -26,7 +26,7 @@ final class LeaseSimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void when_responsesAreCountedIncorrectly_then_theSimulationDetectsIt(Mutation mutation) {
+  void when_responses_are_counted_incorrectly_then_the_simulation_detects_it(Mutation mutation) {
     assertThrows(
         LeaseSimulation.Overlap.class,
         () -> {

@@ -15,12 +15,12 @@ class LeaseVoterTest {
   }
 
   @Test
-  void when_aVoterHasJustStarted_then_theTimeOfTheStartCounts() {
+  void when_a_voter_has_just_started_then_the_time_of_the_start_counts() {
     assertEquals(new LeaseAck(5, 100), confirmAt(900, 5));
   }
 
   @Test
-  void when_aHigherTermIsConfirmed_then_theTimeOfTheLastLowerOneIsReported() {
+  void when_a_higher_term_is_confirmed_then_the_time_of_the_last_lower_one_is_reported() {
     confirmAt(200, 5);
     confirmAt(300, 5);
     assertEquals(new LeaseAck(6, 300), confirmAt(900, 6));
@@ -30,7 +30,7 @@ class LeaseVoterTest {
 
   /** After a crash of the leader, the next one does not wait longer because the disk of a voter is slow. */
   @Test
-  void when_aResponseWaitedForTheDisk_then_theArrivalOfTheMessageCounts() {
+  void when_a_response_waited_for_the_disk_then_the_arrival_of_the_message_counts() {
     confirmAt(200, 5);
     now = 700;
     assertEquals(5, leaseVoter.confirm(() -> 5, 300).term());
@@ -41,7 +41,7 @@ class LeaseVoterTest {
 
   /** The term is 0 while the log is closed. */
   @Test
-  void when_theTermWasUnknown_then_allEarlierConfirmationsCount() {
+  void when_the_term_was_unknown_then_all_earlier_confirmations_count() {
     confirmAt(200, 5);
     assertEquals(0, confirmAt(300, 0).term());
     assertEquals(new LeaseAck(5, 300), confirmAt(400, 5));

@@ -90,7 +90,7 @@ class MetricsFloodTest {
   }
 
   @Test
-  void when_connectionsAreIdle_then_theServerKeepsOnlyFewOfThem() throws Exception {
+  void when_connections_are_idle_then_the_server_keeps_only_few_of_them() throws Exception {
     start(Optional.empty());
     final int before = descriptors();
     flood("");
@@ -101,7 +101,7 @@ class MetricsFloodTest {
   }
 
   @Test
-  void when_requestsAreIncomplete_then_healthChecksOfOtherHostsAreAnswered() throws Exception {
+  void when_requests_are_incomplete_then_health_checks_of_other_hosts_are_answered() throws Exception {
     start(Optional.empty());
     final Socket earlier = connect();
     flood("GET /health HTTP/1.1\r\nHost: ");
@@ -110,7 +110,7 @@ class MetricsFloodTest {
   }
 
   @Test
-  void when_handshakesAreIncomplete_then_healthChecksWithTlsAreAnswered() throws Exception {
+  void when_handshakes_are_incomplete_then_health_checks_with_tls_are_answered() throws Exception {
     final TestAuthority authority = new TestAuthority(root.resolve("ca"));
     final TestAuthority.Member member = authority.sign("m", "IP:127.0.0.1");
     start(Optional.of(new HttpsCertificate(member.certificate(), member.key()).context()));
@@ -119,14 +119,14 @@ class MetricsFloodTest {
   }
 
   @Test
-  void when_aRequestIsMalformedOrTooLong_then_itIsRefused() throws Exception {
+  void when_a_request_is_malformed_or_too_long_then_it_is_refused() throws Exception {
     start(Optional.empty());
     assertEquals("HTTP/1.1 400", ask(connect(), "GET /%zz HTTP/1.0\r\n\r\n"));
     assertEquals("HTTP/1.1 400", ask(connect(), "GET /health HTTP/1.0\r\nName: " + "x".repeat(9000)));
   }
 
   @Test
-  void when_aClientEndsItsOutput_then_itReceivesThePageOrIsDisconnected() throws Exception {
+  void when_a_client_ends_its_output_then_it_receives_the_page_or_is_disconnected() throws Exception {
     start(Optional.empty());
     final Socket reader = connect();
     reader.getOutputStream().write(

@@ -67,7 +67,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_thePageIsRead_then_itContainsTheDocumentedMetricsWithCurrentValues() throws Exception {
+  void when_the_page_is_read_then_it_contains_the_documented_metrics_with_current_values() throws Exception {
     try (MetricsServer server =
         server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       final String first = page(server.port());
@@ -80,7 +80,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_aDurationIsRecorded_then_itsHistogramContainsIt() throws Exception {
+  void when_a_duration_is_recorded_then_its_histogram_contains_it() throws Exception {
     try (MetricsServer server =
         server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       latencies.committed(3_000_000);
@@ -93,7 +93,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_thePortIsInUse_then_theServerFailsToStart() throws IOException {
+  void when_the_port_is_in_use_then_the_server_fails_to_start() throws IOException {
     try (ServerSocket taken = new ServerSocket(0)) {
       assertThrows(
           IOException.class,
@@ -105,7 +105,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_aHealthPageIsRead_then_itsStatusShowsTheCurrentState() throws Exception {
+  void when_a_health_page_is_read_then_its_status_shows_the_current_state() throws Exception {
     try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       health = new Health(1, true, true, 1, true, 7, true, Optional.empty());
       assertEquals(List.of(200, 200, 200, 200, 503), statuses(server, "GET"), "the leader");
@@ -127,7 +127,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_failoverIsOn_then_thePagesShowTheRoleOfPostgres() throws Exception {
+  void when_failover_is_on_then_the_pages_show_the_role_of_postgres() throws Exception {
     try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       final Set<String> primary = Set.of("/", "/primary", "/read-write", "/master", "/leader");
       final Set<String> anyRole = Set.of("/read-only", "/readiness");
@@ -152,7 +152,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_aLoadBalancerLimitsTheLag_then_onlyStandbysAboveItFail() throws Exception {
+  void when_a_load_balancer_limits_the_lag_then_only_standbys_above_it_fail() throws Exception {
     try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       health = postgres(Health.Role.REPLICA, false, 1 << 20);
       for (String enough : List.of("1048576", "1024kB", "1MB", "1mb", "1M", "0.5GB", "99999999TB")) {
@@ -207,7 +207,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_otherMethodsAreUsed_then_onlyGetHasABodyAndOnlyThreeAreAllowed() throws Exception {
+  void when_other_methods_are_used_then_only_get_has_a_body_and_only_three_are_allowed() throws Exception {
     try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       health = new Health(3, true, true, 2, false, 7, true, Optional.empty());
       assertEquals(
@@ -223,7 +223,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_aTokenIsSet_then_onlyTheMetricsPageRequiresIt() throws Exception {
+  void when_a_token_is_set_then_only_the_metrics_page_requires_it() throws Exception {
     final AtomicReference<String> token = new AtomicReference<>("secret");
     final InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
     try (MetricsServer server = server(new MetricsServer.Access(address, Optional.empty(), token::get, 128))) {
@@ -240,7 +240,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_aBrowserShowsTheTokenAsAPassword_then_itIsAccepted() throws Exception {
+  void when_a_browser_shows_the_token_as_a_password_then_it_is_accepted() throws Exception {
     final InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
     try (MetricsServer server = server(new MetricsServer.Access(address, Optional.empty(), () -> "secret", 128))) {
       final HttpResponse<String> refused = ask(server, "GET", "/status");
@@ -259,7 +259,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_theStatusIsRead_then_itIsCurrentAndNothingCanBeChanged() throws Exception {
+  void when_the_status_is_read_then_it_is_current_and_nothing_can_be_changed() throws Exception {
     try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
       status = "{\"primary\": \"n2\"}";
       assertEquals(status, ask(server, "GET", "/status.json").body());
@@ -273,7 +273,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_manyReadersWaitForTheStatus_then_healthChecksAreAnswered() throws Exception {
+  void when_many_readers_wait_for_the_status_then_health_checks_are_answered() throws Exception {
     final CountDownLatch answer = new CountDownLatch(1);
     final InetSocketAddress address = new InetSocketAddress("127.0.0.1", 0);
     final Supplier<String> slow =
@@ -303,7 +303,7 @@ class MetricsServerTest {
   }
 
   @Test
-  void when_aCertificateIsSet_then_thePageIsServedOverTls() throws Exception {
+  void when_a_certificate_is_set_then_the_page_is_served_over_tls() throws Exception {
     final TestAuthority authority = new TestAuthority(root.resolve("ca"));
     final TestAuthority.Member member = authority.sign("m", "IP:127.0.0.1");
     final SSLContext tls = new HttpsCertificate(member.certificate(), member.key()).context();

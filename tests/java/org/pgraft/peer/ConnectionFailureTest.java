@@ -72,13 +72,13 @@ final class ConnectionFailureTest {
   }
 
   @Test
-  void when_noServerListens_then_theHintNamesTheCommandThatShowsTheReason() throws Exception {
+  void when_no_server_listens_then_the_hint_names_the_command_that_shows_the_reason() throws Exception {
     assertFailure(
         "pgraft does not listen there (connection refused)", "pgraft_cluster doctor", connect(Ports.take(), leader));
   }
 
   @Test
-  void when_aConnectionFails_then_itIsARefusalOnlyIfNoServerListens() throws Exception {
+  void when_a_connection_fails_then_it_is_a_refusal_only_if_no_server_listens() throws Exception {
     assertTrue(connect(Ports.take(), leader).isRefusal());
     assertFalse(unavailable("Connection reset").isRefusal());
     assertFalse(unavailable("connection timed out after 1000 ms: /10.0.0.9:7001").isRefusal());
@@ -86,21 +86,21 @@ final class ConnectionFailureTest {
   }
 
   @Test
-  void when_theServerDoesNotRespond_then_theHintNamesFirewalls() throws Exception {
+  void when_the_server_does_not_respond_then_the_hint_names_firewalls() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName(HOST))) {
       assertFailure("the connection timed out", "firewall", connect(silent.getLocalPort(), leader));
     }
   }
 
   @Test
-  void when_onlyOneSideUsesTls_then_theHintNamesTheSetting() throws Exception {
+  void when_only_one_side_uses_tls_then_the_hint_names_the_setting() throws Exception {
     assertFailure(
         "the server does not use TLS", "Set pgraft.tls_enabled", connect(listen(TestAuthority.none()), leader));
     assertFailure("the server closed the connection", "pgraft.tls_enabled", connect(listen(leader), TestAuthority.none()));
   }
 
   @Test
-  void when_anotherProgramListens_then_theReasonSaysThatItClosedTheConnection() throws Exception {
+  void when_another_program_listens_then_the_reason_says_that_it_closed_the_connection() throws Exception {
     try (ServerSocket listening = new ServerSocket(0, 50, InetAddress.getByName(HOST))) {
       closeConnectionsOf(listening);
       for (Credentials credentials : List.of(leader, TestAuthority.none())) {
@@ -113,7 +113,7 @@ final class ConnectionFailureTest {
   }
 
   @Test
-  void when_anotherProgramWithTlsListens_then_theCertificatesAreNotBlamed() throws Exception {
+  void when_another_program_with_tls_listens_then_the_certificates_are_not_blamed() throws Exception {
     final TestAuthority.Member web = authority.sign("web", "IP:" + HOST);
     final SSLContext context = new HttpsCertificate(web.certificate(), web.key()).context();
     try (SSLServerSocket listening =
@@ -130,7 +130,7 @@ final class ConnectionFailureTest {
   }
 
   @Test
-  void when_oneSideDoesNotTrustTheOther_then_theReasonSaysWhich() throws Exception {
+  void when_one_side_does_not_trust_the_other_then_the_reason_says_which() throws Exception {
     final Credentials foreign = credentials(otherAuthority, otherAuthority.sign("n2", "IP:" + HOST));
     assertFailure(
         "the certificate of the server is not signed by an authority in pgraft.tls_ca_file; " + TlsAlerts.WRONG_SECRET,
@@ -149,7 +149,7 @@ final class ConnectionFailureTest {
   }
 
   @Test
-  void when_theCertificateIsForAnotherAddress_then_theHintNamesTheAlternativeNames() throws Exception {
+  void when_the_certificate_is_for_another_address_then_the_hint_names_the_alternative_names() throws Exception {
     final TestAuthority.Member other = authority.sign("n4", "IP:10.0.0.4");
     assertFailure(
         "the certificate of the server is not valid for the address",
@@ -159,7 +159,7 @@ final class ConnectionFailureTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"certificate_expired", "bad_certificate", "unsupported_certificate", "access_denied"})
-  void when_anAlertRejectsTheCertificate_then_theHintNamesTheAuthorities(String alert) {
+  void when_an_alert_rejects_the_certificate_then_the_hint_names_the_authorities(String alert) {
     assertFailure(
         "the server rejected the certificate that it received (" + alert + ")",
         "pgraft.tls_ca_file",
@@ -168,7 +168,7 @@ final class ConnectionFailureTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"handshake_failure", "protocol_version", "internal_error"})
-  void when_anotherAlertEndsTheHandshake_then_theHintNamesTheTlsMode(String alert) {
+  void when_another_alert_ends_the_handshake_then_the_hint_names_the_tls_mode(String alert) {
     assertFailure(
         "the server aborted the TLS handshake (" + alert + ")",
         "pgraft.tls_enabled",
@@ -177,7 +177,7 @@ final class ConnectionFailureTest {
 
   /** Texts of gRPC for failures that this test cannot produce. */
   @Test
-  void when_grpcReportsANetworkProblem_then_itIsExplained() {
+  void when_grpc_reports_a_network_problem_then_it_is_explained() {
     assertFailure(
         "there is no route to the address",
         "firewall",
@@ -199,7 +199,7 @@ final class ConnectionFailureTest {
   }
 
   @Test
-  void when_theCauseIsUnknown_then_theReasonIsTheFirstLineOfTheMessage() {
+  void when_the_cause_is_unknown_then_the_reason_is_the_first_line_of_the_message() {
     assertEquals("the connection failed: strange", unavailable("strange\n\tat somewhere").reason());
     assertEquals("the connection failed: IllegalStateException", ConnectionFailure.of(new IllegalStateException()).reason());
   }

@@ -47,14 +47,14 @@ class ConnectionLimiterTest {
   }
 
   @Test
-  void when_aConnectionStaysUnidentified_then_itIsClosed() throws Exception {
+  void when_a_connection_stays_unidentified_then_it_is_closed() throws Exception {
     listen(new ConnectionLimiter.Limits(10, 200, MANY, MANY));
     assertClosed(connect());
     TestEngine.await("the connection to close", () -> connectionLimiter.connections() == 0);
   }
 
   @Test
-  void when_thereAreTooManyConnections_then_theOldestUnidentifiedOneIsClosed() throws Exception {
+  void when_there_are_too_many_connections_then_the_oldest_unidentified_one_is_closed() throws Exception {
     listen(new ConnectionLimiter.Limits(3, LONG, MANY, MANY));
     final Socket first = connect();
     TestEngine.await("the first connection", () -> connectionLimiter.connections() == 1);
@@ -67,7 +67,7 @@ class ConnectionLimiterTest {
   }
 
   @Test
-  void when_anUnidentifiedConnectionSendsTooMuch_then_itIsClosed() throws Exception {
+  void when_an_unidentified_connection_sends_too_much_then_it_is_closed() throws Exception {
     listen(new ConnectionLimiter.Limits(10, LONG, 10_000, MANY));
     final Socket socket = connect();
     sendPart(socket, 20_000);
@@ -75,7 +75,7 @@ class ConnectionLimiterTest {
   }
 
   @Test
-  void when_unidentifiedConnectionsTogetherSendTooMuch_then_theLargestSenderIsClosed() throws Exception {
+  void when_unidentified_connections_together_send_too_much_then_the_largest_sender_is_closed() throws Exception {
     listen(new ConnectionLimiter.Limits(10, LONG, MANY, 20_000));
     final Socket small = connect();
     final Socket large = connect();
@@ -86,7 +86,7 @@ class ConnectionLimiterTest {
   }
 
   @Test
-  void when_aMemberHasSentAMessage_then_itsConnectionStaysOpen() throws Exception {
+  void when_a_member_has_sent_a_message_then_its_connection_stays_open() throws Exception {
     listen(new ConnectionLimiter.Limits(2, 2000, 4000, 4000));
     final byte[] message =
         new PeerMessage(PeerMessage.Kind.MEMBERS, CLUSTER, 2, ByteBuffer.allocate(0)).encode();

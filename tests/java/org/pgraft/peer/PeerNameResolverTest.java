@@ -16,7 +16,7 @@ final class PeerNameResolverTest {
   /** {@code ConnectionFailure} looks for these texts. */
   @ParameterizedTest
   @CsvSource({"not..valid:1, Unable to resolve host not..valid", "localhost:1, io exception", "[::1]:1, io exception"})
-  void when_aCallFails_then_theErrorTellsWhetherTheHostIsKnown(String target, String error) {
+  void when_a_call_fails_then_the_error_tells_whether_the_host_is_known(String target, String error) {
     PeerNameResolver.install();
     final ManagedChannel channel = NettyChannelBuilder.forTarget(target).usePlaintext().build();
     try {

@@ -47,7 +47,7 @@ final class PeerStatusTableTest {
   }
 
   @Test
-  void when_aMemberRespondsToLogMessages_then_itIsReachableBetweenTwoReports() {
+  void when_a_member_responds_to_log_messages_then_it_is_reachable_between_two_reports() {
     table.asked(2, 0);
     assertNull(follower(REACHABLE_MILLIS, 10).reachable(), "it may be a server with another directory");
 
@@ -59,7 +59,7 @@ final class PeerStatusTableTest {
   }
 
   @Test
-  void when_aMemberRespondsToNothing_then_itIsUnreachable() {
+  void when_a_member_responds_to_nothing_then_it_is_unreachable() {
     table.asked(2, 0);
     table.reported(2, new PeerStatusTable.Report(7, 5, 0, 0, MS));
     assertEquals(true, follower(1 + REACHABLE_MILLIS, 5000).reachable());
@@ -74,7 +74,7 @@ final class PeerStatusTableTest {
 
   /** Member 1 was removed, 3 has become a member, and 4 still catches up. */
   @Test
-  void when_theMembersHaveChanged_then_aFollowerDoesNotWaitForTheStatusFromTheLeader() {
+  void when_the_members_have_changed_then_a_follower_does_not_wait_for_the_status_from_the_leader() {
     final MemberStatus second = member(2, true, Health.HEALTHY);
     final MemberStatus learner = member(4, false, Health.UNKNOWN);
     table.received(List.of(member(1, true, Health.HEALTHY), second, member(3, false, Health.UNKNOWN), learner), MS);

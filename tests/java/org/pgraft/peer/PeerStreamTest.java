@@ -62,7 +62,7 @@ final class PeerStreamTest {
   }
 
   @Test
-  void when_requestsAreSequential_then_eachReceivesItsResponse() {
+  void when_requests_are_sequential_then_each_receives_its_response() {
     final PeerStream peerStream = PeerStream.open(channel);
     for (byte i = 0; i < 100; i++) {
       assertArrayEquals(new byte[] {i}, peerStream.call(new byte[] {i}, TIMEOUT).join());
@@ -71,7 +71,7 @@ final class PeerStreamTest {
   }
 
   @Test
-  void when_aRequestIsInProgress_then_noOtherOneIsSent() throws Exception {
+  void when_a_request_is_in_progress_then_no_other_one_is_sent() throws Exception {
     immediately = false;
     final PeerStream peerStream = PeerStream.open(channel);
     final CompletableFuture<byte[]> first = peerStream.call(new byte[] {1}, TIMEOUT);
@@ -85,7 +85,7 @@ final class PeerStreamTest {
   }
 
   @Test
-  void when_aRequestHasTimedOut_then_theNextOneClosesTheStream() throws Exception {
+  void when_a_request_has_timed_out_then_the_next_one_closes_the_stream() throws Exception {
     immediately = false;
     final PeerStream peerStream = PeerStream.open(channel);
     final CompletableFuture<byte[]> late = peerStream.call(new byte[] {1}, TimeUnit.MILLISECONDS.toNanos(50));
@@ -98,7 +98,7 @@ final class PeerStreamTest {
   }
 
   @Test
-  void when_aResponseIsLate_then_itIsNotTakenForThatOfALaterRequest() {
+  void when_a_response_is_late_then_it_is_not_taken_for_that_of_a_later_request() {
     final LateChannel late = new LateChannel();
     final PeerStream peerStream = PeerStream.open(late);
     final CompletableFuture<byte[]> first = peerStream.call(new byte[] {1}, 0);
@@ -175,7 +175,7 @@ final class PeerStreamTest {
   }
 
   @Test
-  void when_theServerStops_then_theRequestInProgressFails() throws Exception {
+  void when_the_server_stops_then_the_request_in_progress_fails() throws Exception {
     immediately = false;
     final PeerStream peerStream = PeerStream.open(channel);
     final CompletableFuture<byte[]> pending = peerStream.call(new byte[] {1}, TIMEOUT);

@@ -27,7 +27,7 @@ final class PortProbeTest {
   }
 
   @Test
-  void when_theNodeResponds_then_itIsHealthyAndTheNextRequestIsSentLater() {
+  void when_the_node_responds_then_it_is_healthy_and_the_next_request_is_sent_later() {
     assertTrue(probe.getAsBoolean());
     requests.get(0).complete(new byte[0]);
     assertTrue(probe.getAsBoolean());
@@ -38,7 +38,7 @@ final class PortProbeTest {
   }
 
   @Test
-  void when_theNodeDoesNotRespond_then_itIsUnhealthyUntilItDoes() {
+  void when_the_node_does_not_respond_then_it_is_unhealthy_until_it_does() {
     assertTrue(probe.getAsBoolean());
     requests.get(0).completeExceptionally(new IllegalStateException("no response"));
     assertFalse(probe.getAsBoolean());
@@ -50,7 +50,7 @@ final class PortProbeTest {
   }
 
   @Test
-  void when_aResponseIsLate_then_theNodeIsUnhealthyUntilItArrives() {
+  void when_a_response_is_late_then_the_node_is_unhealthy_until_it_arrives() {
     assertTrue(probe.getAsBoolean());
     pass(4);
     assertTrue(probe.getAsBoolean(), "the response is not late yet");

@@ -24,7 +24,7 @@ final class RefusedPoolsTest {
   }
 
   @Test
-  void when_loginsFailAgainAndAgain_then_thePoolIsRefusedUntilOneSucceeds() {
+  void when_logins_fail_again_and_again_then_the_pool_is_refused_until_one_succeeds() {
     for (int i = 0; i < 4; i++) {
       assertFalse(refused.contains(BETWEEN_LOGINS));
       observe(IN_LOGIN, 20);
@@ -37,7 +37,7 @@ final class RefusedPoolsTest {
   }
 
   @Test
-  void when_loginsAreSlowOrConnectionsAreBusy_then_thePoolIsNotRefused() {
+  void when_logins_are_slow_or_connections_are_busy_then_the_pool_is_not_refused() {
     observe(IN_LOGIN, 3000);
     observe(BETWEEN_LOGINS, 300);
     observe(IN_LOGIN, 3000);

@@ -27,7 +27,7 @@ class LeaderClientTest {
   private final LeaderClient.Policy change = LeaderClient.Policy.change(true);
 
   @Test
-  void when_theSenderNoLongerWaits_then_theRequestIsNotRepeated() {
+  void when_the_sender_no_longer_waits_then_the_request_is_not_repeated() {
     final ManualScheduler scheduler = new ManualScheduler();
     final RaftGroup withoutLeader = Fake.of(RaftGroup.class, (method, arguments) -> 0);
     final LeaderLease lease = new LeaderLease(1, null, null, () -> 0, () -> 0, scheduler, 800, 100, (kind, detail) -> {});
@@ -42,14 +42,14 @@ class LeaderClientTest {
   }
 
   @Test
-  void when_anEarlierAttemptMayHaveBeenExecuted_then_theOutcomeIsUnknown() throws Exception {
+  void when_an_earlier_attempt_may_have_been_executed_then_the_outcome_is_unknown() throws Exception {
     final ByteBuffer response = change.afterUncertain(Responses.error(Errors.stopping()));
 
     assertEquals(SqlState.OUTCOME_UNKNOWN, Responses.failure(response).sqlState());
   }
 
   @Test
-  void when_theLastAttemptHasAFinalResponse_then_itIsReturned() {
+  void when_the_last_attempt_has_a_final_response_then_it_is_returned() {
     final ByteBuffer done = Responses.ok(ByteBuffer.wrap(new byte[] {1}));
     final ByteBuffer rejected = Responses.error(Errors.wrongState("node 3 is not a member", ""));
 
@@ -58,7 +58,7 @@ class LeaderClientTest {
   }
 
   @Test
-  void when_theReasonOfARejectionIsMalformed_then_theResponseIsMalformed() {
+  void when_the_reason_of_a_rejection_is_malformed_then_the_response_is_malformed() {
     final byte[] bytes = PeerMessage.Answer.refused("why").encode();
     bytes[bytes.length - 1 - "why".length()] = 100;
 

@@ -47,7 +47,7 @@ class ProposalQueueTest {
           });
 
   @Test
-  void when_writesWaitTogether_then_theyFormOneBatch() {
+  void when_writes_wait_together_then_they_form_one_batch() {
     submit(100);
     pass(0);
     submit(100);
@@ -63,7 +63,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_aBatchHasCompleted_then_theNextOneWaitsForItsSessions() {
+  void when_a_batch_has_completed_then_the_next_one_waits_for_its_sessions() {
     completeBatchOfFour();
     submit(5000);
     pass(0);
@@ -77,7 +77,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_noMoreRequestsArrive_then_theNextBatchIsSent() {
+  void when_no_more_requests_arrive_then_the_next_batch_is_sent() {
     completeBatchOfFour();
     submit(5000);
     pass(0);
@@ -87,7 +87,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_theOnlySessionWritesAgainImmediately_then_itsRequestDoesNotWaitForOthers() {
+  void when_the_only_session_writes_again_immediately_then_its_request_does_not_wait_for_others() {
     submit(5000).thenRun(() -> submit(5000));
     pass(0);
     pass(8);
@@ -98,7 +98,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_noOtherRequestIsWaiting_then_aResponseDoesNotWakeTheThread() {
+  void when_no_other_request_is_waiting_then_a_response_does_not_wake_the_thread() {
     final CompletableFuture<ByteBuffer> response = submit(5000);
     pass(0);
     applied.advanceTo(10);
@@ -111,7 +111,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_aRequestCannotWait_then_theNextBatchIsSentImmediately() {
+  void when_a_request_cannot_wait_then_the_next_batch_is_sent_immediately() {
     completeBatchOfFour();
     submit(50);
     pass(0);
@@ -131,7 +131,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_theLeaderHasAppliedABatch_then_theResponseWaitsForThisNode() {
+  void when_the_leader_has_applied_a_batch_then_the_response_waits_for_this_node() {
     final CompletableFuture<ByteBuffer> response = submit(5000);
     pass(0);
     done(0, 10, 1);
@@ -144,7 +144,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_thisNodeLags_then_eachSessionReceivesItsResponseAtItsOwnDeadline() {
+  void when_this_node_lags_then_each_session_receives_its_response_at_its_own_deadline() {
     submit(9000);
     pass(0);
     final CompletableFuture<ByteBuffer> shortRequest = submit(1000);
@@ -167,7 +167,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_thisNodeDoesNotCatchUp_then_completedBatchesDoNotAccumulate() {
+  void when_this_node_does_not_catch_up_then_completed_batches_do_not_accumulate() {
     for (int i = 0; i < 1000; i++) {
       final CompletableFuture<ByteBuffer> response = submit(1000);
       pass(0);
@@ -179,7 +179,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_theNumberOfResponsesIsWrong_then_theOutcomeIsUnknown() throws Exception {
+  void when_the_number_of_responses_is_wrong_then_the_outcome_is_unknown() throws Exception {
     final CompletableFuture<ByteBuffer> response = submit(5000);
     pass(0);
     done(0, 10, 2);
@@ -192,7 +192,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_thereIsNoLeader_then_theWriteIsRejectedAtItsDeadline() throws Exception {
+  void when_there_is_no_leader_then_the_write_is_rejected_at_its_deadline() throws Exception {
     final CompletableFuture<ByteBuffer> response = submit(1000);
     pass(0);
     for (int i = 0; i < 200 && !response.isDone(); i++) {
@@ -205,7 +205,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_aRequestOfABatchIsRejected_then_theBatchIsProposedAgainWithoutIt() throws Exception {
+  void when_a_request_of_a_batch_is_rejected_then_the_batch_is_proposed_again_without_it() throws Exception {
     submit(9000);
     pass(0);
     final CompletableFuture<ByteBuffer> shortRequest = submit(1000);
@@ -230,7 +230,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_everyAttemptIsRejected_then_noAttemptIsInProgressAtTheDeadline() throws Exception {
+  void when_every_attempt_is_rejected_then_no_attempt_is_in_progress_at_the_deadline() throws Exception {
     final CompletableFuture<ByteBuffer> response = submit(1000);
     pass(0);
     for (int i = 0; i < 400 && !response.isDone(); i++) {
@@ -249,7 +249,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_anAttemptMayHaveReachedALog_then_theOutcomeIsUnknown() throws Exception {
+  void when_an_attempt_may_have_reached_a_log_then_the_outcome_is_unknown() throws Exception {
     final CompletableFuture<ByteBuffer> response = submit(1000);
     pass(0);
     attempts.get(0).complete(ProposalResult.UNKNOWN);
@@ -264,7 +264,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_aRequestTimesOutDuringAnAttempt_then_theOutcomeIsUnknown() throws Exception {
+  void when_a_request_times_out_during_an_attempt_then_the_outcome_is_unknown() throws Exception {
     final CompletableFuture<ByteBuffer> response = submit(1000);
     pass(0);
     pass(1100);
@@ -273,7 +273,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_aBatchIsProposedAgain_then_itKeepsItsIdentity() {
+  void when_a_batch_is_proposed_again_then_it_keeps_its_identity() {
     submit(5000);
     pass(0);
     attempts.get(0).complete(ProposalResult.UNKNOWN);
@@ -286,7 +286,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_aBatchIsStuck_then_internalProposalsAreStillSent() {
+  void when_a_batch_is_stuck_then_internal_proposals_are_still_sent() {
     submit(5000);
     pass(0);
     submit(5000);
@@ -306,7 +306,7 @@ class ProposalQueueTest {
   }
 
   @Test
-  void when_theQueueIsClosed_then_requestsAreRejected() throws PgraftException {
+  void when_the_queue_is_closed_then_requests_are_rejected() throws PgraftException {
     queue.close();
     pass(0);
     final CompletableFuture<ByteBuffer> response = submit(1000);

@@ -77,7 +77,7 @@ final class PeerProtocolTest extends ClusterTest {
   }
 
   @Test
-  void when_a_Ratis_client_connects_then_all_its_requests_are_rejected() throws Exception {
+  void when_a_ratis_client_connects_then_all_its_requests_are_rejected() throws Exception {
     PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
       TestNode leader = cluster.leader();
       List<RaftPeer> peers = cluster.nodes().stream().map(PeerProtocolTest::peer).toList();

@@ -19,7 +19,7 @@ final class CommonTransactionTest extends StoreFixture {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void when_entriesShareTransactions_then_resultsAndStateAreTheSame(long seed) throws Exception {
+  void when_entries_share_transactions_then_results_and_state_are_the_same(long seed) throws Exception {
     final Random random = new Random(seed);
     final List<Store.Entry> log = new ArrayList<>();
     for (int index = 0; index < ENTRIES; index++) {
@@ -67,7 +67,7 @@ final class CommonTransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_oneEntryFails_then_noneOfTheTransactionIsApplied() throws Exception {
+  void when_one_entry_fails_then_none_of_the_transaction_is_applied() throws Exception {
     store.put("before", "x");
     final List<Store.Entry> entries =
         List.of(
@@ -84,7 +84,7 @@ final class CommonTransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_theFirstEntryWasAppliedBefore_then_nothingIsApplied() throws Exception {
+  void when_the_first_entry_was_applied_before_then_nothing_is_applied() throws Exception {
     store.put("before", "x");
     final List<Store.Entry> entries =
         List.of(

@@ -16,7 +16,7 @@ import org.pgraft.store.TestStore.Row;
 /** Compaction drops history up to a revision and keeps the current keys. */
 final class CompactionTest extends StoreFixture {
   @Test
-  void when_historyIsCompacted_then_onlyLaterRevisionsCanBeRead() throws Exception {
+  void when_history_is_compacted_then_only_later_revisions_can_be_read() throws Exception {
     for (int i = 0; i < 4; i++) {
       store.put("k", "v" + i);
     }
@@ -35,7 +35,7 @@ final class CompactionTest extends StoreFixture {
   }
 
   @Test
-  void when_theCurrentRevisionIsCompacted_then_onlyCurrentKeysAreKept() throws Exception {
+  void when_the_current_revision_is_compacted_then_only_current_keys_are_kept() throws Exception {
     store.put("k", "a");
     store.put("k", "b");
     store.put("gone", "x");
@@ -48,7 +48,7 @@ final class CompactionTest extends StoreFixture {
   }
 
   @Test
-  void when_aRevisionIsCompactedOrDoesNotExistYet_then_itCannotBeCompacted() throws Exception {
+  void when_a_revision_is_compacted_or_does_not_exist_yet_then_it_cannot_be_compacted() throws Exception {
     store.put("k", "a");
     store.put("k", "b");
     store.call(Wire.compact(2));
@@ -64,7 +64,7 @@ final class CompactionTest extends StoreFixture {
   }
 
   @Test
-  void when_anOlderKeyIsChangedAfterCompaction_then_itsVersionsContinue() throws Exception {
+  void when_an_older_key_is_changed_after_compaction_then_its_versions_continue() throws Exception {
     store.put("k", "a");
     store.put("k", "b");
     store.call(Wire.compact(0));
@@ -78,7 +78,7 @@ final class CompactionTest extends StoreFixture {
   }
 
   @Test
-  void when_aVersionIsReadableAtTheCompactedRevision_then_itIsKept() throws Exception {
+  void when_a_version_is_readable_at_the_compacted_revision_then_it_is_kept() throws Exception {
     store.put("a", "1");
     store.put("b", "1");
     store.put("a", "2");
@@ -92,7 +92,7 @@ final class CompactionTest extends StoreFixture {
   }
 
   @Test
-  void when_thereIsMoreHistoryThanOneEntryPrunes_then_laterEntriesPruneTheRest() throws Exception {
+  void when_there_is_more_history_than_one_entry_prunes_then_later_entries_prune_the_rest() throws Exception {
     final int batch = 100;
     final int batches = 220;
     final ByteBuffer[] puts = new ByteBuffer[batch];

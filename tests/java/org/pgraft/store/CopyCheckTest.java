@@ -64,24 +64,24 @@ final class CopyCheckTest {
   }
 
   @Test
-  void when_leasesAndGrantsAreConsistent_then_theCheckPasses() throws Exception {
+  void when_leases_and_grants_are_consistent_then_the_check_passes() throws Exception {
     assertEquals(2, DetachedStore.check(copy).keys());
   }
 
   @Test
-  void when_aKeyNamesAMissingLease_then_theCheckFails() {
+  void when_a_key_names_a_missing_lease_then_the_check_fails() {
     alter((tables, txn) -> tables.leases().delete(txn, id(LEASE)));
     assertInconsistent("keys name lease 1, which does not exist");
   }
 
   @Test
-  void when_theKeyCountOfALeaseIsWrong_then_theCheckFails() {
+  void when_the_key_count_of_a_lease_is_wrong_then_the_check_fails() {
     alter((tables, txn) -> countKeys(tables, txn, LEASE, 2));
     assertInconsistent("the key count of lease 1 is 2, but 1 keys name the lease");
   }
 
   @Test
-  void when_aKeyIsNotAttachedToItsLease_then_theCheckFails() {
+  void when_a_key_is_not_attached_to_its_lease_then_the_check_fails() {
     alter(
         (tables, txn) -> {
           try (Cursor<ByteBuffer> entries = tables.leaseKeys().openCursor(txn)) {
@@ -93,7 +93,7 @@ final class CopyCheckTest {
   }
 
   @Test
-  void when_aKeyIsAttachedToAnotherLease_then_theCheckFails() {
+  void when_a_key_is_attached_to_another_lease_then_the_check_fails() {
     alter(
         (tables, txn) -> {
           final TtlLeases leases = new TtlLeases(tables);
@@ -105,13 +105,13 @@ final class CopyCheckTest {
   }
 
   @Test
-  void when_aLeaseExistsThatWasNeverGranted_then_theCheckFails() {
+  void when_a_lease_exists_that_was_never_granted_then_the_check_fails() {
     alter((tables, txn) -> countKeys(tables, txn, 77, 0));
     assertInconsistent("lease 77 exists, but the last granted lease is 2");
   }
 
   @Test
-  void when_aGrantIsInvalid_then_theCheckFails() {
+  void when_a_grant_is_invalid_then_the_check_fails() {
     alter((tables, txn) -> tables.keyGrants().put(txn, id(9), Tables.direct(new byte[] {0, 0})));
     assertInconsistent("a grant record is invalid");
   }

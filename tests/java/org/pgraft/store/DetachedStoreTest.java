@@ -55,13 +55,13 @@ final class DetachedStoreTest {
   }
 
   @Test
-  void when_theCopyIsConsistent_then_itsContentIsReturned() throws Exception {
+  void when_the_copy_is_consistent_then_its_content_is_returned() throws Exception {
     assertEquals(
         new DetachedStore.Content(store.store.position(), store.store.stats().revision(), 2), DetachedStore.check(copy));
   }
 
   @Test
-  void when_aVersionInHistoryIsMissing_then_theCheckFails() {
+  void when_a_version_in_history_is_missing_then_the_check_fails() {
     alter(
         (tables, txn) -> {
           try (Cursor<ByteBuffer> records = tables.revisions().openCursor(txn)) {
@@ -74,7 +74,7 @@ final class DetachedStoreTest {
   }
 
   @Test
-  void when_aKeyIsMissing_then_theCheckFails() {
+  void when_a_key_is_missing_then_the_check_fails() {
     alter((tables, txn) -> tables.keys().delete(txn, Tables.direct(new byte[] {'a'})));
 
     final StoreFailedException found =
@@ -83,7 +83,7 @@ final class DetachedStoreTest {
   }
 
   @Test
-  void when_aNewClusterIsPrepared_then_keysAreKeptAndRevisionsAreSkippedAndCompacted() throws Exception {
+  void when_a_new_cluster_is_prepared_then_keys_are_kept_and_revisions_are_skipped_and_compacted() throws Exception {
     final List<TestStore.Row> rows = store.all(0);
     final long hash = store.hash();
     final long revision = store.store.stats().revision();
@@ -104,7 +104,7 @@ final class DetachedStoreTest {
   }
 
   @Test
-  void when_aNewClusterIsPrepared_then_theDataOfTheOldClusterIsDeleted() throws Exception {
+  void when_a_new_cluster_is_prepared_then_the_data_of_the_old_cluster_is_deleted() throws Exception {
     DetachedStore.prepareNewCluster(copy);
 
     try (TestStore created = new TestStore(DetachedStore.open(copy))) {

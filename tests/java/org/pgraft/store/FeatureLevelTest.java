@@ -22,7 +22,7 @@ final class FeatureLevelTest extends StoreFixture {
   private static final int OLDER = FeatureLevel.CURRENT - 1;
 
   @Test
-  void when_aMemberDoesNotSupportAnOperation_then_itIsRejectedUntilTheMemberIsUpgraded() throws Exception {
+  void when_a_member_does_not_support_an_operation_then_it_is_rejected_until_the_member_is_upgraded() throws Exception {
     store.close();
     try (Tables tables = Tables.open(directory, TestStore.LIMITS);
         Txn<ByteBuffer> txn = tables.env().txnWrite()) {
@@ -41,7 +41,7 @@ final class FeatureLevelTest extends StoreFixture {
 
   /** The older version may have skipped entries that it does not know before it was rejected. */
   @Test
-  void when_aMemberStartsWithAnOlderVersion_then_itsDirectoryIsRejectedUntilItIsRemoved() throws Exception {
+  void when_a_member_starts_with_an_older_version_then_its_directory_is_rejected_until_it_is_removed() throws Exception {
     store.call(start(1, FeatureLevel.CURRENT, 1).encode());
     store.call(start(2, FeatureLevel.CURRENT, 1).encode());
     assertTrue(store.rejected(start(2, OLDER, 2).encode()).message().contains("too old for this cluster"));

@@ -13,7 +13,7 @@ final class GateTest {
   private final AtomicInteger done = new AtomicInteger();
 
   @Test
-  void when_anOperationIsActive_then_anExclusiveActionTimesOutAndNewOperationsAreAllowed() {
+  void when_an_operation_is_active_then_an_exclusive_action_times_out_and_new_operations_are_allowed() {
     assertTrue(gate.enter());
     assertFalse(gate.runExclusively(5, done::incrementAndGet));
     assertEquals(0, done.get());
@@ -26,7 +26,7 @@ final class GateTest {
   }
 
   @Test
-  void when_theGateIsClosedDuringAnOperation_then_theLastOperationRunsTheCloseAction() {
+  void when_the_gate_is_closed_during_an_operation_then_the_last_operation_runs_the_close_action() {
     assertTrue(gate.enter());
     gate.close(5, done::incrementAndGet);
     assertFalse(gate.enter());

@@ -25,7 +25,7 @@ final class HashTest {
   }
 
   @Test
-  void when_twoMembersApplyTheSameLog_then_theirHashesAreEqualAfterEachEntry() throws Exception {
+  void when_two_members_apply_the_same_log_then_their_hashes_are_equal_after_each_entry() throws Exception {
     final TestStore one = store();
     final TestStore two = store();
     final Random random = new Random(1);
@@ -41,7 +41,7 @@ final class HashTest {
   }
 
   @Test
-  void when_keysOrValuesDiffer_then_theHashesDiffer() throws Exception {
+  void when_keys_or_values_differ_then_the_hashes_differ() throws Exception {
     final Set<Long> hashes = new HashSet<>();
     hashes.add(store().hash());
     hashes.add(after(Wire.put("k", "v")));
@@ -56,7 +56,7 @@ final class HashTest {
   }
 
   @Test
-  void when_onlyARevisionOrVersionDiffers_then_theHashesDiffer() throws Exception {
+  void when_only_a_revision_or_version_differs_then_the_hashes_differ() throws Exception {
     final ByteBuffer last = new Wire.Txn().put("k", "v").delete("x", "").done();
     final Set<Long> hashes = new HashSet<>();
     hashes.add(after(Wire.put("k", "v"), Wire.put("k", "v"), last));
@@ -68,7 +68,7 @@ final class HashTest {
   }
 
   @Test
-  void when_anEarlierRevisionIsHashed_then_theHashIsTheSameAsAtThatRevision() throws Exception {
+  void when_an_earlier_revision_is_hashed_then_the_hash_is_the_same_as_at_that_revision() throws Exception {
     final TestStore store = store();
     final List<Long> then = new ArrayList<>(List.of(store.hash(), store.hash()));
     store.put("a", "1");
@@ -86,7 +86,7 @@ final class HashTest {
   }
 
   @Test
-  void when_historyIsDropped_then_theCurrentHashIsUnchanged() throws Exception {
+  void when_history_is_dropped_then_the_current_hash_is_unchanged() throws Exception {
     final TestStore store = store();
     store.put("a", "1");
     store.put("a", "2");

@@ -52,7 +52,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_aNewClusterIsPrepared_then_grantsAreKeptAndEnforced() throws Exception {
+  void when_a_new_cluster_is_prepared_then_grants_are_kept_and_enforced() throws Exception {
     store.call(Wire.keyGrant("app", "a/", WRITE));
     store.call(Wire.enforce(true));
     final long current = version();
@@ -66,7 +66,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_grantsAreEnforced_then_onlyWritesWithTheCurrentVersionAreApplied() throws Exception {
+  void when_grants_are_enforced_then_only_writes_with_the_current_version_are_applied() throws Exception {
     store.call(Wire.keyGrant("app", "a/", WRITE));
     store.call(Wire.enforce(true));
     final long current = version();
@@ -84,7 +84,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_grantsAreEnforced_then_requestsWithoutAVersionAreRejectedAndThoseOfSuperusersAreNot() throws Exception {
+  void when_grants_are_enforced_then_requests_without_a_version_are_rejected_and_those_of_superusers_are_not() throws Exception {
     store.put("k", "v");
     store.call(Wire.enforce(true));
     rejected(Wire.put("k", "x"));
@@ -101,7 +101,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_grantsAreEnforced_then_aReadChecksTheVersionInItsOwnTransaction() throws Exception {
+  void when_grants_are_enforced_then_a_read_checks_the_version_in_its_own_transaction() throws Exception {
     store.put("k", "v");
     final Request plain = Wire.range("k", "", 0, 0, 0);
     store.store.range(plain);
@@ -118,7 +118,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_grantsChange_then_theVersionIncreases() throws Exception {
+  void when_grants_change_then_the_version_increases() throws Exception {
     store.call(Wire.enforce(true));
     final long first = version();
     assertEquals(
@@ -133,7 +133,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_theStoreIsReopened_then_itHasGrantsAndTheirEnforcement() throws Exception {
+  void when_the_store_is_reopened_then_it_has_grants_and_their_enforcement() throws Exception {
     store.call(Wire.keyGrant(LONG_ROLE, LONG, READ));
     store.call(Wire.keyGrant("public", "", WRITE));
     store.call(Wire.enforce(true));
@@ -147,7 +147,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_theMaximumNumberOfGrantsExists_then_moreGrantsAreRejected() throws Exception {
+  void when_the_maximum_number_of_grants_exists_then_more_grants_are_rejected() throws Exception {
     for (int i = 0; i < Limits.GRANTS_MAX; i++) {
       store.call(Wire.keyGrant("role", "p" + i, READ));
     }
@@ -158,7 +158,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_aGrantIsInvalid_then_itIsRejected() throws Exception {
+  void when_a_grant_is_invalid_then_it_is_rejected() throws Exception {
     assertEquals(SqlState.BAD_ARGUMENT, store.rejected(Wire.keyGrant("", "p", READ)).sqlState());
     assertEquals(SqlState.BAD_ARGUMENT, store.rejected(Wire.keyGrant(LONG_ROLE + "r", "p", READ)).sqlState());
     assertEquals(SqlState.BAD_ARGUMENT, store.rejected(Wire.keyGrant("r", "p", 0)).sqlState());
@@ -167,7 +167,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_anEnvelopeContainsNoRequestOnKeys_then_itIsRejected() {
+  void when_an_envelope_contains_no_request_on_keys_then_it_is_rejected() {
     final ByteBuffer inner = Wire.authorized(1, Wire.put("k", "v"));
     for (ByteBuffer request : List.of(inner, Wire.compact(0), Wire.quota(1), Wire.enforce(false), ByteBuffer.allocate(0))) {
       assertThrows(PgraftException.class, () -> Requests.decode(Wire.authorized(1, request)));
@@ -175,7 +175,7 @@ final class KeyGrantTest extends StoreFixture {
   }
 
   @Test
-  void when_aGrantRecordIsCorrupted_then_theStoreIsNotOpened() throws Exception {
+  void when_a_grant_record_is_corrupted_then_the_store_is_not_opened() throws Exception {
     store.call(Wire.keyGrant("role", "prefix", READ));
     store.close();
     try (Tables tables = Tables.open(directory, TestStore.LIMITS);

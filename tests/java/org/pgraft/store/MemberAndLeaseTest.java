@@ -31,7 +31,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeStarts_then_itIsRegisteredDurably() throws Exception {
+  void when_a_node_starts_then_it_is_registered_durably() throws Exception {
     store.call(start(OWN, run(1)));
     final MemberRecord expected =
         new MemberRecord(NODE, OWN, run(1), "host", 7001, "name", 1, false, MemberRecord.NO_START);
@@ -42,7 +42,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeRestartsWithItsDirectory_then_itsNewestRunIsRegistered() throws Exception {
+  void when_a_node_restarts_with_its_directory_then_its_newest_run_is_registered() throws Exception {
     store.call(start(OWN, run(1)));
     store.call(start(OWN, run(2)));
 
@@ -50,7 +50,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeStartsWithAnotherAddress_then_itKeepsItsRegisteredAddress() throws Exception {
+  void when_a_node_starts_with_another_address_then_it_keeps_its_registered_address() throws Exception {
     final Request.NodeStart first = new Request.NodeStart(NODE, OWN, run(1), 0, "host", 7001, "name", 1);
     store.call(first.encode());
     store.call(
@@ -63,7 +63,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeStartsWithAnotherDirectory_then_itIsRejected() throws Exception {
+  void when_a_node_starts_with_another_directory_then_it_is_rejected() throws Exception {
     store.call(start(OWN, run(1)));
     final Failure rejected = store.rejected(start(FOREIGN, run(2)));
 
@@ -73,7 +73,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeStartsWithAnOldCopyOfItsDirectory_then_itIsRejected() throws Exception {
+  void when_a_node_starts_with_an_old_copy_of_its_directory_then_it_is_rejected() throws Exception {
     store.call(start(OWN, run(5)));
 
     assertTrue(store.rejected(start(OWN, run(5) + 1)).message().contains("old copy"), "same count, another run");
@@ -86,7 +86,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeWasRemoved_then_itReturnsOnlyWithAnotherDirectory() throws Exception {
+  void when_a_node_was_removed_then_it_returns_only_with_another_directory() throws Exception {
     store.call(start(OWN, run(5)));
     store.call(new Request.NodeRemoved(NODE, "h", 7001).encode());
     assertTrue(store.store.member(NODE).orElseThrow().removed());
@@ -99,7 +99,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeWasRemoved_then_itsEarlierBatchesAreNotApplied() throws Exception {
+  void when_a_node_was_removed_then_its_earlier_batches_are_not_applied() throws Exception {
     store.call(start(OWN, run(5)));
     store.call(new Request.NodeRemoved(NODE, "h", 7001).encode());
     assertUnknown(store.apply(new Batch(NODE, run(5), 1, 0, List.of(Wire.put("k", "late")))));
@@ -112,7 +112,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aNodeThatNeverStartedIsRemoved_then_itsAddressIsStoredAndItMayStartLater() throws Exception {
+  void when_a_node_that_never_started_is_removed_then_its_address_is_stored_and_it_may_start_later() throws Exception {
     store.call(new Request.NodeRemoved(NODE, "10.0.0.9", 7009).encode());
     final MemberRecord removed = store.store.member(NODE).orElseThrow();
     assertTrue(removed.removed());
@@ -128,7 +128,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_theLeaseIsAcquiredAndReleased_then_bothAreDurable() throws Exception {
+  void when_the_lease_is_acquired_and_released_then_both_are_durable() throws Exception {
     store.call(new Request.Acquire(NODE, 4, 900).encode());
     assertEquals(Optional.of(new LeaderLeaseRecord(NODE, 4, 900, false)), store.store.lease());
     reopen();
@@ -140,7 +140,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_theTermOfAnAcquisitionIsNotThatOfItsEntry_then_itIsRejected() throws Exception {
+  void when_the_term_of_an_acquisition_is_not_that_of_its_entry_then_it_is_rejected() throws Exception {
     final Failure rejected = store.rejected(new Request.Acquire(NODE, 3, 900).encode());
 
     assertEquals(SqlState.WRONG_STATE, rejected.sqlState());
@@ -149,7 +149,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_anotherNodeReleasesTheLease_then_theLeaseIsUnchanged() throws Exception {
+  void when_another_node_releases_the_lease_then_the_lease_is_unchanged() throws Exception {
     assertEquals(SqlState.WRONG_STATE, store.rejected(new Request.Release(NODE, 4).encode()).sqlState());
     store.call(new Request.Acquire(NODE, 4, 900).encode());
 
@@ -159,7 +159,7 @@ final class MemberAndLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_anEntryIsForATerm_then_itIsAcceptedOnlyInThatTerm() throws Exception {
+  void when_an_entry_is_for_a_term_then_it_is_accepted_only_in_that_term() throws Exception {
     assertEquals(0, store.call(Wire.logAppend(4, "mine")).i64());
     assertEquals(1, store.call(Wire.logAppend(Request.LogAppend.ANY_TERM, "anybody's")).i64());
     final Failure rejected = store.rejected(Wire.logAppend(3, "late"));

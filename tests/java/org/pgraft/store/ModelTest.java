@@ -27,7 +27,7 @@ final class ModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
-  void when_requestsAreRandom_then_everyAvailableRevisionMatchesTheModel(long seed) throws Exception {
+  void when_requests_are_random_then_every_available_revision_matches_the_model(long seed) throws Exception {
     final Random random = new Random(seed);
     final StoreDirectory stores =
         new StoreDirectory(Files.createDirectory(directory.resolve("store")), TestStore.LIMITS);

@@ -39,7 +39,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_theQuotaIsReached_then_theNextPutIsRejectedAndNothingChanges() throws Exception {
+  void when_the_quota_is_reached_then_the_next_put_is_rejected_and_nothing_changes() throws Exception {
     fill(store, 3);
     final long hash = store.hash();
     final StoreStats before = store.store.stats();
@@ -56,7 +56,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_twoMembersApplyTheSameLog_then_bothRejectTheSamePuts() throws Exception {
+  void when_two_members_apply_the_same_log_then_both_reject_the_same_puts() throws Exception {
     for (TestStore each : List.of(store, other)) {
       each.call(Wire.quota(5 * EACH));
       for (int i = 0; i < 40; i++) {
@@ -70,7 +70,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_aTransactionDoesNotFit_then_theWholeTransactionIsRejected() throws Exception {
+  void when_a_transaction_does_not_fit_then_the_whole_transaction_is_rejected() throws Exception {
     fill(store, 2);
     final long hash = store.hash();
 
@@ -80,7 +80,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_historyFillsTheStore_then_theOldestHistoryIsDropped() throws Exception {
+  void when_history_fills_the_store_then_the_oldest_history_is_dropped() throws Exception {
     fill(store, 3);
     store.call(Wire.quota(4 * EACH));
     store.put("k1", VALUE);
@@ -93,7 +93,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_theStoreIsFull_then_deletingKeysMakesRoom() throws Exception {
+  void when_the_store_is_full_then_deleting_keys_makes_room() throws Exception {
     fill(store, 3);
     assertEquals(SqlState.STORE_FULL, store.rejected(Wire.put("k4", VALUE)).sqlState());
     assertEquals(2, store.delete("k1", "k3"));
@@ -103,7 +103,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_theQuotaIsIncreased_then_putsAreAcceptedAgain() throws Exception {
+  void when_the_quota_is_increased_then_puts_are_accepted_again() throws Exception {
     fill(store, 3);
     store.call(Wire.quota(4 * EACH));
 
@@ -112,7 +112,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_aPutIsRejected_then_historyIsKept() throws Exception {
+  void when_a_put_is_rejected_then_history_is_kept() throws Exception {
     store.call(Wire.quota(3 * EACH));
     store.put("k1", VALUE);
     store.put("k1", "changed");
@@ -124,7 +124,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_anApplicationFillsTheStore_then_locksElectionsAndLeasesStillWork() throws Exception {
+  void when_an_application_fills_the_store_then_locks_elections_and_leases_still_work() throws Exception {
     fill(store, 100);
     final long lease = store.call(Wire.grant(10_000)).i64();
     assertEquals(SqlState.STORE_FULL, store.rejected(Wire.put("more", "")).sqlState());
@@ -139,7 +139,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_keysWithLeasesFillTheirPartOfTheReserve_then_locksStillWork() throws Exception {
+  void when_keys_with_leases_fill_their_part_of_the_reserve_then_locks_still_work() throws Exception {
     fill(store, 100);
     final long lease = store.call(Wire.grant(10_000)).i64();
     final long reserve = Quota.reserve(store.store.stats().quota());
@@ -155,7 +155,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_theReserveIsInUse_then_historyStaysBounded() throws Exception {
+  void when_the_reserve_is_in_use_then_history_stays_bounded() throws Exception {
     fill(store, 100);
     final long lease = store.call(Wire.grant(10_000)).i64();
     for (int i = 0; i < 50; i++) {
@@ -167,7 +167,7 @@ final class QuotaTest {
   }
 
   @Test
-  void when_theQuotaIsInvalid_then_itIsRejected() throws Exception {
+  void when_the_quota_is_invalid_then_it_is_rejected() throws Exception {
     assertEquals(SqlState.BAD_ARGUMENT, store.rejected(Wire.quota(0)).sqlState());
     assertEquals(SqlState.BAD_ARGUMENT, store.rejected(Wire.quota(-1)).sqlState());
     assertEquals(2L << 30, store.store.stats().quota());

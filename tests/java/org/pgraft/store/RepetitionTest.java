@@ -21,7 +21,7 @@ final class RepetitionTest extends StoreFixture {
   private static final int NODE = 5;
 
   @Test
-  void when_aBatchIsProposedAgain_then_itReturnsItsFirstResultAndChangesNothing() throws Exception {
+  void when_a_batch_is_proposed_again_then_it_returns_its_first_result_and_changes_nothing() throws Exception {
     final Batch batch = batch(10, 1, Wire.put("k", "a"), Wire.delete("x", ""), Wire.compact(99));
     final BatchResult first = store.apply(batch);
     store.put("k", "b");
@@ -39,7 +39,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_theStoreIsReopened_then_theFirstResultIsStillStored() throws Exception {
+  void when_the_store_is_reopened_then_the_first_result_is_still_stored() throws Exception {
     final Batch batch = batch(10, 1, Wire.put("k", "a"));
     final BatchResult first = store.apply(batch);
     reopen();
@@ -49,7 +49,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_nodeRunOrNumberDiffers_then_theBatchIsApplied() throws Exception {
+  void when_node_run_or_number_differs_then_the_batch_is_applied() throws Exception {
     store.apply(batch(10, 1, Wire.put("k", "a")));
     store.apply(batch(10, 2, Wire.put("k", "a")));
     store.apply(new Batch(NODE + 1, 10, 1, 0, List.of(Wire.put("k", "a"))));
@@ -59,7 +59,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_batchesOfARunAreOutOfOrder_then_eachIsAppliedOnce() throws Exception {
+  void when_batches_of_a_run_are_out_of_order_then_each_is_applied_once() throws Exception {
     for (long seq : new long[] {3, 1, 2, 1, 3, 2}) {
       store.apply(batch(10, seq, Wire.put("k", "v" + seq)));
     }
@@ -69,7 +69,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_theResultIsNoLongerStored_then_theOutcomeIsUnknownAndNothingChanges() throws Exception {
+  void when_the_result_is_no_longer_stored_then_the_outcome_is_unknown_and_nothing_changes() throws Exception {
     for (int seq = 1; seq <= Dedupe.RESULTS_MAX + 1; seq++) {
       store.apply(batch(10, seq, Wire.put("k", "v" + seq)));
     }
@@ -86,7 +86,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_aBatchIsOfAnEarlierRun_then_theOutcomeIsUnknown() throws Exception {
+  void when_a_batch_is_of_an_earlier_run_then_the_outcome_is_unknown() throws Exception {
     store.apply(batch(10, 1, Wire.put("k", "old")));
     store.apply(batch(11, 1, Wire.put("k", "new")));
     final BatchResult late = store.apply(batch(10, 1, Wire.put("k", "old")));
@@ -96,7 +96,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_anEntryIsAppliedTwice_then_theSecondOneIsSkipped() throws Exception {
+  void when_an_entry_is_applied_twice_then_the_second_one_is_skipped() throws Exception {
     final ByteBuffer entry = batch(10, 1, Wire.put("k", "a")).encode();
     assertTrue(store.store.apply(1, 0, entry).isPresent());
     final ByteBuffer other = batch(10, 2, Wire.put("k", "b")).encode();
@@ -107,7 +107,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_anEntryChangesNothing_then_thePositionAdvances() throws Exception {
+  void when_an_entry_changes_nothing_then_the_position_advances() throws Exception {
     store.store.advance(1, 0);
     store.store.advance(1, 0);
     store.store.advance(2, 1);
@@ -117,7 +117,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_theLogHasAGap_then_theStoreFails() throws Exception {
+  void when_the_log_has_a_gap_then_the_store_fails() throws Exception {
     store.put("k", "a");
     final ByteBuffer entry = batch(10, 9, Wire.put("k", "b")).encode();
 
@@ -128,7 +128,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_theTermDecreases_then_theStoreFails() throws Exception {
+  void when_the_term_decreases_then_the_store_fails() throws Exception {
     store.term = 5;
     store.put("k", "a");
 
@@ -137,7 +137,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_anEntryIsMalformed_then_itsResultIsAnErrorAndTheLogContinues() throws Exception {
+  void when_an_entry_is_malformed_then_its_result_is_an_error_and_the_log_continues() throws Exception {
     final ByteBuffer garbage = ByteBuffer.wrap(new byte[] {9, 9, 9});
     final BatchResult result = store.store.apply(1, 0, garbage).orElseThrow();
 
@@ -146,7 +146,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_oneRequestOfABatchIsRejected_then_theOthersAreApplied() throws Exception {
+  void when_one_request_of_a_batch_is_rejected_then_the_others_are_applied() throws Exception {
     final ByteBuffer garbage = ByteBuffer.wrap(new byte[] {1, 1, 1});
     final BatchResult result = store.apply(batch(10, 1, Wire.put("a", "1"), garbage, Wire.put("b", "1")));
 
@@ -157,7 +157,7 @@ final class RepetitionTest extends StoreFixture {
   }
 
   @Test
-  void when_theStoreIsClosed_then_nothingIsAppliedAndReadsCanBeRetried() throws Exception {
+  void when_the_store_is_closed_then_nothing_is_applied_and_reads_can_be_retried() throws Exception {
     store.put("k", "a");
     store.close();
 

@@ -43,7 +43,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_aSnapshotIsInstalled_then_theNewGenerationIsTheSameStore() throws Exception {
+  void when_a_snapshot_is_installed_then_the_new_generation_is_the_same_store() throws Exception {
     final Store before = receiver.open(Optional.empty());
     before.close();
     final Batch batch = store.batch(Wire.put("k", "a"));
@@ -64,7 +64,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_theStoreChanges_then_theSnapshotDoesNot() throws Exception {
+  void when_the_store_changes_then_the_snapshot_does_not() throws Exception {
     store.put("k", "a");
     final long hash = store.hash();
     final SnapshotWriter.Copy copy = SnapshotWriter.write(store.store, temporary.resolve("copy"));
@@ -78,7 +78,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_aSnapshotFails_then_itsFilesAreDeleted() throws Exception {
+  void when_a_snapshot_fails_then_its_files_are_deleted() throws Exception {
     store.put("k", "a");
     final Path scratch = temporary.resolve("copy");
     store.corrupt();
@@ -90,7 +90,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_aSnapshotCannotBeInstalled_then_itsFilesAreDeleted() throws Exception {
+  void when_a_snapshot_cannot_be_installed_then_its_files_are_deleted() throws Exception {
     store.put("k", "a");
     final SnapshotWriter.Copy copy = SnapshotWriter.write(store.store, temporary.resolve("copy"));
     Files.writeString(copy.file().resolveSibling(copy.file().getFileName() + ".md5"), "another");
@@ -100,7 +100,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_theScratchDirectoryIsNotEmpty_then_itIsEmptiedFirst() throws Exception {
+  void when_the_scratch_directory_is_not_empty_then_it_is_emptied_first() throws Exception {
     store.put("k", "a");
     final Path scratch = temporary.resolve("copy");
     Files.createDirectories(scratch.resolve("left"));
@@ -112,7 +112,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_theChecksumMatches_then_theSnapshotIsInstalled() throws Exception {
+  void when_the_checksum_matches_then_the_snapshot_is_installed() throws Exception {
     final Path file = snapshot();
     writeChecksum(file, Files.readAllBytes(file));
     installed = new TestStore(receiver.install(file));
@@ -121,7 +121,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_theChecksumDoesNotMatch_then_theSnapshotIsRejected() throws Exception {
+  void when_the_checksum_does_not_match_then_the_snapshot_is_rejected() throws Exception {
     final Path file = snapshot();
     writeChecksum(file, new byte[] {1});
 
@@ -134,7 +134,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_theFileIsNotAStore_then_theSnapshotIsRejected() throws Exception {
+  void when_the_file_is_not_a_store_then_the_snapshot_is_rejected() throws Exception {
     final Path file = Files.writeString(temporary.resolve("snapshot"), "x".repeat(100_000));
 
     assertThrows(StoreFailedException.class, () -> SnapshotWriter.position(file));
@@ -142,7 +142,7 @@ final class SnapshotTest {
   }
 
   @Test
-  void when_theStoreIsClosed_then_noSnapshotIsTaken() {
+  void when_the_store_is_closed_then_no_snapshot_is_taken() {
     store.close();
 
     assertThrows(StoreClosedException.class, () -> SnapshotWriter.write(store.store, temporary.resolve("copy")));

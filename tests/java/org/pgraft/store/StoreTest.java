@@ -19,21 +19,21 @@ final class StoreTest extends StoreFixture {
   private static final int COUNT_ONLY = 2;
 
   @Test
-  void when_theStoreIsEmpty_then_theRevisionIsOne() throws Exception {
+  void when_the_store_is_empty_then_the_revision_is_one() throws Exception {
     assertEquals(1, store.store.stats().revision());
     assertEquals(LogPosition.NONE, store.store.position());
     assertEquals(new Page(1, 0, false, List.of()), store.range("k", ""));
   }
 
   @Test
-  void when_aKeyIsStored_then_itHasTheNextRevisionAndVersionOne() throws Exception {
+  void when_a_key_is_stored_then_it_has_the_next_revision_and_version_one() throws Exception {
     assertEquals(2, store.put("k", "v"));
 
     assertEquals(new Page(2, 1, false, List.of(new Row("k", "v", 2, 2, 1))), store.range("k", ""));
   }
 
   @Test
-  void when_aKeyIsStoredAgain_then_itKeepsItsCreateRevisionAndCountsVersions() throws Exception {
+  void when_a_key_is_stored_again_then_it_keeps_its_create_revision_and_counts_versions() throws Exception {
     store.put("k", "a");
     store.put("other", "x");
     assertEquals(4, store.put("k", "b"));
@@ -42,7 +42,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_theSameValueIsStoredAgain_then_theRevisionIncreases() throws Exception {
+  void when_the_same_value_is_stored_again_then_the_revision_increases() throws Exception {
     store.put("k", "v");
     store.put("k", "v");
 
@@ -50,7 +50,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_aKeyIsDeletedAndStoredAgain_then_itsVersionsRestart() throws Exception {
+  void when_a_key_is_deleted_and_stored_again_then_its_versions_restart() throws Exception {
     store.put("k", "a");
     store.put("k", "b");
     assertEquals(1, store.delete("k", ""));
@@ -62,7 +62,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_nothingIsDeleted_then_theRevisionIsUnchanged() throws Exception {
+  void when_nothing_is_deleted_then_the_revision_is_unchanged() throws Exception {
     store.put("k", "v");
     final WireReader response = store.call(Wire.delete("absent", ""));
 
@@ -72,7 +72,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_aRangeIsDeleted_then_allDeletionsHaveOneRevision() throws Exception {
+  void when_a_range_is_deleted_then_all_deletions_have_one_revision() throws Exception {
     fill("a", "b", "c", "d");
     assertEquals(2, store.delete("b", "d"));
 
@@ -82,7 +82,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_aRangeIsRead_then_itsEndIsExclusive() throws Exception {
+  void when_a_range_is_read_then_its_end_is_exclusive() throws Exception {
     fill("a", "ab", "b", "c");
 
     assertEquals(List.of("a", "ab"), store.range("a", "b").keys());
@@ -92,14 +92,14 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_keysAreNotAscii_then_theyAreInByteOrder() throws Exception {
+  void when_keys_are_not_ascii_then_they_are_in_byte_order() throws Exception {
     fill("é", "z", "~", "😀", "￿");
 
     assertEquals(List.of("z", "~", "é", "￿", "😀"), store.range("", Wire.ALL).keys());
   }
 
   @Test
-  void when_thereIsALimit_then_theCountCoversTheWholeRange() throws Exception {
+  void when_there_is_a_limit_then_the_count_covers_the_whole_range() throws Exception {
     fill("a", "b", "c");
 
     final Page page = store.range("", Wire.ALL, 2, 0, 0);
@@ -110,21 +110,21 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_onlyKeysAreRequested_then_valuesAreEmpty() throws Exception {
+  void when_only_keys_are_requested_then_values_are_empty() throws Exception {
     store.put("k", "v");
 
     assertEquals(List.of(new Row("k", "", 2, 2, 1)), store.range("k", "", 0, 0, KEYS_ONLY).rows());
   }
 
   @Test
-  void when_onlyTheCountIsRequested_then_thereAreNoKeys() throws Exception {
+  void when_only_the_count_is_requested_then_there_are_no_keys() throws Exception {
     fill("a", "b");
 
     assertEquals(new Page(3, 2, false, List.of()), store.range("", Wire.ALL, 0, 0, COUNT_ONLY));
   }
 
   @Test
-  void when_anEarlierRevisionIsRead_then_itsStateIsReturned() throws Exception {
+  void when_an_earlier_revision_is_read_then_its_state_is_returned() throws Exception {
     store.put("a", "1");
     store.put("b", "1");
     store.put("a", "2");
@@ -139,7 +139,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_aRevisionDoesNotExistYet_then_theReadIsRejected() throws Exception {
+  void when_a_revision_does_not_exist_yet_then_the_read_is_rejected() throws Exception {
     store.put("a", "1");
     final PgraftException rejected = assertThrows(PgraftException.class, () -> store.all(3));
 
@@ -147,7 +147,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_keysChange_then_theStatisticsAreUpdated() throws Exception {
+  void when_keys_change_then_the_statistics_are_updated() throws Exception {
     store.put("key", "value");
     store.put("k", "v");
     store.put("key", "v");
@@ -160,7 +160,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_theStoreIsReset_then_keysAndHistoryAreDeleted() throws Exception {
+  void when_the_store_is_reset_then_keys_and_history_are_deleted() throws Exception {
     fill("a", "b");
     final WireReader response = store.call(Wire.reset());
 
@@ -174,7 +174,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_keyAndValueHaveTheMaximumLength_then_theyAreReadCompletely() throws Exception {
+  void when_key_and_value_have_the_maximum_length_then_they_are_read_completely() throws Exception {
     final String longest = "x".repeat(1 << 20);
     final String key = "k".repeat(480);
     store.put(key, longest);
@@ -183,7 +183,7 @@ final class StoreTest extends StoreFixture {
   }
 
   @Test
-  void when_theResultIsTooLong_then_theReadIsRejected() throws Exception {
+  void when_the_result_is_too_long_then_the_read_is_rejected() throws Exception {
     store.put("a", "x".repeat(1 << 20));
     store.put("b", "x".repeat(1 << 20));
     final PgraftException rejected = assertThrows(PgraftException.class, () -> store.all(0));

@@ -29,7 +29,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_allComparisonsHold_then_theFirstBranchIsApplied() throws Exception {
+  void when_all_comparisons_hold_then_the_first_branch_is_applied() throws Exception {
     final Wire.Txn txn =
         new Wire.Txn().whenValue(Wire.EQUAL, "k", "m").when(MOD_REVISION, Wire.EQUAL, "k", 4)
             .put("k", "yes").otherwise().put("k", "no");
@@ -41,7 +41,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_oneComparisonFails_then_theOtherBranchIsApplied() throws Exception {
+  void when_one_comparison_fails_then_the_other_branch_is_applied() throws Exception {
     final Wire.Txn txn =
         new Wire.Txn().whenValue(Wire.EQUAL, "k", "m").when(MOD_REVISION, Wire.EQUAL, "k", 3)
             .put("k", "yes").otherwise().put("k", "no");
@@ -53,7 +53,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_theBranchIsEmpty_then_nothingChanges() throws Exception {
+  void when_the_branch_is_empty_then_nothing_changes() throws Exception {
     final WireReader response = store.call(new Wire.Txn().whenValue(Wire.EQUAL, "k", "z").put("k", "yes").done());
 
     assertEquals(0, response.u8());
@@ -68,7 +68,7 @@ final class TransactionTest extends StoreFixture {
     "k, 3, b, true", "k, 3, m, false", "k, 1, ma, false", "k, 2, ma, true",
     "absent, 0, '', false", "absent, 3, m, false", "absent, 2, m, false"
   })
-  void when_aValueIsCompared_then_byteOrderIsUsedAndAnAbsentKeyNeverMatches(
+  void when_a_value_is_compared_then_byte_order_is_used_and_an_absent_key_never_matches(
       String key, int relation, String value, boolean holds) throws Exception {
     assertEquals(holds, holds(new Wire.Txn().whenValue(relation, key, value)));
   }
@@ -77,7 +77,7 @@ final class TransactionTest extends StoreFixture {
   @CsvSource({
     "0, k, 2", "1, k, 2", "2, k, 4", "4, k, 0", "0, absent, 0", "1, absent, 0", "2, absent, 0", "4, absent, 0"
   })
-  void when_aNumberIsCompared_then_anAbsentKeyHasZero(int target, String key, long number)
+  void when_a_number_is_compared_then_an_absent_key_has_zero(int target, String key, long number)
       throws Exception {
     assertTrue(holds(new Wire.Txn().when(target, Wire.EQUAL, key, number)));
     assertFalse(holds(new Wire.Txn().when(target, Wire.EQUAL, key, number + 1)));
@@ -90,7 +90,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_aKeyIsCreatedIfAbsent_then_theSecondAttemptFails() throws Exception {
+  void when_a_key_is_created_if_absent_then_the_second_attempt_fails() throws Exception {
     final Wire.Txn create = new Wire.Txn().when(CREATE_REVISION, Wire.EQUAL, "lock", 0).put("lock", "mine");
 
     assertEquals(1, store.call(create.done()).u8());
@@ -100,7 +100,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_severalKeysChange_then_allHaveOneRevision() throws Exception {
+  void when_several_keys_change_then_all_have_one_revision() throws Exception {
     store.call(new Wire.Txn().put("a", "1").put("b", "1").delete("k", "").done());
 
     assertEquals(
@@ -110,7 +110,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_aRangeFollowsAChange_then_itSeesIt() throws Exception {
+  void when_a_range_follows_a_change_then_it_sees_it() throws Exception {
     final WireReader response =
         store.call(new Wire.Txn().range("", Wire.ALL).put("new", "v").delete("k", "").range("", Wire.ALL).done());
 
@@ -130,7 +130,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_keysAreCompared_then_theStateBeforeTheTransactionIsUsed() throws Exception {
+  void when_keys_are_compared_then_the_state_before_the_transaction_is_used() throws Exception {
     final Wire.Txn txn =
         new Wire.Txn().when(VERSION, Wire.EQUAL, "fresh", 0).put("fresh", "1").otherwise().put("fresh", "2");
     store.call(txn.done());
@@ -139,7 +139,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_aTransactionOnlyReads_then_itUsesNoRevision() throws Exception {
+  void when_a_transaction_only_reads_then_it_uses_no_revision() throws Exception {
     final WireReader response = store.call(new Wire.Txn().range("k", "").done());
 
     response.u8();
@@ -148,7 +148,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_aKeyIsChangedTwice_then_theTransactionIsRejected() throws Exception {
+  void when_a_key_is_changed_twice_then_the_transaction_is_rejected() throws Exception {
     final long before = store.hash();
 
     assertEquals(SqlState.BAD_ARGUMENT, store.rejected(new Wire.Txn().put("a", "1").put("a", "2").done()).sqlState());
@@ -158,7 +158,7 @@ final class TransactionTest extends StoreFixture {
   }
 
   @Test
-  void when_theResultCouldBeTooLong_then_theTransactionIsRejectedBeforeTheFirstChange() throws Exception {
+  void when_the_result_could_be_too_long_then_the_transaction_is_rejected_before_the_first_change() throws Exception {
     store.put("big1", "x".repeat(1 << 20));
     store.put("big2", "x".repeat(1 << 20));
     final long before = store.hash();

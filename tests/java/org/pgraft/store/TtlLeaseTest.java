@@ -43,7 +43,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aLeaseIsRevoked_then_onlyItsKeysAreDeletedAtOneRevision() throws Exception {
+  void when_a_lease_is_revoked_then_only_its_keys_are_deleted_at_one_revision() throws Exception {
     final long lease = grant();
     final long other = grant();
     put("a", lease);
@@ -64,7 +64,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aLeaseWithoutKeysIsRevoked_then_noRevisionIsUsed() throws Exception {
+  void when_a_lease_without_keys_is_revoked_then_no_revision_is_used() throws Exception {
     final long before = store.store.stats().revision();
     final WireReader response = store.call(Wire.revoke(grant()));
 
@@ -74,7 +74,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aKeyIsPutAgain_then_theLastPutDeterminesItsLease() throws Exception {
+  void when_a_key_is_put_again_then_the_last_put_determines_its_lease() throws Exception {
     final long first = grant();
     final long second = grant();
     put("moved", first);
@@ -92,7 +92,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aKeyIsDeleted_then_itIsDetachedFromItsLease() throws Exception {
+  void when_a_key_is_deleted_then_it_is_detached_from_its_lease() throws Exception {
     final long lease = grant();
     put("a", lease);
     put("b", lease);
@@ -107,7 +107,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aPutNamesAMissingLease_then_theWholeTransactionIsRejected() throws Exception {
+  void when_a_put_names_a_missing_lease_then_the_whole_transaction_is_rejected() throws Exception {
     final Failure failure = store.rejected(Wire.put("a", "v", 77));
     assertEquals(SqlState.NO_SUCH_OBJECT, failure.sqlState());
     assertEquals("lease 77 does not exist", failure.message());
@@ -117,7 +117,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aTransactionComparesALease_then_theCurrentVersionIsUsed() throws Exception {
+  void when_a_transaction_compares_a_lease_then_the_current_version_is_used() throws Exception {
     final long lease = grant();
     put("k", lease);
 
@@ -130,7 +130,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_leasesExpire_then_theirKeysAreDeletedTogetherUnlessTheTermHasChanged() throws Exception {
+  void when_leases_expire_then_their_keys_are_deleted_together_unless_the_term_has_changed() throws Exception {
     final long first = grant();
     final long second = grant();
     final long kept = grant();
@@ -150,7 +150,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_theStoreIsReopened_then_itHasLeasesAndTheirKeys() throws Exception {
+  void when_the_store_is_reopened_then_it_has_leases_and_their_keys() throws Exception {
     final long lease = grant();
     put("a", lease);
     reopen();
@@ -161,7 +161,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aLeaseHasTheMaximumNumberOfKeys_then_morePutsAreRejected() throws Exception {
+  void when_a_lease_has_the_maximum_number_of_keys_then_more_puts_are_rejected() throws Exception {
     final long lease = grant();
     for (int i = 0; i < Limits.LEASE_KEYS_MAX; i += 100) {
       final Wire.Txn txn = new Wire.Txn();
@@ -178,7 +178,7 @@ final class TtlLeaseTest extends StoreFixture {
   }
 
   @Test
-  void when_aTimeToLiveIsOutOfRange_then_theGrantIsRejected() throws Exception {
+  void when_a_time_to_live_is_out_of_range_then_the_grant_is_rejected() throws Exception {
     for (long millis : new long[] {-1, 0, Limits.LEASE_MILLIS_MIN - 1, Limits.LEASE_MILLIS_MAX + 1}) {
       assertEquals(SqlState.BAD_ARGUMENT, store.rejected(Wire.grant(millis)).sqlState());
     }

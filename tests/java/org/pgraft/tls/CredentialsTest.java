@@ -38,7 +38,7 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_tlsIsOff_then_noFileIsRead() throws Exception {
+  void when_tls_is_off_then_no_file_is_read() throws Exception {
     final Credentials credentials =
         Credentials.load(new TlsSettings(TlsMode.OFF, root, root, root.resolve("nowhere"), List.of()), "");
     assertEquals(Optional.empty(), credentials.clientContext());
@@ -46,28 +46,28 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_aCertificateIsLoaded_then_itsExpiryIsKnown() throws Exception {
+  void when_a_certificate_is_loaded_then_its_expiry_is_known() throws Exception {
     final Instant expiry = Credentials.load(authority.settings(TlsMode.ON, member), HOST).expiry().orElseThrow();
     assertEquals(TestAuthority.DAYS, Duration.between(Instant.now(), expiry.plusSeconds(3600)).toDays(),
         expiry::toString);
   }
 
   @Test
-  void when_theModeIsAccept_then_connectionsAreMadeWithoutTls() throws Exception {
+  void when_the_mode_is_accept_then_connections_are_made_without_tls() throws Exception {
     assertEquals(Optional.empty(), Credentials.load(authority.settings(TlsMode.ACCEPT, member), HOST).clientContext());
     assertTrue(Credentials.load(authority.settings(TlsMode.PREFER, member), HOST).clientContext().isPresent());
     assertTrue(Credentials.load(authority.settings(TlsMode.ON, member), HOST).clientContext().isPresent());
   }
 
   @Test
-  void when_aFileIsMissing_then_theMessageNamesIt() throws Exception {
+  void when_a_file_is_missing_then_the_message_names_it() throws Exception {
     Files.delete(member.key());
     assertEquals(
         "could not read file \"" + member.key() + "\": No such file or directory", refused(member).getMessage());
   }
 
   @Test
-  void when_aFileCannotBeRead_then_theMessageContainsTheReason() throws Exception {
+  void when_a_file_cannot_be_read_then_the_message_contains_the_reason() throws Exception {
     final Path below = member.certificate().resolve("key");
     assertEquals(
         "could not read file \"" + below + "\": Not a directory",
@@ -80,7 +80,7 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_othersCanReadTheKey_then_itIsRefused() throws Exception {
+  void when_others_can_read_the_key_then_it_is_refused() throws Exception {
     Files.setPosixFilePermissions(member.key(), PosixFilePermissions.fromString("rw-r--r--"));
     final ConfigException refused = refused(member);
     assertEquals("private key file \"" + member.key() + "\" has group or world access", refused.getMessage());
@@ -88,7 +88,7 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_keyAndCertificateDoNotMatch_then_theMessageNamesBothFiles() throws Exception {
+  void when_key_and_certificate_do_not_match_then_the_message_names_both_files() throws Exception {
     final TestAuthority.Member other = authority.sign("n2", "IP:127.0.0.2");
     final ConfigException refused = refused(new TestAuthority.Member(member.certificate(), other.key()));
     assertEquals(
@@ -97,7 +97,7 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_aFileHasOtherContents_then_theMessageNamesTheExpectedContents() throws Exception {
+  void when_a_file_has_other_contents_then_the_message_names_the_expected_contents() throws Exception {
     Files.writeString(member.certificate(), "no certificate");
     assertTrue(refused(member).getMessage().contains("\"" + member.certificate() + "\" contains no valid certificate"));
 
@@ -107,13 +107,13 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_theCertificateHasExpired_then_itIsRefused() throws Exception {
+  void when_the_certificate_has_expired_then_it_is_refused() throws Exception {
     final TestAuthority.Member expired = authority.signExpired("old");
     assertTrue(refused(expired).getMessage().contains("NotAfter"), () -> refused(expired).getMessage());
   }
 
   @Test
-  void when_aReloadFails_then_thePreviousCertificatesStayInUse() throws Exception {
+  void when_a_reload_fails_then_the_previous_certificates_stay_in_use() throws Exception {
     final Credentials credentials = Credentials.load(authority.settings(TlsMode.ON, member), HOST);
     final SslContext before = credentials.serverContext();
     final TlsSettings settings = authority.settings(TlsMode.ON, member);
@@ -126,14 +126,14 @@ final class CredentialsTest {
   }
 
   @Test
-  void when_aKeyIsTruncated_then_theMessageNamesTheFile() throws Exception {
+  void when_a_key_is_truncated_then_the_message_names_the_file() throws Exception {
     final String whole = Files.readString(member.key());
     Files.writeString(member.key(), whole.replaceFirst("\n(\\S{5})\\S+\n", "\n$1\n"));
     assertTrue(refused(member).getMessage().contains("\"" + member.key() + "\""), () -> refused(member).getMessage());
   }
 
   @Test
-  void when_theOtherMembersWouldRejectTheCertificate_then_itIsRefused() throws Exception {
+  void when_the_other_members_would_reject_the_certificate_then_it_is_refused() throws Exception {
     final TestAuthority elsewhere = new TestAuthority(root.resolve("elsewhere"));
     final TestAuthority.Member foreign = elsewhere.sign("n1", "IP:127.0.0.1");
     assertTrue(refused(foreign).getMessage().contains("would reject"), () -> refused(foreign).getMessage());

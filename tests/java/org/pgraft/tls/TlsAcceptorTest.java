@@ -80,7 +80,7 @@ final class TlsAcceptorTest {
   }
 
   @Test
-  void when_aClientClosesTheConnection_then_nothingIsLogged() throws Exception {
+  void when_a_client_closes_the_connection_then_nothing_is_logged() throws Exception {
     try (Socket silent = connect()) {
       assertTrue(silent.isConnected());
     }
@@ -105,7 +105,7 @@ final class TlsAcceptorTest {
   }
 
   @Test
-  void when_aClientClosesTheSessionBeforeItsKeysAreInUse_then_nothingIsLogged() throws Exception {
+  void when_a_client_closes_the_session_before_its_keys_are_in_use_then_nothing_is_logged() throws Exception {
     try (Socket client = connect()) {
       client.getOutputStream().write(clientHello());
       client.getInputStream().read();
@@ -116,7 +116,7 @@ final class TlsAcceptorTest {
   }
 
   @Test
-  void when_aClientClosesTheConnectionAfterTheHandshake_then_nothingIsLogged() throws Exception {
+  void when_a_client_closes_the_connection_after_the_handshake_then_nothing_is_logged() throws Exception {
     for (int i = 0; i < 5; i++) {
       connectAndClose("-tls1_3", other);
       connectAndClose("-tls1_2", other);
@@ -125,25 +125,25 @@ final class TlsAcceptorTest {
   }
 
   @Test
-  void when_theClientHasNoCertificate_then_itIsLogged() throws Exception {
+  void when_the_client_has_no_certificate_then_it_is_logged() throws Exception {
     assertRejected("the client sent no certificate");
   }
 
   @Test
-  void when_anotherAuthoritySignedTheCertificate_then_itIsLogged() throws Exception {
+  void when_another_authority_signed_the_certificate_then_it_is_logged() throws Exception {
     final TestAuthority.Member foreign = new TestAuthority(root.resolve("elsewhere")).sign("n2", "IP:10.0.0.2");
     assertRejected("the client's certificate is not signed by an authority in pgraft.tls_ca_file; " + TlsAlerts.WRONG_SECRET, foreign);
   }
 
   @Test
-  void when_theCertificateHasExpired_then_itIsLogged() throws Exception {
+  void when_the_certificate_has_expired_then_it_is_logged() throws Exception {
     final Process client = client(options(authority.signExpired("old")));
     assertTrue(warning().contains("NotAfter: "));
     client.destroy();
   }
 
   @Test
-  void when_theClientDoesNotUseTls_then_itIsLoggedWithoutTheData() throws Exception {
+  void when_the_client_does_not_use_tls_then_it_is_logged_without_the_data() throws Exception {
     try (Socket plaintext = connect()) {
       plaintext.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       assertWarning("the client does not use TLS");
@@ -151,7 +151,7 @@ final class TlsAcceptorTest {
   }
 
   @Test
-  void when_theClientDoesNotTrustThisNode_then_itIsLogged() throws Exception {
+  void when_the_client_does_not_trust_this_node_then_it_is_logged() throws Exception {
     try (SSLSocket client = (SSLSocket) SSLContext.getDefault().getSocketFactory().createSocket(HOST, port)) {
       assertThrows(SSLException.class, client::startHandshake);
     }
@@ -159,7 +159,7 @@ final class TlsAcceptorTest {
   }
 
   @Test
-  void when_theClientAbortsTheHandshakeForAnotherReason_then_theCertificateIsNotBlamed() throws Exception {
+  void when_the_client_aborts_the_handshake_for_another_reason_then_the_certificate_is_not_blamed() throws Exception {
     try (Socket client = connect()) {
       client.getOutputStream().write(PLAINTEXT_PROTOCOL_VERSION);
       assertWarning("the client aborted the TLS handshake (protocol_version)");

@@ -32,7 +32,7 @@ final class CertificateWatchTest {
   }
 
   @Test
-  void when_theAuthorityExpiresFirst_then_itIsNamed() throws Exception {
+  void when_the_authority_expires_first_then_it_is_named() throws Exception {
     final TestAuthority authority = new TestAuthority(root.resolve("ca"), 40);
     final TlsSettings settings = authority.settings(TlsMode.ON, authority.sign("n1", "IP:" + HOST));
     final CertificateWatch watch = new CertificateWatch(Credentials.load(settings, HOST));
@@ -42,7 +42,7 @@ final class CertificateWatchTest {
   }
 
   @Test
-  void when_aFormerAuthorityExpires_then_thereIsNoWarning() throws Exception {
+  void when_a_former_authority_expires_then_there_is_no_warning() throws Exception {
     final TestAuthority former = new TestAuthority(root.resolve("former"), 1);
     final TestAuthority authority = new TestAuthority(root.resolve("ca"));
     final TestAuthority.Member member = authority.sign("n1", "IP:" + HOST);
@@ -52,7 +52,7 @@ final class CertificateWatchTest {
   }
 
   @Test
-  void when_replicationUsesCertificates_then_theirFilesAreNamed() throws Exception {
+  void when_replication_uses_certificates_then_their_files_are_named() throws Exception {
     final TestAuthority authority = new TestAuthority(root.resolve("ca"), 20);
     final TestAuthority.Member valid = authority.sign("valid", "IP:" + HOST);
     final TestAuthority.Member expired = authority.signExpired("expired");

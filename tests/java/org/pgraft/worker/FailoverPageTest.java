@@ -24,7 +24,7 @@ final class FailoverPageTest {
   }
 
   @Test
-  void when_theStructChanges_then_theJavaOffsetsMustMatch() {
+  void when_the_struct_changes_then_the_java_offsets_must_match() {
     assertField("lease_epoch", Offsets.LEASE_EPOCH);
     assertField("peers_count", Offsets.PEERS_COUNT);
     assertField("upstream", Offsets.UPSTREAM);
@@ -66,7 +66,7 @@ final class FailoverPageTest {
   }
 
   @Test
-  void when_thePrimaryIsRemovedFromTheCluster_then_itMayStartWithoutPgraftOnlyAsAStandby() {
+  void when_the_primary_is_removed_from_the_cluster_then_it_may_start_without_pgraft_only_as_a_standby() {
     memory.putLong(Offsets.ROLE, Role.PRIMARY.ordinal());
     memory.putLong(Offsets.GUARDED, 1);
     page.leave();
@@ -86,7 +86,7 @@ final class FailoverPageTest {
   }
 
   @Test
-  void when_failoverWasDisabledBeforeTheRemoval_then_thePrimaryContinues() {
+  void when_failover_was_disabled_before_the_removal_then_the_primary_continues() {
     memory.putLong(Offsets.ROLE, Role.PRIMARY.ordinal());
     page.leave();
     assertAction(PostgresServer.Action.NONE);
@@ -94,7 +94,7 @@ final class FailoverPageTest {
   }
 
   @Test
-  void when_thePrimaryBecomesSilent_then_theEngineLearnsItAtOnce() {
+  void when_the_primary_becomes_silent_then_the_engine_learns_it_at_once() {
     final AtomicInteger rounds = new AtomicInteger();
     page.onProgress(rounds::incrementAndGet);
     memory.putLong(Offsets.RECEIVING, 1);
@@ -107,7 +107,7 @@ final class FailoverPageTest {
   }
 
   @Test
-  void when_theLeaseIsGivenUp_then_sessionsStillWaitForTheNextOne() {
+  void when_the_lease_is_given_up_then_sessions_still_wait_for_the_next_one() {
     page.renewLease(2, 100);
     page.giveUpLease(99);
     assertEquals(0, memory.getLong(Offsets.LOST_LEASE), "the lease is still valid");
@@ -119,7 +119,7 @@ final class FailoverPageTest {
   }
 
   @Test
-  void when_theLeaseExpires_then_sessionsAreServedUntilTheyEnd() {
+  void when_the_lease_expires_then_sessions_are_served_until_they_end() {
     assertFalse(page.serves(2, 50, 0), "there was no lease");
     page.renewLease(2, 100);
     assertTrue(page.serves(2, 50, 99));

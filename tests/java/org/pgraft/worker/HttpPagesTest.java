@@ -25,7 +25,7 @@ final class HttpPagesTest {
   private final SharedArea area = new SharedArea();
 
   @Test
-  void when_certificateAndTokenAreInvalid_then_theReloadReportsBoth() throws Exception {
+  void when_certificate_and_token_are_invalid_then_the_reload_reports_both() throws Exception {
     final TestAuthority.Member shown = new TestAuthority(root.resolve("ca")).sign("metrics", "IP:127.0.0.1");
     final Path token = Files.writeString(root.resolve("token"), "secret");
     Files.setPosixFilePermissions(token, Set.of(PosixFilePermission.OWNER_READ));

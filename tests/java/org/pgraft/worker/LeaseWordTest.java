@@ -14,7 +14,7 @@ final class LeaseWordTest {
   private final LeaseWord word = new LeaseWord(area.shared(), area.layout(), () -> now, () -> wall);
 
   @Test
-  void when_theLeaseIsPublished_then_sessionsSeeItAndAnIntervalStarts() {
+  void when_the_lease_is_published_then_sessions_see_it_and_an_interval_starts() {
     word.publish(7, 1500);
 
     assertEquals(7, area.status("lease_term"));
@@ -25,7 +25,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_anotherStoreIsOpened_then_readsUnderTheLeaseUseItAtOnce() {
+  void when_another_store_is_opened_then_reads_under_the_lease_use_it_at_once() {
     word.publishStore(5);
     assertEquals(5, area.status("store_generation"));
     word.publish(7, 1500);
@@ -33,7 +33,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseIsRenewedInTime_then_theIntervalContinues() {
+  void when_the_lease_is_renewed_in_time_then_the_interval_continues() {
     word.publish(7, 1500);
     now = 1499;
     wall += 1;
@@ -48,7 +48,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseExpiredBeforeTheRenewal_then_aNewIntervalStarts() {
+  void when_the_lease_expired_before_the_renewal_then_a_new_interval_starts() {
     word.publish(7, 1500);
     now = 1500;
     word.publish(7, 2000);
@@ -60,7 +60,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseExpiresBeforeItIsPublished_then_thereIsNoInterval() {
+  void when_the_lease_expires_before_it_is_published_then_there_is_no_interval() {
     now = 1500;
     word.publish(7, 1500);
     assertEquals(0, area.leasesCounted());
@@ -74,7 +74,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theTermChanges_then_aNewIntervalStarts() {
+  void when_the_term_changes_then_a_new_interval_starts() {
     word.publish(7, 1500);
     now = 1100;
     word.publish(8, 1600);
@@ -86,7 +86,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseIsRevoked_then_theIntervalEnds() {
+  void when_the_lease_is_revoked_then_the_interval_ends() {
     word.publish(7, 1500);
     now = 1200;
     word.clear(LeasePublisher.CLEARED);
@@ -96,7 +96,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseIsReleased_then_theHistoryRecordsTheRelease() {
+  void when_the_lease_is_released_then_the_history_records_the_release() {
     word.publish(7, 1500);
     now = 1200;
     word.clear(LeasePublisher.RELEASED);
@@ -105,7 +105,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseIsPublishedAfterARevocation_then_aNewIntervalStarts() {
+  void when_the_lease_is_published_after_a_revocation_then_a_new_interval_starts() {
     word.publish(7, 1500);
     now = 1200;
     word.clear(LeasePublisher.CLEARED);
@@ -119,7 +119,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseExpiredBeforeTheRevocation_then_theIntervalKeepsItsEnd() {
+  void when_the_lease_expired_before_the_revocation_then_the_interval_keeps_its_end() {
     word.publish(7, 1500);
     now = 1700;
     word.clear(LeasePublisher.CLEARED);
@@ -129,7 +129,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theLeaseIsClearedTwice_then_theFirstTimeCounts() {
+  void when_the_lease_is_cleared_twice_then_the_first_time_counts() {
     word.publish(7, 1500);
     now = 1200;
     word.clear(LeasePublisher.RELEASED);
@@ -140,7 +140,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_thereIsNoLease_then_clearingItAddsNoHistory() {
+  void when_there_is_no_lease_then_clearing_it_adds_no_history() {
     word.clear(LeasePublisher.CLEARED);
 
     assertEquals(0, area.leasesCounted());
@@ -148,7 +148,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_aWorkerCrashedAsTheLeader_then_theNextWorkerClearsItsLease() {
+  void when_a_worker_crashed_as_the_leader_then_the_next_worker_clears_its_lease() {
     word.publish(7, 1500);
     final LeaseWord next = new LeaseWord(area.shared(), area.layout(), () -> now, () -> wall);
     next.clear(LeasePublisher.CLEARED);
@@ -160,7 +160,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_theHistoryIsFull_then_theOldestIntervalsAreOverwritten() {
+  void when_the_history_is_full_then_the_oldest_intervals_are_overwritten() {
     final int ring = (int) area.c.constant("PGRAFT_LEASE_HISTORY_MAX");
     for (int term = 1; term <= ring + 2; term++) {
       now = term * 10_000L;
@@ -178,7 +178,7 @@ final class LeaseWordTest {
   }
 
   @Test
-  void when_publishingANewTermIsInterrupted_then_theOldLeaseHasEnded() {
+  void when_publishing_a_new_term_is_interrupted_then_the_old_lease_has_ended() {
     final LeaseWord failing =
         new LeaseWord(
             area.shared(),

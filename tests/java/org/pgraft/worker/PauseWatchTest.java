@@ -30,7 +30,7 @@ class PauseWatchTest {
   }
 
   @Test
-  void when_aRoundStartsLate_then_theDelayIsRecorded() {
+  void when_a_round_starts_late_then_the_delay_is_recorded() {
     pauses.roundStarted(1000 * MS);
     pauses.roundEnded(1010 * MS);
     pauses.roundStarted(1110 * MS + 30 * MS);
@@ -39,7 +39,7 @@ class PauseWatchTest {
   }
 
   @Test
-  void when_aRoundIsInterrupted_then_itsWholeDurationIsRecorded() {
+  void when_a_round_is_interrupted_then_its_whole_duration_is_recorded() {
     pauses.roundStarted(1000 * MS);
     pauses.roundEnded(1090 * MS);
     assertEquals(0, figure("pgraft_round_delay_seconds_count"), "a round may take this long");
@@ -49,7 +49,7 @@ class PauseWatchTest {
   }
 
   @Test
-  void when_aBusyMachineHasManyPauses_then_warningsAreRare() {
+  void when_a_busy_machine_has_many_pauses_then_warnings_are_rare() {
     assertFalse(pauses.isWarningDue(999, 1000 * MS), "no leader loses its lease");
     assertTrue(pauses.isWarningDue(1000, 2000 * MS));
     assertFalse(pauses.isWarningDue(5000, 590_000 * MS));
@@ -57,7 +57,7 @@ class PauseWatchTest {
   }
 
   @Test
-  void when_aSessionStartsARoundEarly_then_nothingIsRecorded() {
+  void when_a_session_starts_a_round_early_then_nothing_is_recorded() {
     pauses.roundStarted(1000 * MS);
     pauses.roundEnded(1001 * MS);
     pauses.roundStarted(1050 * MS);
@@ -65,7 +65,7 @@ class PauseWatchTest {
   }
 
   @Test
-  void when_severalCollectionsEnded_then_eachIsRecordedWithItsShareOfTheTime() {
+  void when_several_collections_ended_then_each_is_recorded_with_its_share_of_the_time() {
     pauses.recordCollections();
     assertEquals(0, figure("pgraft_gc_pause_seconds_count"), "collections before the start");
     collections.addAndGet(2);

@@ -15,7 +15,7 @@ final class PoolerPageTest {
   private final PoolerPage page = new PoolerPage(area.shared(), area.layout());
 
   @Test
-  void when_sessionsHaveReported_then_thoseThatStillExistAreReadInOrder() {
+  void when_sessions_have_reported_then_those_that_still_exist_are_read_in_order() {
     final Pooler web = new Pooler("web", "10.0.0.8", "PgBouncer 1.24.1", 1, 17, 1000, 41);
     final Pooler batch = new Pooler("b".repeat(63), "[local]", "", -1, -1, 2000, 42);
     write(0, web);
@@ -26,7 +26,7 @@ final class PoolerPageTest {
   }
 
   @Test
-  void when_anAgentIsSilentOrDoesNotReachItsPooler_then_thePoolerIsNotUp() {
+  void when_an_agent_is_silent_or_does_not_reach_its_pooler_then_the_pooler_is_not_up() {
     final Pooler pooler = new Pooler("web", "", "PgBouncer 1.24.1", -1, 0, 1000, 41);
 
     assertTrue(pooler.isUp(1000 + PoolerPage.SILENCE_MILLIS));

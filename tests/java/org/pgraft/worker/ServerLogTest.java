@@ -30,14 +30,14 @@ final class ServerLogTest {
   }
 
   @Test
-  void when_aLibraryLogsAnErrorOfTheVirtualMachine_then_itIsHandledAsUncaught() {
+  void when_a_library_logs_an_error_of_the_virtual_machine_then_it_is_handled_as_uncaught() {
     final Error broken = new InternalError("broken");
     ServerLog.instance().log(LIBRARY, LogLevel.ERROR, "Panic!", broken);
     assertEquals(List.of(broken), uncaught);
   }
 
   @Test
-  void when_anotherErrorIsLogged_then_itIsOnlyLogged() {
+  void when_another_error_is_logged_then_it_is_only_logged() {
     ServerLog.instance().log(LIBRARY, LogLevel.ERROR, "failed", new IllegalStateException("closed"));
     ServerLog.instance().log(LIBRARY, LogLevel.ERROR, "no buffer", new OutOfMemoryError("direct memory"));
     ServerLog.instance().log(LIBRARY, LogLevel.WARNING, "tried in vain", new InternalError("no such call"));

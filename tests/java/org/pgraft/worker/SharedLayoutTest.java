@@ -11,7 +11,7 @@ final class SharedLayoutTest {
   private final SharedArea area = new SharedArea();
 
   @Test
-  void when_theHeaderIsValid_then_theLayoutHasItsOffsets() {
+  void when_the_header_is_valid_then_the_layout_has_its_offsets() {
     final SharedLayout layout = area.layout();
 
     assertEquals(SharedArea.SLOTS, layout.slots());
@@ -25,14 +25,14 @@ final class SharedLayoutTest {
   }
 
   @Test
-  void when_theCHeaderChanges_then_theJavaConstantsMustMatch() {
+  void when_the_c_header_changes_then_the_java_constants_must_match() {
     assertEquals(area.c.offset("PgraftShared.ready"), SharedLayout.READY);
     assertEquals(area.c.size("PgraftSlot"), SharedLayout.SLOT_BYTES);
     assertEquals(area.c.constant("PGRAFT_SLOT_SIZE"), SharedLayout.SLOT_BYTES);
   }
 
   @Test
-  void when_theBufferHasAnotherByteOrder_then_theHeaderIsReadInNativeOrder() {
+  void when_the_buffer_has_another_byte_order_then_the_header_is_read_in_native_order() {
     area.memory.order(
         ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN);
 
@@ -40,21 +40,21 @@ final class SharedLayoutTest {
   }
 
   @Test
-  void when_theMagicIsWrong_then_theMemoryIsRejected() {
+  void when_the_magic_is_wrong_then_the_memory_is_rejected() {
     area.header("magic", area.c.constant("PGRAFT_SHARED_MAGIC") + 1);
 
     assertThrows(IllegalStateException.class, area::layout);
   }
 
   @Test
-  void when_theVersionDiffers_then_theMemoryIsRejected() {
+  void when_the_version_differs_then_the_memory_is_rejected() {
     area.headerInt("version", (int) area.c.constant("PGRAFT_SHARED_VERSION") + 1);
 
     assertThrows(IllegalStateException.class, area::layout);
   }
 
   @Test
-  void when_theSlotSizeDiffers_then_theMemoryIsRejected() {
+  void when_the_slot_size_differs_then_the_memory_is_rejected() {
     area.headerInt("slot_size", SharedLayout.SLOT_BYTES * 2);
 
     assertThrows(IllegalStateException.class, area::layout);

@@ -30,7 +30,7 @@ final class SlotTableTest {
   private final List<CompletableFuture<ByteBuffer>> responses = new ArrayList<>();
 
   @Test
-  void when_aRequestIsReady_then_itIsTakenOnceAndUnchanged() {
+  void when_a_request_is_ready_then_it_is_taken_once_and_unchanged() {
     session.submit(3, octets(100));
 
     takeReady();
@@ -44,7 +44,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_theBitIsSetAgainWhileTheRequestIsTaken_then_itIsNotTakenTwice() {
+  void when_the_bit_is_set_again_while_the_request_is_taken_then_it_is_not_taken_twice() {
     session.submit(3, octets(10));
     takeReady();
     session.raise(3);
@@ -54,7 +54,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_theResponseArrives_then_itIsWrittenBeforeTheSessionIsWoken() {
+  void when_the_response_arrives_then_it_is_written_before_the_session_is_woken() {
     session.submit(3, octets(100));
     takeReady();
     final List<String> seen = new ArrayList<>();
@@ -70,7 +70,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_theResponseIsPartOfABuffer_then_onlyThatPartIsWritten() {
+  void when_the_response_is_part_of_a_buffer_then_only_that_part_is_written() {
     session.submit(0, octets(1));
     takeReady();
     responses.get(0).complete(ByteBuffer.wrap(octets(100), 10, 20));
@@ -79,7 +79,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_manyRequestsAreReady_then_eachGetsItsOwnResponse() {
+  void when_many_requests_are_ready_then_each_gets_its_own_response() {
     final int[] slots = {0, 1, 63, 64, SharedArea.SLOTS - 1};
     for (int slot : slots) {
       session.submit(slot, new byte[] {(byte) slot});
@@ -97,7 +97,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_theSessionNoLongerWaits_then_theSlotBecomesFreeAndNoSessionIsWoken() {
+  void when_the_session_no_longer_waits_then_the_slot_becomes_free_and_no_session_is_woken() {
     session.submit(3, octets(10));
     takeReady();
     session.become(3, "ABANDONED");
@@ -109,7 +109,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_aRequestIsUnattended_then_itIsCarriedOutAndTheSlotBecomesFree() {
+  void when_a_request_is_unattended_then_it_is_carried_out_and_the_slot_becomes_free() {
     session.submit(3, octets(10));
     session.become(3, "UNATTENDED");
     takeReady();
@@ -123,7 +123,7 @@ final class SlotTableTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"FREE", "CLAIMED", "DONE", "ABANDONED"})
-  void when_aRequestWasWithdrawn_then_itsReadyBitIsIgnored(String state) {
+  void when_a_request_was_withdrawn_then_its_ready_bit_is_ignored(String state) {
     session.submit(3, octets(10));
     session.become(3, state);
     session.submit(4, octets(11));
@@ -135,7 +135,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_theSlotHasANewOwner_then_aLateResponseDoesNotChangeItsState() {
+  void when_the_slot_has_a_new_owner_then_a_late_response_does_not_change_its_state() {
     session.submit(3, octets(10));
     takeReady();
     session.nextGeneration(3, "TAKEN");
@@ -147,7 +147,7 @@ final class SlotTableTest {
 
   @ParameterizedTest
   @CsvSource({"0", "1", "8128"})
-  void when_requestAndResponseFitIntoTheSlot_then_noLargeBufferIsUsed(int length) {
+  void when_request_and_response_fit_into_the_slot_then_no_large_buffer_is_used(int length) {
     session.submit(3, octets(length));
     takeReady();
     responses.get(0).complete(ByteBuffer.wrap(octets(length)));
@@ -159,7 +159,7 @@ final class SlotTableTest {
 
   @ParameterizedTest
   @ValueSource(ints = {IN_SLOT + 1, 1310720})
-  void when_theSlotIsTooSmall_then_theLargeBufferIsUsed(int length) {
+  void when_the_slot_is_too_small_then_the_large_buffer_is_used(int length) {
     session.submitLarge(3, 1, octets(length));
     takeReady();
     assertArrayEquals(octets(length), handled.get(0));
@@ -171,7 +171,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_aLargeRequestHasAShortResponse_then_theResponseIsInTheSlot() {
+  void when_a_large_request_has_a_short_response_then_the_response_is_in_the_slot() {
     session.submitLarge(3, 1, octets(IN_SLOT + 1));
     takeReady();
     responses.get(0).complete(ByteBuffer.wrap(octets(5)));
@@ -181,7 +181,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_aLongResponseHasNoLargeBuffer_then_theRequestFailsWithTheLimit() throws Exception {
+  void when_a_long_response_has_no_large_buffer_then_the_request_fails_with_the_limit() throws Exception {
     session.submit(3, octets(10));
     takeReady();
     responses.get(0).complete(ByteBuffer.wrap(octets(IN_SLOT + 1)));
@@ -190,7 +190,7 @@ final class SlotTableTest {
   }
 
   @Test
-  void when_aResponseExceedsTheLargeBuffer_then_theRequestFailsWithTheLimit() throws Exception {
+  void when_a_response_exceeds_the_large_buffer_then_the_request_fails_with_the_limit() throws Exception {
     session.submitLarge(3, 1, octets(10));
     takeReady();
     responses.get(0).complete(ByteBuffer.wrap(octets(area.largeBytes() + 1)));
@@ -203,7 +203,7 @@ final class SlotTableTest {
     "-1, -1, 0", "8129, -1, 0", "2147483647, -1, 0", "-2147483648, 1, 1", "1310721, 1, 1", "10, -1, 1", "10, 2, 1",
     "10, 2147483647, 1"
   })
-  void when_lengthOrBufferIsInvalid_then_theRequestFailsAndIsNotHandled(int length, int large, int inLarge)
+  void when_length_or_buffer_is_invalid_then_the_request_fails_and_is_not_handled(int length, int large, int inLarge)
       throws Exception {
     session.submitAbsurd(3, length, large, inLarge);
     session.submit(4, octets(10));

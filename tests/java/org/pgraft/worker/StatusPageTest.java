@@ -23,7 +23,7 @@ final class StatusPageTest {
   private final StatusPage page = new StatusPage(area.shared(), area.layout());
 
   @Test
-  void when_theServerAcceptedConnections_then_thatIsValidForAMomentOnly() {
+  void when_the_server_accepted_connections_then_that_is_valid_for_a_moment_only() {
     final long seen = 50_000_000_000L;
     assertFalse(page.acceptsConnections(seen), "not checked yet");
     area.memory.putLong(area.layout().status() + area.c.offset("PgraftStatus.accepting_ns"), seen);
@@ -32,7 +32,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_theStatusIsWritten_then_eachValueIsAtItsOffset() {
+  void when_the_status_is_written_then_each_value_is_at_its_offset() {
     page.engine(status("paris", List.of(), 99));
 
     Map.ofEntries(
@@ -51,7 +51,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_noStoreIsOpen_then_theRevisionIsUnknown() {
+  void when_no_store_is_open_then_the_revision_is_unknown() {
     page.engine(status("paris", List.of(), 99, EngineStatus.StoreStatus.CLOSED));
 
     // The generation of the store may be published shortly before its other values.
@@ -59,7 +59,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_theStatusIsWritten_then_valuesOfOtherWritersStay() {
+  void when_the_status_is_written_then_values_of_other_writers_stay() {
     final List<String> others =
         List.of("worker_epoch", "heartbeat_ns", "worker_pid", "lease_term", "lease_expiry_ns", "store_generation",
             "accepting_ns");
@@ -75,7 +75,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_thePageHasChanged_then_itsSequenceNumberIsEvenAndHigher() {
+  void when_the_page_has_changed_then_its_sequence_number_is_even_and_higher() {
     page.state(WorkerState.RUNNING, "");
     assertEquals(2, area.status("sequence"));
     page.engine(status("paris", List.of(member(1, "n1", true)), 99));
@@ -85,7 +85,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_thePageIsBeingWritten_then_itsSequenceNumberIsOdd() {
+  void when_the_page_is_being_written_then_its_sequence_number_is_odd() {
     final List<MemberStatus> broken = new ArrayList<>();
     broken.add(null);
 
@@ -95,7 +95,7 @@ final class StatusPageTest {
 
   @ParameterizedTest
   @EnumSource(WorkerState.class)
-  void when_theWorkersStateIsWritten_then_theServerKnowsItsNumber(WorkerState state) {
+  void when_the_workers_state_is_written_then_the_server_knows_its_number(WorkerState state) {
     page.state(state, "because");
 
     assertEquals(area.c.constant("PGRAFT_WORKER_" + state), area.status("worker_state"));
@@ -103,7 +103,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_theMetricsPageFails_then_theReasonIsShown() {
+  void when_the_metrics_page_fails_then_the_reason_is_shown() {
     page.metrics(MetricsState.FAILED, "the port is in use");
 
     assertEquals(2, area.status("metrics_state"));
@@ -111,7 +111,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_theHeapUsageIsWritten_then_eachValueIsAtItsOffset() {
+  void when_the_heap_usage_is_written_then_each_value_is_at_its_offset() {
     page.heap(31, 32);
 
     assertEquals(31, area.status("jvm_heap_used"));
@@ -119,7 +119,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_membersAreWritten_then_eachValueIsAtItsOffset() {
+  void when_members_are_written_then_each_value_is_at_its_offset() {
     page.engine(status("paris", List.of(member(8, "n8", true), member(9, "n9", null)), 99));
 
     assertEquals(2, area.status("members_count"));
@@ -140,7 +140,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_aMemberIsReachableOrNotOrUnknown_then_thePageDistinguishesAllThree() {
+  void when_a_member_is_reachable_or_not_or_unknown_then_the_page_distinguishes_all_three() {
     page.engine(status("paris", List.of(member(1, "a", true), member(2, "b", false), member(3, "c", null)), 99));
 
     assertEquals(1, memberInt(0, "reachable"));
@@ -149,14 +149,14 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_theHealthOfAMemberIsWritten_then_theServerKnowsItsNumber() {
+  void when_the_health_of_a_member_is_written_then_the_server_knows_its_number() {
     for (EngineStatus.Health health : EngineStatus.Health.values()) {
       assertEquals(area.c.constant("PGRAFT_HEALTH_" + health), health.ordinal(), health::toString);
     }
   }
 
   @Test
-  void when_thereAreTooManyMembers_then_theLastOnesAreOmitted() {
+  void when_there_are_too_many_members_then_the_last_ones_are_omitted() {
     final int places = (int) area.c.constant("PGRAFT_MEMBERS_MAX");
     final List<MemberStatus> many = new ArrayList<>();
     for (int node = 1; node <= places + 1; node++) {
@@ -170,14 +170,14 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_aTextJustFits_then_itIsCompleteAndEndsWithNul() {
+  void when_a_text_just_fits_then_it_is_complete_and_ends_with_nul() {
     page.state(WorkerState.ERROR, "x".repeat(511));
 
     assertEquals("x".repeat(511), area.statusText("message"));
   }
 
   @Test
-  void when_aTextIsTooLong_then_itIsCutAtACharacterBoundary() {
+  void when_a_text_is_too_long_then_it_is_cut_at_a_character_boundary() {
     page.engine(status("cluster", List.of(), 99));
     for (String character : List.of("x", "é", "€", "😀")) {
       for (int shift = 0; shift < 4; shift++) {
@@ -193,7 +193,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_aShorterTextFollows_then_theLongerOneIsFullyReplaced() {
+  void when_a_shorter_text_follows_then_the_longer_one_is_fully_replaced() {
     page.state(WorkerState.ERROR, "a long message");
     page.state(WorkerState.RUNNING, "");
 
@@ -201,7 +201,7 @@ final class StatusPageTest {
   }
 
   @Test
-  void when_hostAndNameAreTooLong_then_theNextMemberIsUnchanged() {
+  void when_host_and_name_are_too_long_then_the_next_member_is_unchanged() {
     final MemberStatus endless =
         new MemberStatus(
             1, "é".repeat(40), "h".repeat(300), 1, true, true, 0, 0, 0, 0, 0, 0, 0, EngineStatus.Health.UNKNOWN);

@@ -23,35 +23,35 @@ final class FailoverModelTest {
           "an inconsistent copy joins a quorum", 299_000);
 
   @Test
-  void when_everyOrderOfEventsIsTried_then_noCommitIsLost() {
+  void when_every_order_of_events_is_tried_then_no_commit_is_lost() {
     assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 0, false, 0)).run() > 10_000);
   }
 
   @Test
-  void when_anOperatorExcludesAServerAtAnyTime_then_noCommitIsLost() {
+  void when_an_operator_excludes_a_server_at_any_time_then_no_commit_is_lost() {
     assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 1, false, 0)).run() > 50_000);
   }
 
   @Test
-  void when_theFirstPrimaryDoesNotWaitForStandbys_then_theCommitsOfTheNextOnesAreKept() {
+  void when_the_first_primary_does_not_wait_for_standbys_then_the_commits_of_the_next_ones_are_kept() {
     assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 3, 2, 0, 0, true, 0)).run() > 50_000);
   }
 
   /** A witness takes no step here. It only lets the other servers change the replicated state without each other. */
   @Test
-  void when_oneOfTwoServersFailsAndReturns_then_noCommitIsLost() {
+  void when_one_of_two_servers_fails_and_returns_then_no_commit_is_lost() {
     assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(2, 1, false, 3, 3, 2, 0, false, 0)).run() > 50_000);
   }
 
   @Test
-  void when_theFilesOfAnyServerGoBackInTime_then_noCommitIsLost() {
+  void when_the_files_of_any_server_go_back_in_time_then_no_commit_is_lost() {
     assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(3, 1, false, 2, 3, 0, 0, false, 1)).run() > 10_000);
     assertTrue(new ExhaustiveSearch(new Mechanisms(), new Bounds(2, 1, false, 3, 3, 1, 0, false, 1)).run() > 10_000);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_severalServersAreRestored_then_noCommitIsLostAndEnoughOthersElectAPrimary(int nodes) {
+  void when_several_servers_are_restored_then_no_commit_is_lost_and_enough_others_elect_a_primary(int nodes) {
     for (int seed = 0; seed < RUNS / 2; seed++) {
       new RandomRun(seed, new Mechanisms(), nodes, nodes / 2, 0, false).withRestores(1 + seed % nodes).run();
     }
@@ -59,7 +59,7 @@ final class FailoverModelTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_eventsHappenInRandomOrder_then_noCommitIsLostAndAPrimaryReturns(int nodes) {
+  void when_events_happen_in_random_order_then_no_commit_is_lost_and_a_primary_returns(int nodes) {
     for (int seed = 0; seed < RUNS; seed++) {
       new RandomRun(seed, new Mechanisms(), nodes, nodes / 2, 0, false).run();
     }
@@ -67,7 +67,7 @@ final class FailoverModelTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_operatorsExcludeServersFromElections_then_noCommitIsLost(int nodes) {
+  void when_operators_exclude_servers_from_elections_then_no_commit_is_lost(int nodes) {
     for (int seed = 0; seed < RUNS; seed++) {
       new RandomRun(seed, new Mechanisms(), nodes, nodes / 2, PRIORITY_CHANGES, false).run();
     }
@@ -75,7 +75,7 @@ final class FailoverModelTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_someCommitsDoNotWaitForStandbys_then_noOtherCommitIsLost(int nodes) {
+  void when_some_commits_do_not_wait_for_standbys_then_no_other_commit_is_lost(int nodes) {
     for (int seed = 0; seed < RUNS; seed++) {
       new RandomRun(seed, new Mechanisms(), nodes, nodes / 2, 0, true).run();
     }
@@ -87,7 +87,7 @@ final class FailoverModelTest {
 
   @ParameterizedTest
   @MethodSource("mutations")
-  void when_aRuleIsBroken_then_theModelDetectsIt(String broken) {
+  void when_a_rule_is_broken_then_the_model_detects_it(String broken) {
     final Mechanisms rules = Mutations.all().get(broken);
     final int first = RARE.getOrDefault(broken, 0);
     final int priorityChanges = Mutations.OF_PRIORITIES.contains(broken) ? PRIORITY_CHANGES : 0;

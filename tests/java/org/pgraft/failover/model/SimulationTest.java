@@ -15,7 +15,7 @@ final class SimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_serversCrashInRandomOrder_then_noCommitIsLostAndTheClusterRecovers(int nodes) {
+  void when_servers_crash_in_random_order_then_no_commit_is_lost_and_the_cluster_recovers(int nodes) {
     int acknowledged = 0;
     for (int seed = 0; seed < RUNS; seed++) {
       acknowledged += new Simulation(seed, new Rules(), nodes).run();
@@ -25,14 +25,14 @@ final class SimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4})
-  void when_oneServerIsExcludedFromElections_then_theOthersAreEnough(int others) {
+  void when_one_server_is_excluded_from_elections_then_the_others_are_enough(int others) {
     for (int seed = 0; seed < RUNS; seed++) {
       new Simulation(seed, new Rules(), others, 0).run();
     }
   }
 
   @Test
-  void when_thereAreTwoServersAndAWitness_then_noCommitIsLostAndTheClusterRecovers() {
+  void when_there_are_two_servers_and_a_witness_then_no_commit_is_lost_and_the_cluster_recovers() {
     for (int seed = 0; seed < RUNS; seed++) {
       new Simulation(seed, new Rules(), 2, FailoverSettings.WITNESS).run();
     }
@@ -40,7 +40,7 @@ final class SimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 4, 5})
-  void when_serversAreRestored_then_noCommitIsLost(int nodes) {
+  void when_servers_are_restored_then_no_commit_is_lost(int nodes) {
     for (int seed = 0; seed < RUNS / 2; seed++) {
       new Simulation(seed, new Rules(), nodes).withRestores(1 + seed % nodes).run();
     }
@@ -48,7 +48,7 @@ final class SimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 3, 5})
-  void when_noServerIsRestored_then_noneCountsAsOutdated(int nodes) {
+  void when_no_server_is_restored_then_none_counts_as_outdated(int nodes) {
     for (int seed = 0; seed < RUNS / 2; seed++) {
       new Simulation(seed, new Rules(), nodes).watched().run();
     }
@@ -66,7 +66,7 @@ final class SimulationTest {
         "the other quorums are removed at once",
         "the other quorums are removed before their commits are covered"
       })
-  void when_aRuleIsBroken_then_theSimulationDetectsIt(String broken) {
+  void when_a_rule_is_broken_then_the_simulation_detects_it(String broken) {
     final int restores = broken.equals(Mutations.OUTDATED_COUNTS) ? 2 : 0;
     assertThrows(
         Violation.class,

@@ -31,7 +31,7 @@ final class InstalledProgramsTest {
   }
 
   @Test
-  void when_pgRewindOnlyReads_then_itIsKilledAndTheFilesCanBeUsed() throws Exception {
+  void when_pg_rewind_only_reads_then_it_is_killed_and_the_files_can_be_used() throws Exception {
     final InstalledPrograms programs = new InstalledPrograms(directory);
     final CompletableFuture<Rewound> result = rewind(programs, "echo reading WAL in target; touch started; sleep 1000");
     Await.until("pg_rewind runs", () -> Files.exists(directory.resolve("started")));
@@ -40,7 +40,7 @@ final class InstalledProgramsTest {
   }
 
   @Test
-  void when_pgRewindChangesFiles_then_itMayFinish() throws Exception {
+  void when_pg_rewind_changes_files_then_it_may_finish() throws Exception {
     final InstalledPrograms programs = new InstalledPrograms(directory);
     final CompletableFuture<Rewound> result =
         rewind(programs, "echo need to copy 1 MB; while [ ! -e finish ]; do sleep 0.05; done");
@@ -52,12 +52,12 @@ final class InstalledProgramsTest {
 
   /** It can be killed before its last output was read. */
   @Test
-  void when_pgRewindIsKilledAfterItsFirstChange_then_theFilesCannotBeUsed() throws Exception {
+  void when_pg_rewind_is_killed_after_its_first_change_then_the_files_cannot_be_used() throws Exception {
     assertEquals(Rewound.INCOMPLETE, rewind(new InstalledPrograms(directory), "echo need to copy 1 MB; kill -9 $$").get());
   }
 
   @Test
-  void when_theServerStopsBeforePgRewind_then_itDoesNotStart() throws Exception {
+  void when_the_server_stops_before_pg_rewind_then_it_does_not_start() throws Exception {
     final InstalledPrograms programs = new InstalledPrograms(directory);
     programs.stop();
     assertEquals(Rewound.CANCELED, rewind(programs, "echo need to copy 1 MB").get());

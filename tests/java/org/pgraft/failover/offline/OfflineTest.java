@@ -185,7 +185,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_theExchangeIsStoppedAnywhere_then_theNextStartFinishesIt() throws Exception {
+  void when_the_exchange_is_stopped_anywhere_then_the_next_start_finishes_it() throws Exception {
     stopEverywhere(
         Plan.copy("old-1", "new-1"), Rewound.DONE,
         files -> {
@@ -196,7 +196,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_pgRewindChangesNothing_then_theFilesReturn() throws Exception {
+  void when_pg_rewind_changes_nothing_then_the_files_return() throws Exception {
     stopEverywhere(
         Plan.rewind("rewound-1", "host=a port=1"), Rewound.UNCHANGED,
         files -> {
@@ -208,7 +208,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_pgRewindIsCanceled_then_theFilesReturnAndItDoesNotCountAsAFailure() throws Exception {
+  void when_pg_rewind_is_canceled_then_the_files_return_and_it_does_not_count_as_a_failure() throws Exception {
     final ServerFiles files = server(0);
     Plan.rewind("rewound-1", "host=a port=1").write(files);
     new Offline(files, new FileChanges(), new Programs(Rewound.CANCELED, false)).run();
@@ -219,7 +219,7 @@ final class OfflineTest {
 
   /** pg_rewind 15 expects the current timeline in the last checkpoint, which the server may not have written yet. */
   @Test
-  void when_theLastCheckpointHasAnOldTimeline_then_pgRewind15SeesTheCurrentOne() throws Exception {
+  void when_the_last_checkpoint_has_an_old_timeline_then_pg_rewind_15_sees_the_current_one() throws Exception {
     final ServerFiles files = server(0);
     final byte[] control = new byte[8192];
     final ByteBuffer fields = ByteBuffer.wrap(control).order(ByteOrder.nativeOrder());
@@ -252,7 +252,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_pgRewindSucceeds_then_theRewoundFilesReturn() throws Exception {
+  void when_pg_rewind_succeeds_then_the_rewound_files_return() throws Exception {
     final ServerFiles files = server(0);
     Plan.rewind("rewound-1", "host=a port=1").write(files);
     new Offline(files, new FileChanges(), new Programs(Rewound.DONE, false)).run();
@@ -262,7 +262,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_thePrimaryIsNotReady_then_theServerStartsUnchanged() throws Exception {
+  void when_the_primary_is_not_ready_then_the_server_starts_unchanged() throws Exception {
     final ServerFiles files = server(0);
     Plan.rewind("rewound-1", "host=a port=1").write(files);
     final Programs programs = new Programs(Rewound.DONE, false);
@@ -273,7 +273,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_pgRewindIsKilledOrFails_then_theServerStartsWithoutData() throws Exception {
+  void when_pg_rewind_is_killed_or_fails_then_the_server_starts_without_data() throws Exception {
     final ServerFiles killed = server(0);
     Plan.rewind("rewound-1", "host=a port=1").write(killed);
     final Offline offline = new Offline(killed, new FileChanges(), new Programs(Rewound.DONE, true));
@@ -288,7 +288,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_theServerWasWrittenToAfterTheCheck_then_onlyAnAdministratorDeletesItsFiles() throws Exception {
+  void when_the_server_was_written_to_after_the_check_then_only_an_administrator_deletes_its_files() throws Exception {
     final ServerFiles files = server(0);
     createServer(files.folder("new-1"), files.walFolder("new-1"), "new");
     Files.writeString(files.data().resolve("global/pg_control"), control(SHUT_DOWN) + "old");
@@ -299,7 +299,7 @@ final class OfflineTest {
   }
 
   @Test
-  void when_foldersAreDeleted_then_othersStay() throws Exception {
+  void when_folders_are_deleted_then_others_stay() throws Exception {
     final ServerFiles files = server(0);
     final WalEnd end = new WalEnd(3, 0x1000028);
     for (String name : List.of("old-1-3-1000028", "old-1")) {

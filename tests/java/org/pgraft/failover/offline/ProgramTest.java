@@ -21,17 +21,17 @@ final class ProgramTest {
   }
 
   @Test
-  void when_aSilentProgramWorks_then_itMayFinish() throws Exception {
+  void when_a_silent_program_works_then_it_may_finish() throws Exception {
     assertEquals(3, run("for i in $(seq 40); do sleep 0.05; done; exit 3"));
   }
 
   @Test
-  void when_aProgramOnlyWaits_then_itIsEnded() {
+  void when_a_program_only_waits_then_it_is_ended() {
     assertThrows(IOException.class, () -> run("exec sleep 1000"));
   }
 
   @Test
-  void when_aConnectionStringHasPasswords_then_theyAreNoArguments() throws Exception {
+  void when_a_connection_string_has_passwords_then_they_are_no_arguments() throws Exception {
     final List<String> output = new CopyOnWriteArrayList<>();
     final String script = "printf '%s\\n' \"$1\" \"$PGPASSWORD\" $PGSERVICEFILE; stat -c %a $PGSERVICEFILE; cat $PGSERVICEFILE";
     final String connection = "password=old user='password=a' password = 'b \\' \\\\'sslpassword=c\\ d host=e";
@@ -43,7 +43,7 @@ final class ProgramTest {
 
   /** The output shows what the program has done. */
   @Test
-  void when_theCallerIsInterrupted_then_itReceivesTheRemainingOutput(@TempDir Path directory) throws Exception {
+  void when_the_caller_is_interrupted_then_it_receives_the_remaining_output(@TempDir Path directory) throws Exception {
     final List<String> output = new CopyOnWriteArrayList<>();
     final String script = "cd " + directory + "; echo first; touch started; exec sleep 1000";
     final Thread caller =

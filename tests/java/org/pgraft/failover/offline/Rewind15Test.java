@@ -24,13 +24,13 @@ final class Rewind15Test {
   }
 
   @Test
-  void when_theTimelinesAreEqual_then_theFileAndItsChecksumStay() {
+  void when_the_timelines_are_equal_then_the_file_and_its_checksum_stay() {
     final byte[] control = Base64.getDecoder().decode(CONTROL);
     assertArrayEquals(control, Rewind15.withCurrentTimeline(control));
   }
 
   @Test
-  void when_recoveryHasReachedALaterTimeline_then_theCheckpointGetsIt() {
+  void when_recovery_has_reached_a_later_timeline_then_the_checkpoint_gets_it() {
     final byte[] control = Base64.getDecoder().decode(CONTROL);
     fields(control).putInt(144, 3);
     final byte[] changed = Rewind15.withCurrentTimeline(control);

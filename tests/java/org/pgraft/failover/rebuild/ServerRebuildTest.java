@@ -19,7 +19,7 @@ final class ServerRebuildTest {
   @TempDir Path data;
 
   @Test
-  void when_aServerBecomesThePrimary_then_noPlanRemainsForItsNextStart() throws Exception {
+  void when_a_server_becomes_the_primary_then_no_plan_remains_for_its_next_start() throws Exception {
     Files.writeString(data.resolve("PG_VERSION"), "15\n");
     final ServerFiles files = new ServerFiles(data);
     Plan.copy("old-1", "new-1").write(files);
@@ -37,7 +37,7 @@ final class ServerRebuildTest {
 
   /** Otherwise, the next start of this server could replace data that no other server has. */
   @Test
-  void when_aStandbyIsPromoted_then_itIsNotMarkedAsAStandbyAfterwards() throws Exception {
+  void when_a_standby_is_promoted_then_it_is_not_marked_as_a_standby_afterwards() throws Exception {
     Files.writeString(data.resolve("PG_VERSION"), "15\n");
     final Path mark = data.resolve("pgsql_tmp_pgraft/standby");
     for (int i = 0; i < 300; i++) {

@@ -32,7 +32,7 @@ final class ClientProbeTest {
   }
 
   @Test
-  void when_aStepDoesNotEnd_then_itIsTheFaultUntilItMakesProgress() {
+  void when_a_step_does_not_end_then_it_is_the_fault_until_it_makes_progress() {
     check(1, Fault.CONNECTIONS);
     assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.WAL));
     assertEquals(Fault.WAL, check(1, Fault.WAL));
@@ -40,18 +40,18 @@ final class ClientProbeTest {
   }
 
   @Test
-  void when_theProbePausesBetweenTwoAttempts_then_thatTimeDoesNotCount() {
+  void when_the_probe_pauses_between_two_attempts_then_that_time_does_not_count() {
     check(1, Fault.CONNECTIONS);
     assertEquals(PAUSE + LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.CONNECTIONS));
   }
 
   @Test
-  void when_theProbeHasNeverSucceeded_then_thereIsNoFault() {
+  void when_the_probe_has_never_succeeded_then_there_is_no_fault() {
     assertEquals(2 * LIMIT, passUntilFault(2 * LIMIT, 50, 0, Fault.CONNECTIONS));
   }
 
   @Test
-  void when_theMachineIsOverloaded_then_theServerHasMoreTime() {
+  void when_the_machine_is_overloaded_then_the_server_has_more_time() {
     check(1, Fault.CONNECTIONS);
     assertEquals(5 * (LIMIT + 200), passUntilFault(10 * LIMIT, 1000, 1, Fault.WAL));
   }

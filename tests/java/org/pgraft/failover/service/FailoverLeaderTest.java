@@ -126,7 +126,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_thePrimaryReports_then_itsLeaseNeverOutlastsThatOfTheLeader() {
+  void when_the_primary_reports_then_its_lease_never_outlasts_that_of_the_leader() {
     assertEquals(LEASE, reportPrimary());
     assertEquals(300, report(1, Role.PRIMARY, 300));
     assertEquals(0, report(1, Role.PRIMARY, 0), "not the leader");
@@ -134,7 +134,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_thePrimaryIsSilent_then_itIsReplacedAfterItsLeaseHasExpired() {
+  void when_the_primary_is_silent_then_it_is_replaced_after_its_lease_has_expired() {
     passUntilChange(2 * STEP);
     reportPrimary();
 
@@ -149,7 +149,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_thePrimaryPausesForLongerThanItsLease_then_itIsReplacedOnlyAfterAnElectionTimeout() {
+  void when_the_primary_pauses_for_longer_than_its_lease_then_it_is_replaced_only_after_an_election_timeout() {
     renewWithElectionTimeout(ELECTION);
     assertEquals(ELECTION, passUntilChange(ELECTION));
     assertEquals(LEASE, reportPrimary(), "it has returned in time");
@@ -159,7 +159,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theNodeOfThePrimaryRefusesConnections_then_theLeaderWaitsOnlyForTheLease() {
+  void when_the_node_of_the_primary_refuses_connections_then_the_leader_waits_only_for_the_lease() {
     renewWithElectionTimeout(ELECTION);
     ended = 1;
 
@@ -168,7 +168,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_aFailoverCanLoseCommits_then_aPrimaryThatHasCrashedHasAnElectionTimeoutToRestart() {
+  void when_a_failover_can_lose_commits_then_a_primary_that_has_crashed_has_an_election_timeout_to_restart() {
     state = state.withLossMax(100);
     renewWithElectionTimeout(ELECTION);
     hearOfPrimary();
@@ -181,7 +181,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theLastLeaderFailedWithTheEngineOfThePrimary_then_aNewLeaderWaitsAsLongAsTheSessions() {
+  void when_the_last_leader_failed_with_the_engine_of_the_primary_then_a_new_leader_waits_as_long_as_the_sessions() {
     leader = leader(ELECTION);
     hearOfPrimary();
     now += 10 * ELECTION;
@@ -193,14 +193,14 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theElectionTimeoutIsShorterThanTheLease_then_theLeaderWaitsForTheLease() {
+  void when_the_election_timeout_is_shorter_than_the_lease_then_the_leader_waits_for_the_lease() {
     renewWithElectionTimeout(LEASE / 2);
 
     assertEquals(EXPIRY + STEP, passUntilChange(2 * EXPIRY));
   }
 
   @Test
-  void when_theStandbysStillReceiveData_then_theLeaderWaitsForTheEngineOfThePrimary() {
+  void when_the_standbys_still_receive_data_then_the_leader_waits_for_the_engine_of_the_primary() {
     passUntilChange(2 * STEP);
     reportPrimary();
     receiving = true;
@@ -209,7 +209,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_clientsCannotUseThePrimary_then_itLosesItsLeaseOnlyWithAnElection() {
+  void when_clients_cannot_use_the_primary_then_it_loses_its_lease_only_with_an_election() {
     fault = Fault.CONNECTIONS;
     assertEquals(LEASE, reportPrimary());
     assertEquals(Optional.empty(), next(), "the standbys do not respond");
@@ -227,7 +227,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_thePrimaryRecoversBeforeAnElection_then_itHasNeverLostItsLease() {
+  void when_the_primary_recovers_before_an_election_then_it_has_never_lost_its_lease() {
     reportPrimary();
     passUntilChange(2 * STEP);
     fault = Fault.LOG;
@@ -247,7 +247,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theClocksOfTheLeadersDiffer_then_anUnusablePrimaryIsReplacedAsUsual() {
+  void when_the_clocks_of_the_leaders_differ_then_an_unusable_primary_is_replaced_as_usual() {
     fault = Fault.CONNECTIONS;
     state = elected(3, Reason.LOST, Long.MAX_VALUE);
     passUntilChange(2 * STEP);
@@ -265,7 +265,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_anElectionWasProposed_then_theLeaseIsNotRenewedBeforeTheStateHasChanged() {
+  void when_an_election_was_proposed_then_the_lease_is_not_renewed_before_the_state_has_changed() {
     reportPrimary();
     passUntilChange(2 * EXPIRY);
     assertEquals(0, reportPrimary());
@@ -275,7 +275,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_anElectionTakesLong_then_itsWinnerHasTimeForItsPromotion() {
+  void when_an_election_takes_long_then_its_winner_has_time_for_its_promotion() {
     state = election(Reason.RESTARTED, "");
     next();
     now += PROMOTION + STEP;
@@ -289,7 +289,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theDiskOfTheWinnerIsSlow_then_itsPromotionHasMoreTime() {
+  void when_the_disk_of_the_winner_is_slow_then_its_promotion_has_more_time() {
     slowDisks = Set.of(1);
     state = election(null, "10.0.0.1:5432");
     next();
@@ -303,7 +303,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_promotionsHaveFailed_then_theNextOneHasMoreTime() {
+  void when_promotions_have_failed_then_the_next_one_has_more_time() {
     final Promotion served = state.promotions().get(0);
     final Promotion failed = new Promotion(3, 2, new WalEnd(2, 500), 0, Reason.LOST, Promotion.UNKNOWN, 0);
     final Promotion last = new Promotion(4, 1, new WalEnd(2, 500), 0, Reason.RESTARTED, Promotion.UNKNOWN, 0);
@@ -316,7 +316,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theWinnerLosesItsFilesBeforeItsPromotion_then_anotherServerIsElectedSoon() {
+  void when_the_winner_loses_its_files_before_its_promotion_then_another_server_is_elected_soon() {
     state = election(Reason.RESTARTED, "");
     next();
     now += PROMOTION + STEP;
@@ -327,7 +327,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_anEarlierLeaderHasProposedTheElection_then_noPrimaryIsElectedBeforeTheLeaseHasExpired() {
+  void when_an_earlier_leader_has_proposed_the_election_then_no_primary_is_elected_before_the_lease_has_expired() {
     reportPrimary();
     passUntilChange(2 * EXPIRY);
     term = 2;
@@ -346,7 +346,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_aNodeBecomesTheLeader_then_itWaitsForTheFirstReportOfThePrimary() {
+  void when_a_node_becomes_the_leader_then_it_waits_for_the_first_report_of_the_primary() {
     now += 10 * EXPIRY;
     assertEquals(FIRST_REPORT, passUntilChange(EXPIRY));
 
@@ -366,7 +366,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theLastLeaderFailedWithThePrimary_then_aNewLeaderDoesNotWaitForItsReport() {
+  void when_the_last_leader_failed_with_the_primary_then_a_new_leader_does_not_wait_for_its_report() {
     hearOfPrimary();
     now += 10 * EXPIRY;
     failedLeader = 3;
@@ -383,14 +383,14 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_allNodesHaveRestarted_then_aNewLeaderWaitsForTheFirstReportOfThePrimary() {
+  void when_all_nodes_have_restarted_then_a_new_leader_waits_for_the_first_report_of_the_primary() {
     now += 10 * EXPIRY;
     failedLeader = 1;
     assertEquals(FIRST_REPORT, passUntilChange(EXPIRY));
   }
 
   @Test
-  void when_commitsDoNotWaitForStandbys_then_aNewLeaderWaitsForTheReportsOfAllOfThem() {
+  void when_commits_do_not_wait_for_standbys_then_a_new_leader_waits_for_the_reports_of_all_of_them() {
     state = state.withLossMax(100);
     hearOfPrimary();
     now += 10 * EXPIRY;
@@ -407,7 +407,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_aNodeBecomesTheLeader_then_itKnowsTheServersAfterTheirFirstReports() {
+  void when_a_node_becomes_the_leader_then_it_knows_the_servers_after_their_first_reports() {
     reportPrimary();
     report(2, Role.STANDBY, LEASE);
     assertFalse(leader.knowsServers(ALL, nanos(FIRST_REPORTS)), "node 3 may still respond");
@@ -421,7 +421,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theLastLeaderHasReleasedItsLease_then_thePrimaryLeaseCanStillBeValid() {
+  void when_the_last_leader_has_released_its_lease_then_the_primary_lease_can_still_be_valid() {
     now += 10 * EXPIRY;
     grantedUntil = now + EXPIRY;
 
@@ -429,7 +429,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_thePrimaryReturnsBeforeItsForcedReplacementBegins_then_itStays() {
+  void when_the_primary_returns_before_its_forced_replacement_begins_then_it_stays() {
     passUntilChange(2 * STEP);
     state = state.withOrders(Orders.NONE.withSuccessor(2, true));
     reportPrimary();
@@ -452,7 +452,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_othersAreReadyBeforeTheTargetOfASwitchover_then_theElectionWaitsForIt() {
+  void when_others_are_ready_before_the_target_of_a_switchover_then_the_election_waits_for_it() {
     state = election(Reason.SWITCHOVER, "").withOrders(Orders.NONE.withSuccessor(3, false));
     preparing = 3;
     assertEquals(PROMOTION, reportUntilChange(1, 2, 3), "then another server wins");
@@ -463,7 +463,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theTargetOfASwitchoverIsSilent_then_itHasTimeForItsNextReport() {
+  void when_the_target_of_a_switchover_is_silent_then_it_has_time_for_its_next_report() {
     state = state.withOrders(Orders.NONE.withSuccessor(3, false));
     assertEquals(EXPIRY + STEP, reportUntilChange(1, 2), "a new leader waits before the election");
 
@@ -472,7 +472,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_theLastPrimaryRestarts_then_anotherServerWaitsWithItsRestart() {
+  void when_the_last_primary_restarts_then_another_server_waits_with_its_restart() {
     report(1, Role.PRIMARY, LEASE);
     now += STEP;
     state = election(Reason.SWITCHOVER, "");
@@ -484,7 +484,7 @@ final class FailoverLeaderTest {
   }
 
   @Test
-  void when_aSwitchoverTakesTooLong_then_itIsCanceled() {
+  void when_a_switchover_takes_too_long_then_it_is_canceled() {
     state = state.withOrders(Orders.NONE.withSuccessor(2, false));
     receiving = true;
     final long start = now;

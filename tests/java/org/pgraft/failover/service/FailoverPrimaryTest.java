@@ -76,7 +76,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_aStandbyLacksMuchWal_then_commitsDoNotWaitForIt() {
+  void when_a_standby_lacks_much_wal_then_commits_do_not_wait_for_it() {
     assertEquals(Set.of(1, 2), counted(1_000_000, 100));
     assertEquals(Set.of(1), counted(100_000_000, 100));
   }
@@ -110,7 +110,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_aStandbyHasMuchToReplay_then_electionsDoNotWaitForItUnlessItIsNeeded() {
+  void when_a_standby_has_much_to_replay_then_elections_do_not_wait_for_it_unless_it_is_needed() {
     assertEquals(Set.of(1, 2, 3), countedOfThree(0, 0));
     assertEquals(Set.of(1, 2, 3), countedOfThree(0, 100_000_000));
     assertEquals(Set.of(1, 2), countedOfThree(0, 500_000_000));
@@ -118,7 +118,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_aStandbyHasAFault_then_electionsDoNotWaitForItUnlessItIsNeeded() {
+  void when_a_standby_has_a_fault_then_elections_do_not_wait_for_it_unless_it_is_needed() {
     assertEquals(Set.of(1, 2), countedOfThree(0, 0, Set.of(3)), "its disk can hang");
     assertEquals(Set.of(1, 2), countedOfThree(500_000_000, 0, Set.of(3)));
     assertEquals(2, countedOfThree(0, 0, Set.of(2, 3)).size(), "a commit is never on one server only");
@@ -126,7 +126,7 @@ final class FailoverPrimaryTest {
 
   /** Otherwise, an old primary with its own commits would wait for pgraft.standby_timeout before it is rewound. */
   @Test
-  void when_aStandbyHasDiverged_then_aNewPrimaryDoesNotWaitForIt() {
+  void when_a_standby_has_diverged_then_a_new_primary_does_not_wait_for_it() {
     final CommitQuorum all = new CommitQuorum(Set.of(1, 2, 3), 1);
     for (boolean diverged : new boolean[] {false, true}) {
       final ServerReport own =
@@ -147,7 +147,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_theOnlyOtherServerHasFailed_then_clientsDoNotWaitForIt() {
+  void when_the_only_other_server_has_failed_then_clients_do_not_wait_for_it() {
     final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
     final FailoverSettings settings = new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
     final ServerReport own =
@@ -173,7 +173,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_aPrimaryWhoseCommitsDoNotWaitIsStopped_then_nothingMayBeLost() {
+  void when_a_primary_whose_commits_do_not_wait_is_stopped_then_nothing_may_be_lost() {
     final FailoverSettings settings = new FailoverSettings(true, 5432, "", "", false, 50, 3000, 5000, 100, true, "");
     final ServerReport own =
         new ServerReport(
@@ -187,7 +187,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_failoverResumes_then_thePrimaryMustNotStartWithoutPgraft() throws Exception {
+  void when_failover_resumes_then_the_primary_must_not_start_without_pgraft() throws Exception {
     final FailoverSettings settings = new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
     final ServerReport own =
         new ServerReport(
@@ -223,7 +223,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_durabilityIsStrictAndNoOtherServerCanBeElected_then_commitsWait() {
+  void when_durability_is_strict_and_no_other_server_can_be_elected_then_commits_wait() {
     final String waits = "commits wait for more standbys, because pgraft.durability is \"strict\"";
     assertEquals(waits, obstacle(100, Set.of(1, 2, 3)));
     assertEquals(waits + ", but no other server can become the primary", obstacle(0, Set.of(1, 2, 3)));
@@ -250,7 +250,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_theSilentMembersCanReplaceThePrimary_then_sessionsDoNotWaitForTheLease() {
+  void when_the_silent_members_can_replace_the_primary_then_sessions_do_not_wait_for_the_lease() {
     assertFalse(waits(Set.of(1, 2, 3), Set.of(2, 3), false));
     assertTrue(waits(Set.of(1, 2, 3), Set.of(2, 3), true), "failover is paused");
     assertTrue(waits(Set.of(1, 2, 3), Set.of(2), false), "only the leader has failed");
@@ -259,7 +259,7 @@ final class FailoverPrimaryTest {
   }
 
   @Test
-  void when_aStandbyNeverBecomesThePrimary_then_commitsDoNotWaitForIt() {
+  void when_a_standby_never_becomes_the_primary_then_commits_do_not_wait_for_it() {
     assertEquals(Set.of(1), counted(0, 0));
   }
 }

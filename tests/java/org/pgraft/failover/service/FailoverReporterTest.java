@@ -32,7 +32,7 @@ final class FailoverReporterTest {
   }
 
   @Test
-  void when_aStandbyNoLongerCounts_then_itIsReportedAtTheEndOfTheChange() {
+  void when_a_standby_no_longer_counts_then_it_is_reported_at_the_end_of_the_change() {
     reporter.changed(state(ALL), state(ALL, TWO));
     assertEquals(List.of(), events);
     reporter.changed(state(ALL, TWO), state(TWO));
@@ -40,7 +40,7 @@ final class FailoverReporterTest {
   }
 
   @Test
-  void when_aPromotionIsGivenUp_then_theEventSaysSo() {
+  void when_a_promotion_is_given_up_then_the_event_says_so() {
     final FailoverState election =
         new FailoverState(
             2, 3, Optional.of(Promotion.Reason.RESTARTED), "", Set.of(ALL), List.of(FIRST), 0, 0, false, Orders.NONE,
@@ -52,7 +52,7 @@ final class FailoverReporterTest {
   }
 
   @Test
-  void when_anOperatorPausesFailover_then_pauseAndEndAreReported() {
+  void when_an_operator_pauses_failover_then_pause_and_end_are_reported() {
     final FailoverState paused = state(ALL).withOrders(Orders.NONE.withMode(Mode.PAUSED));
     reporter.changed(state(ALL), paused);
     reporter.changed(paused, state(ALL));

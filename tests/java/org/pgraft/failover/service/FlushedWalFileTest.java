@@ -13,7 +13,7 @@ import org.pgraft.harness.Await;
 
 final class FlushedWalFileTest {
   @Test
-  void when_aPowerFailureLeavesAnIncompleteFile_then_nothingIsKnown(@TempDir Path directory) throws Exception {
+  void when_a_power_failure_leaves_an_incomplete_file_then_nothing_is_known(@TempDir Path directory) throws Exception {
     final FlushedWal known = FlushedWal.NONE.with(1, new WalEnd(2, 300)).with(2, new WalEnd(2, 200));
     try (FlushedWalFile file = new FlushedWalFile(directory)) {
       assertEquals(FlushedWal.NONE, file.read());

@@ -35,7 +35,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_thisNodeLeads_then_theLeadershipIsTransferredFirst() {
+  void when_this_node_leads_then_the_leadership_is_transferred_first() {
     final HandOver handOver = handOver(true);
     final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
     assertEquals(Action.NONE, handOver.forSwitchover(ordered));
@@ -46,7 +46,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_theReplayOfTheSuccessorIsFarBehind_then_thePrimaryContinuesUntilItHasCaughtUp() {
+  void when_the_replay_of_the_successor_is_far_behind_then_the_primary_continues_until_it_has_caught_up() {
     final HandOver handOver = handOver(true);
     final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
     ledElsewhere = true;
@@ -64,7 +64,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_anotherMemberRestarts_then_thePrimaryWaitsForIt() {
+  void when_another_member_restarts_then_the_primary_waits_for_it() {
     final HandOver handOver = handOver(true);
     ledElsewhere = true;
     othersSuffice = false;
@@ -81,7 +81,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_electionsStillNeedThisServer_then_aSwitchoverWaits() {
+  void when_elections_still_need_this_server_then_a_switchover_waits() {
     final HandOver handOver = handOver(true);
     ledElsewhere = true;
     final Orders orders = Orders.NONE.withSuccessor(3, false);
@@ -90,7 +90,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_theTransferTakesTooLong_then_theServerDoesNotWait() {
+  void when_the_transfer_takes_too_long_then_the_server_does_not_wait() {
     final HandOver handOver = handOver(true);
     assertEquals(Action.NONE, handOver.forShutdown(state(ALL, Orders.NONE)));
     now += TimeUnit.SECONDS.toNanos(3);
@@ -98,7 +98,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_theTransferFails_then_aSwitchoverRepeatsItAndThePrimaryContinues() {
+  void when_the_transfer_fails_then_a_switchover_repeats_it_and_the_primary_continues() {
     final HandOver handOver = handOver(true);
     final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
 
@@ -113,7 +113,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_theNewLeaderFailsDuringTheCheckpoint_then_aSwitchoverWaitsForAnotherOne() {
+  void when_the_new_leader_fails_during_the_checkpoint_then_a_switchover_waits_for_another_one() {
     final HandOver handOver = handOver(true);
     final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
     ledElsewhere = true;
@@ -125,7 +125,7 @@ final class HandOverTest {
   }
 
   @Test
-  void when_noOtherServerCanTakeOver_then_aShutdownIsNotDelayed() {
+  void when_no_other_server_can_take_over_then_a_shutdown_is_not_delayed() {
     final FailoverState alone = state(new CommitQuorum(Set.of(1), 0), Orders.NONE);
     assertEquals(Action.STOP, handOver(true).forShutdown(alone));
     assertEquals(Action.STOP, handOver(true).forShutdown(state(ALL, Orders.NONE.withMode(Mode.PAUSED))));

@@ -35,7 +35,7 @@ final class LeaderPlacementTest {
   }
 
   @Test
-  void when_theDiskOfThePrimaryIsSlow_then_theLeadershipMovesThereOnlyAfterItHasRecovered() {
+  void when_the_disk_of_the_primary_is_slow_then_the_leadership_moves_there_only_after_it_has_recovered() {
     slowDisks = Set.of(1);
     serve(2, 20 * DELAY);
     slowDisks = Set.of(3);
@@ -47,7 +47,7 @@ final class LeaderPlacementTest {
   }
 
   @Test
-  void when_theEngineOfThePrimaryHasJustRestarted_then_theLeadershipMovesThereLater() {
+  void when_the_engine_of_the_primary_has_just_restarted_then_the_leadership_moves_there_later() {
     serve(2, DELAY);
     now += 2000;
     serve(2, DELAY);
@@ -58,7 +58,7 @@ final class LeaderPlacementTest {
   }
 
   @Test
-  void when_thePrimaryWasJustElected_then_theLeadershipMovesThereLater() {
+  void when_the_primary_was_just_elected_then_the_leadership_moves_there_later() {
     serve(2, DELAY);
     serve(3, DELAY);
     assertEquals(List.of(), transfers);

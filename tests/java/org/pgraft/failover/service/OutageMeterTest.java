@@ -35,7 +35,7 @@ final class OutageMeterTest {
   }
 
   @Test
-  void when_theLastAnswerBeforeAnElectionArrivesDuringIt_then_theOutageHasOnlyBegun() {
+  void when_the_last_answer_before_an_election_arrives_during_it_then_the_outage_has_only_begun() {
     see(answer(10, true), 2, 10, 1000);
     see(answer(10, true), 3, 11, 1010);
     see(answer(11, false), 3, 11, 1100);
@@ -48,7 +48,7 @@ final class OutageMeterTest {
   }
 
   @Test
-  void when_thisNodeLearnsOfAnElectionLate_then_theOutageBeginsWithTheLastPrimary() {
+  void when_this_node_learns_of_an_election_late_then_the_outage_begins_with_the_last_primary() {
     see(answer(10, true), 2, 10, 1000);
     final LeaderView next = answer(13, true);
     see(next, 2, 10, 1700);
@@ -58,7 +58,7 @@ final class OutageMeterTest {
   }
 
   @Test
-  void when_thisNodeHasNotSeenTheLastPrimary_then_theOutageWillNeverBeKnown() {
+  void when_this_node_has_not_seen_the_last_primary_then_the_outage_will_never_be_known() {
     see(answer(13, true), 3, 13, 1700);
     assertEquals(OptionalLong.of(Promotion.UNMEASURED), meter.before(3));
   }

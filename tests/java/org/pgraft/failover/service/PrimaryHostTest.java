@@ -41,7 +41,7 @@ final class PrimaryHostTest {
   }
 
   @Test
-  void when_noNameServerResponds_then_theLastAddressesRemain() throws Exception {
+  void when_no_name_server_responds_then_the_last_addresses_remain() throws Exception {
     assertEquals("", connection());
     assertEquals("", connection(), "still waiting");
     answers.put("10.0.0.1");
@@ -56,7 +56,7 @@ final class PrimaryHostTest {
   }
 
   @Test
-  void when_thePrimaryHasAnAddress_then_nothingIsResolved() {
+  void when_the_primary_has_an_address_then_nothing_is_resolved() {
     assertEquals("", host.connection("", false));
     assertTrue(host.connection("10.0.0.1:5432", false).contains("host=10.0.0.1 port=5432"));
     assertFalse(host.connection("[::1]:5432", false).contains("hostaddr"));

@@ -26,14 +26,14 @@ final class PrimaryLeaseSimulationTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4, 5})
-  void when_anythingFailsAtAnyTime_then_noPrimaryIsElectedDuringTheLeaseOfAnother(int size) {
+  void when_anything_fails_at_any_time_then_no_primary_is_elected_during_the_lease_of_another(int size) {
     final long elections = IntStream.range(0, RUNS).mapToLong(seed -> runWithFaults(seed, size, Mutation.NONE)).sum();
     assertTrue(elections > 2 * RUNS, () -> "only " + elections + " elections");
   }
 
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
-  void when_aNodePausesBrieflyOrConnectionsAreReset_then_thePrimaryStays(int size) {
+  void when_a_node_pauses_briefly_or_connections_are_reset_then_the_primary_stays(int size) {
     for (int seed = 0; seed < RUNS; seed++) {
       assertEquals(0, new PrimaryLeaseSimulation(seed, size, Faults.HARMLESS, Mutation.NONE).run(), "elections with seed " + seed);
     }
@@ -41,12 +41,12 @@ final class PrimaryLeaseSimulationTest {
 
   @ParameterizedTest
   @EnumSource(names = {"REFUSAL_SKIPS_LEASE", "OUTLAST_LEADER_LEASE", "COUNT_FROM_ANSWER"})
-  void when_aLeaseCanOutlastTheWaitForIt_then_theSimulationDetectsIt(Mutation mutation) {
+  void when_a_lease_can_outlast_the_wait_for_it_then_the_simulation_detects_it(Mutation mutation) {
     assertThrows(Overlap.class, () -> IntStream.range(0, RUNS_MAX).forEach(seed -> runWithFaults(seed, 3, mutation)));
   }
 
   @Test
-  void when_aPrimaryIsReplacedAsSoonAsItsLeaseHasExpired_then_theSimulationDetectsIt() {
+  void when_a_primary_is_replaced_as_soon_as_its_lease_has_expired_then_the_simulation_detects_it() {
     assertTrue(
         IntStream.range(0, RUNS)
             .anyMatch(seed -> new PrimaryLeaseSimulation(seed, 3, Faults.HARMLESS, Mutation.REPLACE_AT_EXPIRY).run() > 0));

@@ -17,7 +17,7 @@ final class RestartTurnsTest {
   }
 
   @Test
-  void when_twoServersNeedToRestart_then_theSecondWaitsForTheFirst() {
+  void when_two_servers_need_to_restart_then_the_second_waits_for_the_first() {
     assertEquals(true, mayRestart(2, ALL, 1));
     assertEquals(false, mayRestart(3, ALL, 1));
 
@@ -27,14 +27,14 @@ final class RestartTurnsTest {
   }
 
   @Test
-  void when_anotherMemberIsDown_then_theServerWaitsForSomeTime() {
+  void when_another_member_is_down_then_the_server_waits_for_some_time() {
     assertEquals(false, mayRestart(2, Set.of(1, 2), 1));
     assertEquals(false, mayRestart(2, Set.of(1, 2), 20), "the other member may have just restarted, too");
     assertEquals(true, mayRestart(2, Set.of(1, 2), 32));
   }
 
   @Test
-  void when_theFirstServerDoesNotReturn_then_theSecondRestartsLater() {
+  void when_the_first_server_does_not_return_then_the_second_restarts_later() {
     assertEquals(true, mayRestart(2, ALL, 1));
     assertEquals(false, mayRestart(3, ALL, 20));
     assertEquals(true, mayRestart(3, ALL, 40));

@@ -29,7 +29,7 @@ final class StateTimesTest {
   }
 
   @Test
-  void when_aStateChanges_then_itsTimeIsKnownAlsoToTheNextLeader() {
+  void when_a_state_changes_then_its_time_is_known_also_to_the_next_leader() {
     final StateTimes leader = new StateTimes();
     assertEquals(UNKNOWN, see(leader, ServerState.COPYING, "10 %", 1000), "nobody knows when the copy has begun");
     assertEquals(UNKNOWN, see(leader, ServerState.COPYING, "20 %", 2000));
@@ -43,7 +43,7 @@ final class StateTimesTest {
   }
 
   @Test
-  void when_aServerIsSilentWhileItIsRewound_then_operatorsLearnThatItRestarts() {
+  void when_a_server_is_silent_while_it_is_rewound_then_operators_learn_that_it_restarts() {
     final StateTimes times = new StateTimes();
     see(times, ServerState.REWINDING, "", 1000);
     for (long now = 2000; now < 4000; now += 1000) {

@@ -87,7 +87,7 @@ final class CommitNotifierTest {
   }
 
   @Test
-  void when_a_new_member_catches_up_then_each_reply_makes_Ratis_check_its_progress() {
+  void when_a_new_member_catches_up_then_each_reply_makes_ratis_check_its_progress() {
     catchingUp = true;
     reply();
     later();

@@ -132,7 +132,7 @@ final class DurableResponsesTest {
   }
 
   @Test
-  void when_a_leader_with_the_older_version_sends_entries_by_gRPC_then_the_response_waits_too() throws Exception {
+  void when_a_leader_with_the_older_version_sends_entries_by_g_rpc_then_the_response_waits_too() throws Exception {
     int port = Ports.take();
     CompletableFuture<AppendEntriesReplyProto> received = new CompletableFuture<>();
     ManagedChannel leader = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();

@@ -37,7 +37,7 @@ final class EarlierLeaderTest extends EngineFixture {
   private static final long EARLIER_TERM = 2;
 
   @Test
-  void when_aLogStartsWithAnEntryOfAnEarlierLeader_then_theCommittedEntryReplacesIt() throws Exception {
+  void when_a_log_starts_with_an_entry_of_an_earlier_leader_then_the_committed_entry_replaces_it() throws Exception {
     final int[] ports = TestEngine.freePorts(2);
     startWithoutCluster(ports);
     final TestEngine leader = engines.get(0);

@@ -36,7 +36,7 @@ final class RatisStateMachineTest {
   private long committed;
 
   @Test
-  void when_theInstallationOfASnapshotFails_then_thePausedStateMachineAcceptsTheNextOne() {
+  void when_the_installation_of_a_snapshot_fails_then_the_paused_state_machine_accepts_the_next_one() {
     final RatisStateMachine machine = machine(() -> 0);
     assertTrue(machine.isApplying());
 
@@ -47,7 +47,7 @@ final class RatisStateMachineTest {
   }
 
   @Test
-  void when_entriesAreReplayed_then_theyCountAsHandled() throws Exception {
+  void when_entries_are_replayed_then_they_count_as_handled() throws Exception {
     try (TestStore kept = TestStore.create(temporary.resolve("store"))) {
       for (long index = kept.store.position().index() + 1; index <= 5; index++) {
         kept.store.advance(1, index);
@@ -63,7 +63,7 @@ final class RatisStateMachineTest {
   }
 
   @Test
-  void when_severalEntriesAreCommitted_then_theyAreAppliedTogetherUpToAConfiguration() throws Exception {
+  void when_several_entries_are_committed_then_they_are_applied_together_up_to_a_configuration() throws Exception {
     try (TestStore store = TestStore.create(temporary.resolve("store"))) {
       final RatisStateMachine machine = machine(() -> 0);
       machine.open(store.store);
@@ -87,7 +87,7 @@ final class RatisStateMachineTest {
   }
 
   @Test
-  void when_aSnapshotReplacesLogEntries_then_noFurtherEntriesAreTakenFromTheLog() throws Exception {
+  void when_a_snapshot_replaces_log_entries_then_no_further_entries_are_taken_from_the_log() throws Exception {
     try (TestStore store = TestStore.create(temporary.resolve("store"))) {
       final RatisStateMachine machine = machine(() -> 0);
       machine.open(store.store);
@@ -101,7 +101,7 @@ final class RatisStateMachineTest {
   }
 
   @Test
-  void when_applyingTakesLong_then_theTransactionEnds() throws Exception {
+  void when_applying_takes_long_then_the_transaction_ends() throws Exception {
     final long[] now = {0};
     try (TestStore store = TestStore.create(temporary.resolve("store"))) {
       final RatisStateMachine machine = machine(() -> now[0] += CommittedBatches.NANOS_MAX);

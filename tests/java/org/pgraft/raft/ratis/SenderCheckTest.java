@@ -21,13 +21,13 @@ class SenderCheckTest {
   private final SenderCheck senders = new SenderCheck(1, RaftGroupId.valueOf(CLUSTER), node -> node <= 3, node -> {});
 
   @Test
-  void when_aMemberSendsEntriesOrASnapshot_then_theyAreAccepted() {
+  void when_a_member_sends_entries_or_a_snapshot_then_they_are_accepted() {
     assertTrue(senders.rejection(append(header("2", "1", CLUSTER))).isEmpty());
     assertTrue(senders.rejection(snapshot(header("3", "1", CLUSTER))).isEmpty());
   }
 
   @Test
-  void when_anotherNodeSendsEntriesOrASnapshot_then_theyAreRejected() {
+  void when_another_node_sends_entries_or_a_snapshot_then_they_are_rejected() {
     for (String sender : new String[] {"4", "0", "-2", "", "two"}) {
       assertEquals("the sender is not a member", senders.rejection(append(header(sender, "1", CLUSTER))).orElseThrow());
       assertEquals("the sender is not a member", senders.rejection(snapshot(header(sender, "1", CLUSTER))).orElseThrow());
@@ -35,7 +35,7 @@ class SenderCheckTest {
   }
 
   @Test
-  void when_aMessageIsForAnotherNodeOrCluster_then_itIsRejected() {
+  void when_a_message_is_for_another_node_or_cluster_then_it_is_rejected() {
     assertEquals("message for another node", senders.rejection(append(header("2", "3", CLUSTER))).orElseThrow());
     assertEquals(
         "message for another cluster",
@@ -43,13 +43,13 @@ class SenderCheckTest {
   }
 
   @Test
-  void when_anotherNodeRequestsAVote_then_ratisResponds() {
+  void when_another_node_requests_a_vote_then_ratis_responds() {
     assertTrue(senders.rejection(vote(header("4", "1", CLUSTER))).isEmpty());
     assertEquals("the sender is not a member", senders.rejection(vote(header("four", "1", CLUSTER))).orElseThrow());
   }
 
   @Test
-  void when_theMessageTypeIsUnknown_then_itIsRejected() {
+  void when_the_message_type_is_unknown_then_it_is_rejected() {
     assertTrue(senders.rejection("hello").isPresent());
   }
 

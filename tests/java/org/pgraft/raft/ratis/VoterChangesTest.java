@@ -22,25 +22,25 @@ class VoterChangesTest {
   }
 
   @Test
-  void when_aLeaderRepeatsTheInitialConfiguration_then_itIsNotAChange() {
+  void when_a_leader_repeats_the_initial_configuration_then_it_is_not_a_change() {
     changes.begun(List.of(OLD));
     assertEquals(100, appliedAt(200, OLD, NONE), "time of the start, because earlier changes are unknown");
   }
 
   @Test
-  void when_theInitialConfigurationIsUnknown_then_theFirstOneIsAChange() {
+  void when_the_initial_configuration_is_unknown_then_the_first_one_is_a_change() {
     assertEquals(200, appliedAt(200, OLD, NONE));
     assertEquals(200, appliedAt(300, OLD, NONE));
   }
 
   @Test
-  void when_theLogStartsDuringAChange_then_itsEndIsAChange() {
+  void when_the_log_starts_during_a_change_then_its_end_is_a_change() {
     changes.begun(List.of(NEW, OLD));
     assertEquals(200, appliedAt(200, NEW, NONE));
   }
 
   @Test
-  void when_theVotersAreReplacedAndRestored_then_bothAreChanges() {
+  void when_the_voters_are_replaced_and_restored_then_both_are_changes() {
     changes.begun(List.of(OLD));
     assertEquals(200, appliedAt(200, NEW, OLD));
     assertEquals(300, appliedAt(300, NEW, OLD), "the change is still in progress");
@@ -50,7 +50,7 @@ class VoterChangesTest {
   }
 
   @Test
-  void when_aSnapshotReplacesEntries_then_itIsAChange() {
+  void when_a_snapshot_replaces_entries_then_it_is_a_change() {
     changes.begun(List.of(OLD));
     now = 300;
     changes.skipped();

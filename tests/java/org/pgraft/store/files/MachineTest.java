@@ -25,7 +25,7 @@ final class MachineTest {
   @TempDir Path directory;
 
   @Test
-  void when_mountsAreNested_then_theInnermostIsUsed() {
+  void when_mounts_are_nested_then_the_innermost_is_used() {
     assertEquals("21 8:1 /", mountOf("/home/me"));
     assertEquals("30 8:17 /data", mountOf("/data/pg"));
     assertEquals("30 8:17 /data", mountOf("/data"));
@@ -33,17 +33,17 @@ final class MachineTest {
   }
 
   @Test
-  void when_aMountPointContainsABlank_then_itIsFound() {
+  void when_a_mount_point_contains_a_blank_then_it_is_found() {
     assertEquals("31 8:33 /data/my\\040disk", mountOf("/data/my disk/pg"));
   }
 
   @Test
-  void when_twoMountsHaveTheSameMountPoint_then_theLastIsUsed() {
+  void when_two_mounts_have_the_same_mount_point_then_the_last_is_used() {
     assertEquals("41 0:50 /data/twice", mountOf("/data/twice/pg"));
   }
 
   @Test
-  void when_kernelAndMountAreUnchanged_then_theMachineMatches() throws Exception {
+  void when_kernel_and_mount_are_unchanged_then_the_machine_matches() throws Exception {
     final Machine now = Machine.of(directory);
 
     assertFalse(now.boot().isEmpty(), "this test needs Linux");
@@ -53,12 +53,12 @@ final class MachineTest {
   }
 
   @Test
-  void when_kernelAndMountAreUnknown_then_nothingMatches() {
+  void when_kernel_and_mount_are_unknown_then_nothing_matches() {
     assertFalse(new Machine("", "").matches(new Machine("", "")));
   }
 
   @Test
-  void when_aMarkIsWritten_then_itCanBeRead() throws Exception {
+  void when_a_mark_is_written_then_it_can_be_read() throws Exception {
     final StoreMark mark =
         new StoreMark(12, StoreMark.Condition.CLEAN, new Machine("boot", "31 8:33 /my\\040disk 2049"), 4096, 77);
     mark.write(directory);
@@ -71,7 +71,7 @@ final class MachineTest {
   }
 
   @Test
-  void when_theMarkIsMissingOrInvalid_then_itIsIgnored() throws Exception {
+  void when_the_mark_is_missing_or_invalid_then_it_is_ignored() throws Exception {
     assertEquals(Optional.empty(), StoreMark.read(directory));
     Files.writeString(directory.resolve("mark"), "generation=x\ncondition=open\nbytes=0\n");
     assertEquals(Optional.empty(), StoreMark.read(directory));

@@ -46,7 +46,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theDirectoryIsEmpty_then_anEmptyStoreIsCreated() throws Exception {
+  void when_the_directory_is_empty_then_an_empty_store_is_created() throws Exception {
     open();
 
     assertEquals(1, store.store.generation());
@@ -55,7 +55,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theStoreWasClosedCleanly_then_itIsUsedAgain() throws Exception {
+  void when_the_store_was_closed_cleanly_then_it_is_used_again() throws Exception {
     open();
     store.put("k", "v");
     store.call(Wire.quota(1 << 20));
@@ -72,7 +72,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_aReaderFindsCorruptionWhileTheStoreIsClosed_then_theMarkStaysFailed() throws Exception {
+  void when_a_reader_finds_corruption_while_the_store_is_closed_then_the_mark_stays_failed() throws Exception {
     open();
     store.put("k", "v");
     store.corrupt();
@@ -85,7 +85,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theSystemWasRestartedAfterACleanClose_then_theStoreIsUsedAgain() throws Exception {
+  void when_the_system_was_restarted_after_a_clean_close_then_the_store_is_used_again() throws Exception {
     open();
     store.put("k", "v");
     store.close();
@@ -97,7 +97,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_onlyTheProcessCrashed_then_theStoreIsUsedAgain() throws Exception {
+  void when_only_the_process_crashed_then_the_store_is_used_again() throws Exception {
     open();
     store.put("k", "v");
     store.close();
@@ -109,7 +109,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theSystemCrashed_then_theStoreIsRebuiltFromTheSnapshot() throws Exception {
+  void when_the_system_crashed_then_the_store_is_rebuilt_from_the_snapshot() throws Exception {
     final Path snapshot = storeWithSnapshot();
     writeMark(Condition.OPEN, new Machine("another boot", Machine.of(root).mount()));
     open(snapshot);
@@ -123,7 +123,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_anotherFileSystemIsMounted_then_theStoreIsRebuilt() throws Exception {
+  void when_another_file_system_is_mounted_then_the_store_is_rebuilt() throws Exception {
     final Path snapshot = storeWithSnapshot();
     writeMark(Condition.OPEN, new Machine(Machine.of(root).boot(), "another mount"));
     open(snapshot);
@@ -132,7 +132,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_kernelAndMountAreUnknown_then_anUncleanStoreIsRebuilt() throws Exception {
+  void when_kernel_and_mount_are_unknown_then_an_unclean_store_is_rebuilt() throws Exception {
     final Path snapshot = storeWithSnapshot();
     writeMark(Condition.OPEN, new Machine("", ""));
     open(snapshot);
@@ -141,7 +141,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_thereIsNoSnapshot_then_theStoreIsRebuiltFromTheLogAlone() throws Exception {
+  void when_there_is_no_snapshot_then_the_store_is_rebuilt_from_the_log_alone() throws Exception {
     open();
     store.put("k", "v");
     store.close();
@@ -153,7 +153,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theStoreFailed_then_itIsMarkedAndNotUsedAgain() throws Exception {
+  void when_the_store_failed_then_it_is_marked_and_not_used_again() throws Exception {
     final Path snapshot = storeWithSnapshot();
     open(snapshot);
     assertEquals(1, store.store.generation(), "closed cleanly, so it is used again");
@@ -168,7 +168,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theMarkIsMissingOrInvalid_then_theStoreIsRebuiltAsANewGeneration() throws Exception {
+  void when_the_mark_is_missing_or_invalid_then_the_store_is_rebuilt_as_a_new_generation() throws Exception {
     final Path snapshot = storeWithSnapshot();
     Files.delete(root.resolve("mark"));
     open(snapshot);
@@ -182,7 +182,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theDataFileIsMissing_then_theStoreIsRebuilt() throws Exception {
+  void when_the_data_file_is_missing_then_the_store_is_rebuilt() throws Exception {
     final Path snapshot = storeWithSnapshot();
     Files.delete(root.resolve("1").resolve(Tables.DATA_FILE));
     open(snapshot);
@@ -192,7 +192,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_aCleanlyClosedStoreIsTruncated_then_openFailsAndTheFileIsKept() throws Exception {
+  void when_a_cleanly_closed_store_is_truncated_then_open_fails_and_the_file_is_kept() throws Exception {
     final Path snapshot = storeWithSnapshot();
     final Path data = root.resolve("1").resolve(Tables.DATA_FILE);
     final byte[] cut = Arrays.copyOf(Files.readAllBytes(data), (int) Files.size(data) - 4096);
@@ -205,7 +205,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_aBitOfACleanlyClosedStoreIsFlipped_then_openFails() throws Exception {
+  void when_a_bit_of_a_cleanly_closed_store_is_flipped_then_open_fails() throws Exception {
     final Path snapshot = storeWithSnapshot();
     final Path data = root.resolve("1").resolve(Tables.DATA_FILE);
     final byte[] flipped = Files.readAllBytes(data);
@@ -217,7 +217,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_pagesAreMissingAfterACrash_then_openFailsBeforeTheyAreRead() throws Exception {
+  void when_pages_are_missing_after_a_crash_then_open_fails_before_they_are_read() throws Exception {
     final Path snapshot = storeWithSnapshot();
     final Path data = root.resolve("1").resolve(Tables.DATA_FILE);
     Files.write(data, Arrays.copyOf(Files.readAllBytes(data), 8192));
@@ -227,7 +227,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_corruptionWasReported_then_theStoreIsRebuiltAndTheReportIsDeleted() throws Exception {
+  void when_corruption_was_reported_then_the_store_is_rebuilt_and_the_report_is_deleted() throws Exception {
     final Path snapshot = storeWithSnapshot();
     writeMark(Condition.OPEN, Machine.of(root));
     Files.createFile(root.resolve("suspect"));
@@ -239,7 +239,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theSnapshotIsNewerThanTheStore_then_itReplacesTheStore() throws Exception {
+  void when_the_snapshot_is_newer_than_the_store_then_it_replaces_the_store() throws Exception {
     open();
     store.put("k", "old");
     store.close();
@@ -256,7 +256,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_theStoreIsNewerThanTheSnapshot_then_itIsUsedAgain() throws Exception {
+  void when_the_store_is_newer_than_the_snapshot_then_it_is_used_again() throws Exception {
     final Path snapshot = storeWithSnapshot();
     open(snapshot);
 
@@ -265,7 +265,7 @@ final class StoreDirectoryTest {
   }
 
   @Test
-  void when_anOperationWasInterrupted_then_itsFilesAreDeleted() throws Exception {
+  void when_an_operation_was_interrupted_then_its_files_are_deleted() throws Exception {
     Files.createDirectories(root.resolve("incoming"));
     Files.writeString(root.resolve("incoming").resolve(Tables.DATA_FILE), "half");
     Files.createDirectories(root.resolve("7"));

@@ -29,7 +29,7 @@ final class ConfigurationFileTest {
   }
 
   @Test
-  void when_anAddressIsCorrupted_then_theFileIsRejected() throws Exception {
+  void when_an_address_is_corrupted_then_the_file_is_rejected() throws Exception {
     ConfigurationFile.makeDurable(directory, entry(7, "10.0.0.1:7000"));
     assertEquals(Map.of(1, "10.0.0.1:7000"), ConfigurationFile.members(directory));
 
@@ -41,7 +41,7 @@ final class ConfigurationFileTest {
 
   /** Ratis writes the file first, and the process can crash before the copy is written. */
   @Test
-  void when_theCopyIsOlder_then_theFileCounts() throws Exception {
+  void when_the_copy_is_older_then_the_file_counts() throws Exception {
     ConfigurationFile.makeDurable(directory, entry(7, "10.0.0.1:7000"));
     Files.write(ConfigurationFile.in(directory), entry(8, "10.0.0.5:7000").toByteArray());
     assertEquals(Map.of(1, "10.0.0.5:7000"), ConfigurationFile.members(directory));

@@ -45,13 +45,13 @@ class DurableVotesTest {
   }
 
   @Test
-  void when_aVoteIsSent_then_theDirectoryIsSyncedFirst() {
+  void when_a_vote_is_sent_then_the_directory_is_synced_first() {
     requestVote(DurableVotes.REQUEST_VOTE);
     assertEquals(List.of("fsync /current", "response", "close OK"), events);
   }
 
   @Test
-  void when_theCandidateAsksForAPreVote_then_nothingIsSynced() {
+  void when_the_candidate_asks_for_a_pre_vote_then_nothing_is_synced() {
     answer(RequestVoteRequestProto.newBuilder().setPreVote(true).build());
     assertEquals(List.of("response"), events);
 
@@ -77,7 +77,7 @@ class DurableVotesTest {
   }
 
   @Test
-  void when_theDirectoryCannotBeSynced_then_noVoteIsSent() {
+  void when_the_directory_cannot_be_synced_then_no_vote_is_sent() {
     diskFails = true;
     requestVote(DurableVotes.REQUEST_VOTE);
     assertEquals(List.of("close INTERNAL"), events);
@@ -85,19 +85,19 @@ class DurableVotesTest {
   }
 
   @Test
-  void when_theCallIsNotAVoteRequest_then_nothingIsSynced() {
+  void when_the_call_is_not_a_vote_request_then_nothing_is_synced() {
     requestVote("ratis.grpc.RaftServerProtocolService/appendEntries");
     assertEquals(List.of("response", "close OK"), events);
   }
 
   @Test
-  void when_aCandidateWins_then_itsVoteForItselfIsSynced() throws IOException {
+  void when_a_candidate_wins_then_its_vote_for_itself_is_synced() throws IOException {
     votes.beforeActingAsLeader();
     assertEquals(List.of("fsync /current"), events);
   }
 
   @Test
-  void when_theFileIsEmptyBeforeTheFirstVote_then_itsInitialContentIsRestored(
+  void when_the_file_is_empty_before_the_first_vote_then_its_initial_content_is_restored(
       @TempDir Path directory) throws IOException {
     final Path file = VoteFile.in(directory);
     Files.writeString(file, "term=0\nvotedFor=\n");
@@ -109,7 +109,7 @@ class DurableVotesTest {
   }
 
   @Test
-  void when_theFileIsEmpty_then_noVoteIsSentAndTheLastOneIsRestored(@TempDir Path directory) throws IOException {
+  void when_the_file_is_empty_then_no_vote_is_sent_and_the_last_one_is_restored(@TempDir Path directory) throws IOException {
     final Path file = VoteFile.in(directory);
     votes.watch(directory);
     Files.writeString(file, "term=3\nvotedFor=2\n");
@@ -126,7 +126,7 @@ class DurableVotesTest {
   }
 
   @Test
-  void when_theFileIsReplaced_then_theStoredTermIsReadAgain(@TempDir Path directory) throws IOException {
+  void when_the_file_is_replaced_then_the_stored_term_is_read_again(@TempDir Path directory) throws IOException {
     votes.watch(directory);
     final Path file = VoteFile.in(directory);
     for (int term = 1; term < 3; term++) {
@@ -139,7 +139,7 @@ class DurableVotesTest {
 
   /** Here the content changes and the time does not, which never happens with Ratis. */
   @Test
-  void when_theFileIsNotReplaced_then_itIsReadOnce(@TempDir Path directory) throws IOException {
+  void when_the_file_is_not_replaced_then_it_is_read_once(@TempDir Path directory) throws IOException {
     votes.watch(directory);
     for (int term = 1; term < 3; term++) {
       final Path file = Files.writeString(VoteFile.in(directory), "term=" + term + "\nvotedFor=\n");

@@ -28,7 +28,7 @@ final class LogSegmentsTest {
   @TempDir private Path log;
 
   @Test
-  void when_aClosedSegmentHasItsOldName_then_itIsRenamed() throws IOException {
+  void when_a_closed_segment_has_its_old_name_then_it_is_renamed() throws IOException {
     make("log_0-9", 0, 9);
     make("log_inprogress_10", 10, 24);
     make("log_inprogress_25", 25, 26);
@@ -39,7 +39,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_theNextSegmentIsClosed_then_theNewNameEndsBeforeIt() throws IOException {
+  void when_the_next_segment_is_closed_then_the_new_name_ends_before_it() throws IOException {
     make("log_inprogress_0", 0, 6);
     make("log_7-9", 7, 9);
     make("log_inprogress_10", 10, 10);
@@ -48,7 +48,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_theLogIsIntact_then_noNameChanges() throws IOException {
+  void when_the_log_is_intact_then_no_name_changes() throws IOException {
     make("log_0-9", 0, 9);
     make("log_inprogress_10", 10, 12);
     segments.open(log, NO_SNAPSHOT);
@@ -56,7 +56,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_theLogIsOpened_then_theOpenSegmentIsANewFileWithTheSameEntries() throws IOException {
+  void when_the_log_is_opened_then_the_open_segment_is_a_new_file_with_the_same_entries() throws IOException {
     // The kernel may have discarded data that it could not write to the old file.
     make("log_inprogress_0", 0, 5);
     final byte[] before = Files.readAllBytes(log.resolve("log_inprogress_0"));
@@ -67,7 +67,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_theLastWriteIsIncomplete_then_itIsRemoved() throws IOException {
+  void when_the_last_write_is_incomplete_then_it_is_removed() throws IOException {
     final Path open = make("log_inprogress_0", 0, 5);
     final int whole = Segments.of(0, 4).length;
     final int size = Segments.of(0, 5).length;
@@ -81,7 +81,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aSectorOfTheLastWriteIsMissing_then_theWriteIsRemoved() throws IOException {
+  void when_a_sector_of_the_last_write_is_missing_then_the_write_is_removed() throws IOException {
     final byte[] bytes = Arrays.copyOf(Segments.of(0, 5), 65536);
     final int begin = Segments.of(0, 4).length;
     final int sector = (begin / 512 + 1) * 512;
@@ -92,7 +92,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aByteOfTheOpenSegmentIsWrong_then_theLogIsCorrupted() throws IOException {
+  void when_a_byte_of_the_open_segment_is_wrong_then_the_log_is_corrupted() throws IOException {
     final byte[] whole = Arrays.copyOf(Segments.of(0, 3), Segments.of(0, 3).length + 100);
     final Path open = log.resolve("log_inprogress_0");
     for (int at = 0; at < Segments.of(0, 3).length; at++) {
@@ -106,7 +106,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aBitOfTheLastLengthIsWrong_then_theLogIsCorrupted() throws IOException {
+  void when_a_bit_of_the_last_length_is_wrong_then_the_log_is_corrupted() throws IOException {
     final byte[] whole = Arrays.copyOf(Segments.of(0, 3), 65536);
     final int length = Segments.of(0, 2).length;
     for (int bit = 0; bit < 16; bit++) {
@@ -118,7 +118,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aBlockInTheMiddleIsZero_then_theLogIsCorrupted() throws IOException {
+  void when_a_block_in_the_middle_is_zero_then_the_log_is_corrupted() throws IOException {
     final byte[] bytes = Segments.of(0, 9);
     Arrays.fill(bytes, bytes.length / 2, bytes.length / 2 + 512, (byte) 0);
     Files.write(log.resolve("log_inprogress_0"), bytes);
@@ -126,7 +126,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_removedEntriesReappearAfterAPowerFailure_then_theyAreRemovedAgain() throws IOException {
+  void when_removed_entries_reappear_after_a_power_failure_then_they_are_removed_again() throws IOException {
     // Entry 10 belongs to an earlier leader. The segment was truncated after entry 9 and closed, and the next one starts
     // with another entry 10.
     make("log_inprogress_0", 0, 10);
@@ -140,7 +140,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aClosedSegmentIsShorterThanItsNameSays_then_theLogIsCorrupted() throws IOException {
+  void when_a_closed_segment_is_shorter_than_its_name_says_then_the_log_is_corrupted() throws IOException {
     make("log_0-9", 0, 8);
     make("log_inprogress_10", 10, 12);
     assertThrows(CorruptFileException.class, () -> segments.open(log, NO_SNAPSHOT));
@@ -150,7 +150,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aSegmentIsMissing_then_theLogIsCorruptedUnlessTheSnapshotContainsIt() throws IOException {
+  void when_a_segment_is_missing_then_the_log_is_corrupted_unless_the_snapshot_contains_it() throws IOException {
     make("log_0-9", 0, 9);
     make("log_inprogress_15", 15, 16);
     assertThrows(CorruptFileException.class, () -> segments.open(log, NO_SNAPSHOT));
@@ -161,7 +161,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aSegmentIsNew_then_theDirectoryIsSyncedOnceBeforeTheFlush() throws IOException {
+  void when_a_segment_is_new_then_the_directory_is_synced_once_before_the_flush() throws IOException {
     make("log_inprogress_0", 0, 4);
     segments.open(log, NO_SNAPSHOT);
     segments.beforeFlush();
@@ -175,7 +175,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_aSegmentIsReplacedByOneWithTheSameName_then_theDirectoryIsSynced() throws IOException {
+  void when_a_segment_is_replaced_by_one_with_the_same_name_then_the_directory_is_synced() throws IOException {
     make("log_inprogress_5", 5, 9);
     segments.open(log, 4);
     segments.beforeFlush();
@@ -189,7 +189,7 @@ final class LogSegmentsTest {
   }
 
   @Test
-  void when_theDirectoryCannotBeSynced_then_theFlushFailsEachTime() throws IOException {
+  void when_the_directory_cannot_be_synced_then_the_flush_fails_each_time() throws IOException {
     final LogSegments failing =
         new LogSegments(
             directory -> {

@@ -37,7 +37,7 @@ final class SnapshotLeftoversTest {
   }
 
   @Test
-  void when_transfersWereAborted_then_onlyTheseAreRemoved() throws Exception {
+  void when_transfers_were_aborted_then_only_these_are_removed() throws Exception {
     file("tmp/snapshot-1/sm/snapshot.1_10", EARLIER);
     file("tmp/other", EARLIER);
     file("tmp/snapshot-2/sm/snapshot.1_10", LATER);
@@ -48,7 +48,7 @@ final class SnapshotLeftoversTest {
   }
 
   @Test
-  void when_anInstallationWasInterrupted_then_thePreviousSnapshotIsRestored() throws Exception {
+  void when_an_installation_was_interrupted_then_the_previous_snapshot_is_restored() throws Exception {
     file("sm.tmp20261129_100000/snapshot.1_10", EARLIER);
     file("sm.tmp20261128_100000/snapshot.1_5", EARLIER);
     SnapshotLeftovers.restorePrevious(group.resolve("sm"));
@@ -57,7 +57,7 @@ final class SnapshotLeftoversTest {
   }
 
   @Test
-  void when_aSnapshotWasInstalled_then_thePreviousOneIsRemoved() throws Exception {
+  void when_a_snapshot_was_installed_then_the_previous_one_is_removed() throws Exception {
     file("sm/snapshot.1_20", EARLIER);
     file("sm.tmp20261129_100000/snapshot.1_10", EARLIER);
     SnapshotLeftovers.restorePrevious(group.resolve("sm"));
@@ -66,7 +66,7 @@ final class SnapshotLeftoversTest {
   }
 
   @Test
-  void when_thereIsNothing_then_nothingHappens() throws Exception {
+  void when_there_is_nothing_then_nothing_happens() throws Exception {
     SnapshotLeftovers.restorePrevious(group.resolve("sm"));
     SnapshotLeftovers.removeAborted(group.resolve("tmp"), LATER);
 

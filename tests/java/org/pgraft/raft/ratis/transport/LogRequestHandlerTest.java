@@ -180,7 +180,7 @@ final class LogRequestHandlerTest {
   }
 
   @Test
-  void when_the_sender_is_not_a_member_then_Ratis_does_not_receive_the_message() throws Exception {
+  void when_the_sender_is_not_a_member_then_ratis_does_not_receive_the_message() throws Exception {
     isMember = false;
     send(1);
     assertDisconnected();
@@ -188,7 +188,7 @@ final class LogRequestHandlerTest {
   }
 
   @Test
-  void when_the_node_is_stopping_then_Ratis_does_not_receive_the_message() throws Exception {
+  void when_the_node_is_stopping_then_ratis_does_not_receive_the_message() throws Exception {
     isAlive = false;
     send(1);
     assertDisconnected();
@@ -196,14 +196,14 @@ final class LogRequestHandlerTest {
   }
 
   @Test
-  void when_Ratis_cannot_handle_a_message_then_the_connection_is_closed() throws Exception {
+  void when_ratis_cannot_handle_a_message_then_the_connection_is_closed() throws Exception {
     ratis = message -> CompletableFuture.failedFuture(new IOException("not ready"));
     send(1);
     assertDisconnected();
   }
 
   @Test
-  void when_Ratis_waits_for_the_end_of_an_election_then_the_leader_does_not_wait() throws Exception {
+  void when_ratis_waits_for_the_end_of_an_election_then_the_leader_does_not_wait() throws Exception {
     final CountDownLatch election = new CountDownLatch(1);
     isFollower = false;
     ratis =

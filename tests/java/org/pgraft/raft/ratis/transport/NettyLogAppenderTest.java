@@ -90,7 +90,7 @@ final class NettyLogAppenderTest {
   }
 
   @Test
-  void when_the_leader_appends_entries_then_the_followers_receive_them_without_gRPC() throws Exception {
+  void when_the_leader_appends_entries_then_the_followers_receive_them_without_g_rpc() throws Exception {
     start(3, TestAuthority.none());
     append("first");
     append("second");
@@ -99,7 +99,7 @@ final class NettyLogAppenderTest {
   }
 
   @Test
-  void when_the_members_use_TLS_then_the_log_is_encrypted_too() throws Exception {
+  void when_the_members_use_tls_then_the_log_is_encrypted_too() throws Exception {
     final TestAuthority authority = new TestAuthority(directory.resolve("ca"));
     start(2, Credentials.load(authority.settings(TlsMode.ON, authority.sign("n", "IP:127.0.0.1")), "127.0.0.1"));
     append("secret");
