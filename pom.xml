@@ -56,6 +56,8 @@
     <resources.plugin.version>3.4.0</resources.plugin.version>
     <cyclonedx.plugin.version>2.9.1</cyclonedx.plugin.version>
     <surefire.plugin.version>3.5.4</surefire.plugin.version>
+    <spotless.plugin.version>3.10.3</spotless.plugin.version>
+    <formatter.version>2.101.0</formatter.version>
 
     <!-- set by the Makefile -->
     <pgraft.build.directory>${project.basedir}/target</pgraft.build.directory>
@@ -267,6 +269,24 @@
             <lmdbjava.native.lib>${pgraft.liblmdb}</lmdbjava.native.lib>
             <java.awt.headless>true</java.awt.headless>
           </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
+        <!-- only by "make format" and "make lint" -->
+        <groupId>com.diffplug.spotless</groupId>
+        <artifactId>spotless-maven-plugin</artifactId>
+        <version>${spotless.plugin.version}</version>
+        <configuration>
+          <java>
+            <includes>
+              <include>java/**/*.java</include>
+              <include>tests/java/**/*.java</include>
+            </includes>
+            <palantirJavaFormat>
+              <version>${formatter.version}</version>
+              <formatJavadoc>true</formatJavadoc>
+            </palantirJavaFormat>
+          </java>
         </configuration>
       </plugin>
       <plugin>

@@ -15,7 +15,7 @@
 #include "guc_check.h"
 
 /* With the address and the name, the options must fit into PgraftFailover.upstream. */
-#define REPLICATION_OPTIONS_MAX	1000
+#define REPLICATION_OPTIONS_MAX 1000
 
 /*
  * Runs in every process when it reads the settings, also if no value has changed.
@@ -41,7 +41,8 @@ pgraft_check_name(char **newval, void **extra, GucSource source)
 {
 	if (strpbrk(*newval, ",= \t\n") != NULL || strlen(*newval) > 63)
 	{
-		GUC_check_errdetail("The name must have at most 63 bytes and must not contain whitespace, commas or equals signs.");
+		GUC_check_errdetail(
+			"The name must have at most 63 bytes and must not contain whitespace, commas or equals signs.");
 		return false;
 	}
 	take_over_settings(source);
@@ -77,14 +78,14 @@ pgraft_check_data_dir(char **newval, void **extra, GucSource source)
 		return true;
 	if (!is_absolute_path(*newval) || strlen(*newval) >= MAXPGPATH - 128)
 	{
-		GUC_check_errdetail("The directory must be an absolute path shorter than %d bytes.",
-							MAXPGPATH - 128);
+		GUC_check_errdetail("The directory must be an absolute path shorter than %d bytes.", MAXPGPATH - 128);
 		return false;
 	}
 	canonicalize_path(*newval);
 	if (DataDir != NULL && path_is_prefix_of_path(DataDir, *newval))
 	{
-		GUC_check_errdetail("The directory must not be inside the data directory, because base backups and pg_rewind would copy it.");
+		GUC_check_errdetail(
+			"The directory must not be inside the data directory, because base backups and pg_rewind would copy it.");
 		GUC_check_errhint("Use a directory outside the data directory.");
 		return false;
 	}
@@ -96,8 +97,7 @@ pgraft_check_notify_database(char **newval, void **extra, GucSource source)
 {
 	if (strlen(*newval) >= NAMEDATALEN)
 	{
-		GUC_check_errdetail("Database names have at most %d bytes.",
-							NAMEDATALEN - 1);
+		GUC_check_errdetail("Database names have at most %d bytes.", NAMEDATALEN - 1);
 		return false;
 	}
 	return true;

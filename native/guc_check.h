@@ -11,4 +11,4 @@ extern bool pgraft_check_data_dir(char **newval, void **extra, GucSource source)
 extern bool pgraft_check_notify_database(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_failover(bool *newval, void **extra, GucSource source);
 
-#endif							/* PGRAFT_GUC_CHECK_H */
+#endif /* PGRAFT_GUC_CHECK_H */

@@ -47,7 +47,7 @@ static bool
 is_temporary_server(void)
 {
 	return ListenAddresses[0] == '\0' && access("pgraft.identity", F_OK) != 0 &&
-		access(pgraft_data_directory(), F_OK) != 0;
+		   access(pgraft_data_directory(), F_OK) != 0;
 }
 
 void
@@ -75,9 +75,8 @@ _PG_init(void)
 	pgraft_shared_install_hooks();
 	if (pgraft_failover_enabled && is_temporary_server())
 	{
-		ereport(LOG,
-				(errmsg("pgraft does not run on a new server without network access"),
-				 errhint("Set listen_addresses if this is not a temporary server.")));
+		ereport(LOG, (errmsg("pgraft does not run on a new server without network access"),
+					  errhint("Set listen_addresses if this is not a temporary server.")));
 		return;
 	}
 	if (pgraft_failover_enabled)

@@ -33,21 +33,21 @@
 #include "shmem/shared.h"
 
 /* A session that ignores the cancel for this many calls of pgraft_blockers_end() is terminated. */
-#define CALLS_MAX			3
+#define CALLS_MAX 3
 
 /* After this many calls, about 10 seconds, the server restarts. */
-#define RESTART_CALLS		50
+#define RESTART_CALLS 50
 
 /* All sessions end if replay advances less than this in such a period. */
-#define PERIOD_NS			(5 * PGRAFT_NS_PER_S)
-#define PERIOD_BYTES		(5 * 1024 * 1024)
+#define PERIOD_NS	 (5 * PGRAFT_NS_PER_S)
+#define PERIOD_BYTES (5 * 1024 * 1024)
 
 /* What the last call has found in an entry of the array of processes. */
 typedef struct Suspect
 {
-	int			pid;
+	int				   pid;
 	LocalTransactionId transaction;
-	int			calls;			/* consecutive calls that found the same transaction */
+	int				   calls; /* consecutive calls that found the same transaction */
 } Suspect;
 
 static Suspect *suspects = NULL;
@@ -55,9 +55,9 @@ static Suspect *suspects = NULL;
 /* A period in which replay is awaited. */
 typedef struct Period
 {
-	int64		ends_ns;		/* BOOTTIME, 0: none has begun */
-	XLogRecPtr	start;			/* position of replay at its start */
-	int			blocked;		/* rounds in which a session could be the cause, minus the others */
+	int64	   ends_ns; /* BOOTTIME, 0: none has begun */
+	XLogRecPtr start;	/* position of replay at its start */
+	int		   blocked; /* rounds in which a session could be the cause, minus the others */
 } Period;
 
 static Period period;
@@ -78,7 +78,7 @@ cancel_transactions(void)
 static uint32
 replay_waits_for(void)
 {
-	PGPROC	   *startup = AuxiliaryPidGetProc(pgraft_sessions_find(B_STARTUP));
+	PGPROC *startup = AuxiliaryPidGetProc(pgraft_sessions_find(B_STARTUP));
 
 	return startup != NULL ? PGRAFT_WAIT_CLASS(startup) : 0;
 }
@@ -87,7 +87,7 @@ replay_waits_for(void)
 static bool
 replay_may_wait_for_session(void)
 {
-	uint32		class = replay_waits_for();
+	uint32 class = replay_waits_for();
 
 	return class != PG_WAIT_IO && class != PG_WAIT_LWLOCK && class != PG_WAIT_ACTIVITY && class != PG_WAIT_TIMEOUT;
 }
@@ -105,16 +105,14 @@ static void
 terminate(const Suspect *suspect)
 {
 	if (suspect->calls == CALLS_MAX)
-		ereport(LOG,
-				(errmsg("terminating process %d, because it can block replay", suspect->pid),
-				 errdetail("A change of the primary waits for replay. The process has ignored a cancel, "
-						   "for example because its client does not read.")));
+		ereport(LOG, (errmsg("terminating process %d, because it can block replay", suspect->pid),
+					  errdetail("A change of the primary waits for replay. The process has ignored a cancel, "
+								"for example because its client does not read.")));
 	end_process(suspect->pid);
 	if (suspect->calls >= RESTART_CALLS && !PGRAFT_PREVENTS_START(pgraft_failover()->problem))
 	{
-		ereport(LOG,
-				(errmsg("restarting, because process %d does not end and can block replay", suspect->pid),
-				 errdetail("A change of the primary waits for replay.")));
+		ereport(LOG, (errmsg("restarting, because process %d does not end and can block replay", suspect->pid),
+					  errdetail("A change of the primary waits for replay.")));
 		pgraft_restart_demote();
 	}
 }
@@ -131,9 +129,9 @@ pgraft_blockers_end(void)
 		suspects = MemoryContextAllocZero(TopMemoryContext, MaxBackends * sizeof(Suspect));
 	for (int i = 0; i < MaxBackends; i++)
 	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
-		Suspect		before = suspects[i];
-		Suspect		now = {.pid = process->pid};
+		const PGPROC		*process = &ProcGlobal->allProcs[i];
+		Suspect				 before = suspects[i];
+		Suspect				 now = {.pid = process->pid};
 		VirtualTransactionId transaction;
 
 		GET_VXID_FROM_PGPROC(transaction, *process);
@@ -172,15 +170,14 @@ evict(void)
 	PgraftFailover *failover = pgraft_failover();
 
 	if (failover->evicting == 0)
-		ereport(LOG,
-				(errmsg("terminating all sessions, because they still block replay"),
-				 errdetail("A change of the primary waits for replay. New sessions are refused until then.")));
+		ereport(LOG, (errmsg("terminating all sessions, because they still block replay"),
+					  errdetail("A change of the primary waits for replay. New sessions are refused until then.")));
 	failover->evicting = 1;
 	pg_memory_barrier();
 	/* The first entries are those of clients. */
 	for (int i = 0; i < MaxConnections; i++)
 	{
-		int			pid = *(volatile int *) &ProcGlobal->allProcs[i].pid;
+		int pid = *(volatile int *) &ProcGlobal->allProcs[i].pid;
 
 		/* Before PostgreSQL 17, an unused entry keeps its last process id. */
 		if (BackendPidGetProc(pid) == &ProcGlobal->allProcs[i])

@@ -10,4 +10,4 @@ extern void pgraft_blockers_watch(XLogRecPtr replayed);
 extern void pgraft_blockers_admit(void);
 extern int	pgraft_blockers_remaining(void);
 
-#endif							/* PGRAFT_BLOCKERS_H */
+#endif /* PGRAFT_BLOCKERS_H */

@@ -51,7 +51,7 @@
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define CHECK_US			20000L
+#define CHECK_US 20000L
 
 /* True from the last check before the commit record until the commit is visible. */
 static volatile sig_atomic_t committing = false;
@@ -70,7 +70,7 @@ static struct sigaction previous_sigint;
 static struct sigaction previous_sigterm;
 
 /* The session's synchronous_commit while a higher one is in use, otherwise -1. */
-static int	own_synchronous_commit = -1;
+static int own_synchronous_commit = -1;
 
 /* ---------- signals ---------- */
 
@@ -122,7 +122,7 @@ static bool
 waits_only_for_replay(void)
 {
 	return PGRAFT_WAIT_EVENT(MyProc) == WAIT_EVENT_SYNC_REP && synchronous_commit == SYNCHRONOUS_COMMIT_REMOTE_APPLY &&
-		MyProc->waitLSN <= *(volatile XLogRecPtr *) &WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH];
+		   MyProc->waitLSN <= *(volatile XLogRecPtr *) &WalSndCtl->lsn[SYNC_REP_WAIT_FLUSH];
 }
 
 /*
@@ -195,11 +195,12 @@ static void
 handle_signal(int signal_number, siginfo_t *info, void *context)
 {
 	const struct sigaction *previous = signal_number == SIGINT ? &previous_sigint : &previous_sigterm;
-	struct sigaction own;
-	siginfo_t	unknown;
-	int			saved_errno = errno;
+	struct sigaction		own;
+	siginfo_t				unknown;
+	int						saved_errno = errno;
 
-	/* In a logical replication worker, PL/v8 can have restored this handler with signal().  Then "info" is not valid. */
+	/* In a logical replication worker, PL/v8 can have restored this handler with signal().  Then "info" is not valid.
+	 */
 	if (sigaction(signal_number, NULL, &own) == 0 && (own.sa_flags & SA_SIGINFO) == 0)
 	{
 		memset(&unknown, 0, sizeof(unknown));
@@ -221,7 +222,7 @@ static void
 replace_signal_handler(int signal_number, struct sigaction *previous)
 {
 	struct sigaction action;
-	bool		own;
+	bool			 own;
 
 	sigaction(signal_number, NULL, &action);
 	own = action.sa_sigaction == handle_signal;
@@ -324,7 +325,7 @@ static bool
 gives_up(void)
 {
 	return ProcDiePending || !PostmasterIsAlive() ||
-		(MyProcPort != NULL && (terminate_later || pgraft_boottime() >= pgraft_fence_lease_deadline()));
+		   (MyProcPort != NULL && (terminate_later || pgraft_boottime() >= pgraft_fence_lease_deadline()));
 }
 
 /*
@@ -348,7 +349,7 @@ may_acknowledge(void)
 void
 pgraft_commit_end(bool committed)
 {
-	bool		acknowledge;
+	bool acknowledge;
 
 	restore_synchronous_commit();
 	if (!committing)

@@ -9,4 +9,4 @@ extern void pgraft_commit_begin(void);
 extern bool pgraft_commit_yield(void);
 extern void pgraft_commit_end(bool committed);
 
-#endif							/* PGRAFT_COMMIT_H */
+#endif /* PGRAFT_COMMIT_H */

@@ -27,7 +27,7 @@ find_database(NameData *name)
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
-		bool		usual = strcmp(NameStr(database->datname), "postgres") == 0;
+		bool			 usual = strcmp(NameStr(database->datname), "postgres") == 0;
 
 		if (!database->datallowconn || (database->datistemplate && !usual))
 			continue;
@@ -49,7 +49,7 @@ char *
 pgraft_database_parameter(void)
 {
 	StringInfoData parameter;
-	NameData	name;
+	NameData	   name;
 
 	if (!find_database(&name))
 		return NULL;

@@ -4,4 +4,4 @@
 
 extern char *pgraft_database_parameter(void);
 
-#endif							/* PGRAFT_DATABASE_H */
+#endif /* PGRAFT_DATABASE_H */

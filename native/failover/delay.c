@@ -33,13 +33,13 @@
 #include "shmem/shared.h"
 
 /* Tells the next start which WAL to remove. */
-#define FORK_FILE			PGRAFT_WORK_DIRECTORY "/fork"
+#define FORK_FILE PGRAFT_WORK_DIRECTORY "/fork"
 
 /* The position at which the primary's history leaves a timeline. */
 typedef struct Fork
 {
-	int64		timeline;
-	XLogRecPtr	position;
+	int64	   timeline;
+	XLogRecPtr position;
 } Fork;
 
 /* Whether this is a delayed standby.  On other servers, settings.c overrides the setting. */
@@ -70,7 +70,7 @@ pgraft_delay_report(void)
 	PgraftFailover *failover = pgraft_failover();
 
 	failover->delayed = pgraft_delay_is_used() && failover->role == PGRAFT_SERVER_STANDBY && !WalRcvRunning() &&
-		(failover->delayed || replay_waits());
+						(failover->delayed || replay_waits());
 }
 
 static int
@@ -97,8 +97,8 @@ static bool
 has_record_at(Fork *fork)
 {
 	XLogReaderState *reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), fork);
-	char	   *error;
-	bool		found;
+	char			*error;
+	bool			 found;
 
 	if (reader == NULL)
 		return false;
@@ -120,12 +120,12 @@ record_fork(const Fork *fork)
 bool
 pgraft_delay_needs_restart(void)
 {
-	static Fork checked = {0, InvalidXLogRecPtr};
-	static bool recorded = false;
+	static Fork			  checked = {0, InvalidXLogRecPtr};
+	static bool			  recorded = false;
 	const PgraftFailover *failover = pgraft_failover();
-	Fork		fork = {PGRAFT_READ(failover->fork_timeline), InvalidXLogRecPtr};
-	TimeLineID	timeline;
-	XLogRecPtr	replayed = GetXLogReplayRecPtr(&timeline);
+	Fork				  fork = {PGRAFT_READ(failover->fork_timeline), InvalidXLogRecPtr};
+	TimeLineID			  timeline;
+	XLogRecPtr			  replayed = GetXLogReplayRecPtr(&timeline);
 
 	pg_read_barrier();
 	fork.position = (XLogRecPtr) PGRAFT_READ(failover->fork_position);
@@ -159,11 +159,11 @@ pgraft_delay_needs_restart(void)
 static bool
 is_before(const Fork *fork)
 {
-	bool		valid;
+	bool			 valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
-	bool		before = valid && control->minRecoveryPointTLI == fork->timeline &&
-		(control->state == DB_SHUTDOWNED_IN_RECOVERY || control->state == DB_IN_ARCHIVE_RECOVERY) &&
-		control->minRecoveryPoint <= fork->position && control->checkPoint < fork->position;
+	bool			 before = valid && control->minRecoveryPointTLI == fork->timeline &&
+				  (control->state == DB_SHUTDOWNED_IN_RECOVERY || control->state == DB_IN_ARCHIVE_RECOVERY) &&
+				  control->minRecoveryPoint <= fork->position && control->checkPoint < fork->position;
 
 	pfree(control);
 	return before;
@@ -173,15 +173,15 @@ is_before(const Fork *fork)
 static bool
 remove_later_files(const Fork *fork)
 {
-	DIR		   *directory = AllocateDir(XLOGDIR);
+	DIR			  *directory = AllocateDir(XLOGDIR);
 	struct dirent *file;
-	bool		removed = directory != NULL;
+	bool		   removed = directory != NULL;
 
 	while (removed && (file = ReadDirExtended(directory, XLOGDIR, WARNING)) != NULL)
 	{
-		TimeLineID	timeline;
-		XLogSegNo	segment;
-		char		path[MAXPGPATH];
+		TimeLineID timeline;
+		XLogSegNo  segment;
+		char	   path[MAXPGPATH];
 
 		if (!IsXLogFileName(file->d_name))
 			continue;
@@ -198,13 +198,13 @@ remove_later_files(const Fork *fork)
 static bool
 clear_rest_of_file(const Fork *fork)
 {
-	int			offset = (int) XLogSegmentOffset(fork->position, wal_segment_size);
-	int			length = wal_segment_size - offset;
-	char		path[MAXPGPATH];
-	XLogSegNo	segment;
-	char	   *zeros;
-	int			file;
-	bool		cleared;
+	int		  offset = (int) XLogSegmentOffset(fork->position, wal_segment_size);
+	int		  length = wal_segment_size - offset;
+	char	  path[MAXPGPATH];
+	XLogSegNo segment;
+	char	 *zeros;
+	int		  file;
+	bool	  cleared;
 
 	if (offset == 0)
 		return true;
@@ -214,9 +214,7 @@ clear_rest_of_file(const Fork *fork)
 	file = BasicOpenFile(path, O_WRONLY | PG_BINARY);
 	cleared = file >= 0 && pg_pwrite(file, zeros, length, offset) == length && pg_fsync(file) == 0;
 	if (!cleared)
-		ereport(WARNING,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", path)));
+		ereport(WARNING, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", path)));
 	if (file >= 0)
 		(void) close(file);
 	pfree(zeros);
@@ -227,18 +225,17 @@ clear_rest_of_file(const Fork *fork)
 void
 pgraft_delay_start(void)
 {
-	int			file = BasicOpenFile(FORK_FILE, O_RDONLY | PG_BINARY);
-	Fork		fork;
-	bool		complete;
+	int	 file = BasicOpenFile(FORK_FILE, O_RDONLY | PG_BINARY);
+	Fork fork;
+	bool complete;
 
 	if (file < 0)
 		return;
 	complete = read(file, &fork, sizeof(fork)) == (ssize_t) sizeof(fork);
 	(void) close(file);
 	if (complete && is_before(&fork) && remove_later_files(&fork) && clear_rest_of_file(&fork))
-		ereport(LOG,
-				(errmsg("removed WAL of timeline %u after %X/%X, which the primary does not have",
-						(TimeLineID) fork.timeline, LSN_FORMAT_ARGS(fork.position)),
-				 errdetail("This server has not replayed it, and keeps its delay.")));
+		ereport(LOG, (errmsg("removed WAL of timeline %u after %X/%X, which the primary does not have",
+							 (TimeLineID) fork.timeline, LSN_FORMAT_ARGS(fork.position)),
+					  errdetail("This server has not replayed it, and keeps its delay.")));
 	(void) durable_unlink(FORK_FILE, WARNING);
 }

@@ -7,4 +7,4 @@ extern void pgraft_delay_report(void);
 extern bool pgraft_delay_needs_restart(void);
 extern void pgraft_delay_start(void);
 
-#endif							/* PGRAFT_DELAY_H */
+#endif /* PGRAFT_DELAY_H */

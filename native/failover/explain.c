@@ -39,7 +39,7 @@ describe_worker(const char *state)
 	{
 		const char *state;
 		const char *text;
-	}			texts[] = {
+	} texts[] = {
 		{"INITIALIZING", "is starting"},
 		{"STOPPING", "is stopping"},
 		{"STOPPED", "does not run"},
@@ -59,9 +59,9 @@ describe_worker(const char *state)
 const char *
 pgraft_explain(void)
 {
-	static char text[sizeof(((PgraftFailover *) NULL)->problems)];
+	static char			text[sizeof(((PgraftFailover *) NULL)->problems)];
 	const PgraftStatus *status;
-	const char *state;
+	const char		   *state;
 
 	if (pgraft_shared == NULL)
 		return "";
@@ -71,8 +71,9 @@ pgraft_explain(void)
 		strlcpy(text, pgraft_lossy_text(pgraft_failover()->problems, sizeof(text)), sizeof(text));
 	else
 		snprintf(text, sizeof(text), "the pgraft worker %s\n%s", describe_worker(state),
-				 status->message[0] != '\0' ? pgraft_lossy_text(status->message, sizeof(status->message)) :
-				 "Wait. If this takes longer than a minute, the server log has the reason.");
+				 status->message[0] != '\0' ?
+					 pgraft_lossy_text(status->message, sizeof(status->message)) :
+					 "Wait. If this takes longer than a minute, the server log has the reason.");
 	return text;
 }
 
@@ -88,8 +89,8 @@ explain_refusal(ErrorData *message)
 		return;
 	rest = pnstrdup(problem + 1, end - problem - 1);
 	if (message->detail == NULL || strstr(message->detail, rest) == NULL)
-		message->detail = psprintf("%s%s%c%s.", message->detail != NULL ? message->detail : "", message->detail != NULL ? " " : "",
-								   pg_toupper((unsigned char) problem[0]), rest);
+		message->detail = psprintf("%s%s%c%s.", message->detail != NULL ? message->detail : "",
+								   message->detail != NULL ? " " : "", pg_toupper((unsigned char) problem[0]), rest);
 	if (message->hint == NULL && end[1] != '\n' && end[1] != '\0')
 		message->hint = pnstrdup(end + 1, strcspn(end + 1, "\n"));
 }
@@ -114,8 +115,8 @@ see_message(ErrorData *message)
 		return;
 	/* The engine itself ends the WAL receiver with ERRCODE_ADMIN_SHUTDOWN. */
 	if (AmWalReceiverProcess() && message->sqlerrcode != ERRCODE_ADMIN_SHUTDOWN)
-		pgraft_explain_replication_error(message->detail == NULL ? message->message :
-										 psprintf("%s: %s", message->message, message->detail));
+		pgraft_explain_replication_error(
+			message->detail == NULL ? message->message : psprintf("%s: %s", message->message, message->detail));
 	else if (message->elevel == FATAL && message->sqlerrcode == ERRCODE_CANNOT_CONNECT_NOW && MyProcPort != NULL &&
 			 MyProcPort->raddr.addr.ss_family == AF_UNIX)
 		explain_refusal(message);

@@ -32,7 +32,7 @@
 #include "shmem/shared.h"
 #include "shmem/status.h"
 
-#define CHECK_MS			20
+#define CHECK_MS 20
 
 /* When this session found the fence closed; 0 if it was open the last time. */
 static int64 closed_since = 0;
@@ -49,7 +49,7 @@ bool
 pgraft_fence_is_open(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64		epoch;
+	int64				  epoch;
 
 	/* After the death of the postmaster, no commit waits for standbys any more. */
 	if (!PostmasterIsAlive())
@@ -57,9 +57,8 @@ pgraft_fence_is_open(void)
 	if (RecoveryInProgress())
 		return PGRAFT_READ(failover->readable) != 0 && PGRAFT_READ(failover->evicting) == 0;
 	epoch = PGRAFT_READ(failover->lease_epoch);
-	return epoch != 0 && epoch == (int64) GetWALInsertionTimeLine() &&
-		epoch == PGRAFT_READ(failover->admitted_epoch) &&
-		pgraft_boottime() < PGRAFT_READ(failover->lease_expiry_ns);
+	return epoch != 0 && epoch == (int64) GetWALInsertionTimeLine() && epoch == PGRAFT_READ(failover->admitted_epoch) &&
+		   pgraft_boottime() < PGRAFT_READ(failover->lease_expiry_ns);
 }
 
 /* Returns true if a statement or a commit may start now. */
@@ -80,7 +79,7 @@ int64
 pgraft_fence_lease_deadline(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64		expiry = PGRAFT_READ(failover->lease_expiry_ns);
+	int64				  expiry = PGRAFT_READ(failover->lease_expiry_ns);
 
 	if (RecoveryInProgress() || expiry == 0 || expiry > pgraft_boottime() ||
 		PGRAFT_READ(failover->lease_epoch) != (int64) GetWALInsertionTimeLine())
@@ -96,8 +95,8 @@ pgraft_fence_wait(void)
 {
 	while (!pgraft_fence_admits())
 	{
-		int64		now = pgraft_boottime();
-		int64		deadline = pgraft_fence_lease_deadline();
+		int64 now = pgraft_boottime();
+		int64 deadline = pgraft_fence_lease_deadline();
 
 		if (closed_since == 0)
 			closed_since = now;
@@ -141,16 +140,14 @@ pgraft_fence_refuse(bool authenticated)
 	/* Another connection string does not help if the cause is, for example, a wrong secret. */
 	if (obstacle != NULL)
 		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("terminating connection because this server is fenced"),
+				(errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("terminating connection because this server is fenced"),
 				 errdetail_internal("%s", obstacle),
-				 errhint("If no other server accepts connections, remove this cause. Look for more details in the server log.")));
-	ereport(FATAL,
-			(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-			 errmsg("terminating connection because this server is fenced"),
-			 errdetail("%s", reason()),
-			 errhint("Connect again, with a connection string that lists all servers. "
-					 "To read this server nevertheless, a superuser can set pgraft.fence_reads to off.")));
+				 errhint("If no other server accepts connections, remove this cause. Look for more details in the "
+						 "server log.")));
+	ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("terminating connection because this server is fenced"),
+					errdetail("%s", reason()),
+					errhint("Connect again, with a connection string that lists all servers. "
+							"To read this server nevertheless, a superuser can set pgraft.fence_reads to off.")));
 }
 
 /*
@@ -173,17 +170,15 @@ pgraft_fence_pass(void)
 		CHECK_FOR_INTERRUPTS();
 		/* The worker's own handler of SIGTERM may only set a flag. */
 		if (!pgraft_server_accepts_connections())
-			ereport(FATAL,
-					(errcode(ERRCODE_ADMIN_SHUTDOWN),
-					 errmsg("terminating background worker because the server is being stopped")));
+			ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
+							errmsg("terminating background worker because the server is being stopped")));
 		pgraft_wait_latch(CHECK_MS);
 	}
 	if (pgraft_fence_wait())
 		return;
 	if (PGRAFT_READ(pgraft_failover()->closing) != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("this server is handing over to another server"),
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE), errmsg("this server is handing over to another server"),
 				 errhint("Retry the transaction. Connect again if the connection was closed.")));
 	pgraft_fence_refuse(true);
 }

@@ -21,14 +21,23 @@
 #include "failover/files.h"
 #include "shmem/shared.h"
 
-#define CHECK_INTERVAL_NS		(200 * PGRAFT_NS_PER_MS)
+#define CHECK_INTERVAL_NS (200 * PGRAFT_NS_PER_MS)
 
 /* Every server has them.  A deletion of the data directory takes some time, and begins with any of them. */
-static const char *const essential[] = {
-	"PG_VERSION", "base", "global/pg_control", "global/pg_filenode.map", "pg_logical/mappings",
-	"pg_multixact/members", "pg_multixact/offsets", "pg_notify", "pg_replslot", "pg_subtrans", "pg_tblspc",
-	"pg_twophase", "pg_wal/archive_status", "pg_xact"
-};
+static const char *const essential[] = {"PG_VERSION",
+										"base",
+										"global/pg_control",
+										"global/pg_filenode.map",
+										"pg_logical/mappings",
+										"pg_multixact/members",
+										"pg_multixact/offsets",
+										"pg_notify",
+										"pg_replslot",
+										"pg_subtrans",
+										"pg_tblspc",
+										"pg_twophase",
+										"pg_wal/archive_status",
+										"pg_xact"};
 
 /* Other errors do not show that the file is missing. */
 static bool
@@ -53,18 +62,17 @@ is_own_directory(void)
 	struct stat named;
 	struct stat working;
 
-	return find(DataDir, &named) &&
-		(named.st_ino == 0 || stat(".", &working) != 0 ||
-		 (named.st_dev == working.st_dev && named.st_ino == working.st_ino));
+	return find(DataDir, &named) && (named.st_ino == 0 || stat(".", &working) != 0 ||
+									 (named.st_dev == working.st_dev && named.st_ino == working.st_ino));
 }
 
 /* Finds a tablespace whose directory is missing. */
 static bool
 find_tablespace_without_directory(char *path, Size size)
 {
-	DIR		   *directory = AllocateDir("pg_tblspc");
+	DIR			  *directory = AllocateDir("pg_tblspc");
 	struct dirent *link;
-	bool		found = false;
+	bool		   found = false;
 
 	while (!found && directory != NULL && (link = ReadDirExtended(directory, "pg_tblspc", LOG)) != NULL)
 	{
@@ -121,9 +129,9 @@ find_missing(bool working, char *path, Size size)
 bool
 pgraft_files_are_complete(bool working)
 {
-	static int64 due = 0;
+	static int64	due = 0;
 	PgraftFailover *failover = pgraft_failover();
-	char		missing[sizeof(failover->missing_file)];
+	char			missing[sizeof(failover->missing_file)];
 
 	/* During an election, each report must be up to date. */
 	if (working && pgraft_boottime() < due)
@@ -133,12 +141,12 @@ pgraft_files_are_complete(bool working)
 	if (strcmp(missing, failover->missing_file) != 0)
 	{
 		if (missing[0] != '\0')
-			ereport(WARNING,
-					(errcode(ERRCODE_UNDEFINED_FILE),
-					 errmsg("file or directory \"%s\" of this server is missing", missing),
-					 errdetail("Until it is back, this server does not count for commits, and cannot become the primary."),
-					 errhint("Check whether a disk is not mounted. If the data is lost, stop this server, create an empty "
-							 "data directory with initdb, and start it again.")));
+			ereport(
+				WARNING,
+				(errcode(ERRCODE_UNDEFINED_FILE), errmsg("file or directory \"%s\" of this server is missing", missing),
+				 errdetail("Until it is back, this server does not count for commits, and cannot become the primary."),
+				 errhint("Check whether a disk is not mounted. If the data is lost, stop this server, create an empty "
+						 "data directory with initdb, and start it again.")));
 		strlcpy(failover->missing_file, missing, sizeof(failover->missing_file));
 	}
 	return missing[0] == '\0';

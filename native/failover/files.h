@@ -4,4 +4,4 @@
 
 extern bool pgraft_files_are_complete(bool working);
 
-#endif							/* PGRAFT_FILES_H */
+#endif /* PGRAFT_FILES_H */

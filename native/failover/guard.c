@@ -40,25 +40,24 @@
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define SUSPENDED_FILE		PGRAFT_WORK_DIRECTORY "/guard"
-#define EXCHANGE_FILE		"recovery.conf"
+#define SUSPENDED_FILE PGRAFT_WORK_DIRECTORY "/guard"
+#define EXCHANGE_FILE  "recovery.conf"
 
-#define LIBRARIES_SETTING	"shared_preload_libraries"
-#define FAILOVER_SETTING	"pgraft.failover"
+#define LIBRARIES_SETTING "shared_preload_libraries"
+#define FAILOVER_SETTING  "pgraft.failover"
 
-#define CHECK_NS			PGRAFT_NS_PER_S
+#define CHECK_NS PGRAFT_NS_PER_S
 
 /* Identifies the file. */
-#define FIRST_LINE			"This server is a member of a pgraft cluster, and does not start without pgraft.\n"
+#define FIRST_LINE "This server is a member of a pgraft cluster, and does not start without pgraft.\n"
 
 static const char content[] =
-	FIRST_LINE
-	"Otherwise it could accept writes while another server is the primary.\n"
-	"\n"
-	"To start it, add pgraft to shared_preload_libraries, and set pgraft.failover = on.\n"
-	"To use it without pgraft, first remove it from the cluster with pgraft_remove_node(), or turn off\n"
-	"failover for all servers with pgraft_failover_disable(). If the cluster no longer exists, see\n"
-	"'invalid data in file \"backup_label\"' in docs/how-to/troubleshooting.md.\n";
+	FIRST_LINE "Otherwise it could accept writes while another server is the primary.\n"
+			   "\n"
+			   "To start it, add pgraft to shared_preload_libraries, and set pgraft.failover = on.\n"
+			   "To use it without pgraft, first remove it from the cluster with pgraft_remove_node(), or turn off\n"
+			   "failover for all servers with pgraft_failover_disable(). If the cluster no longer exists, see\n"
+			   "'invalid data in file \"backup_label\"' in docs/how-to/troubleshooting.md.\n";
 
 static shmem_startup_hook_type previous_startup_hook = NULL;
 
@@ -67,9 +66,9 @@ static shmem_startup_hook_type previous_startup_hook = NULL;
 static bool
 is_guard(const char *path)
 {
-	char		found[sizeof(FIRST_LINE) - 1];
-	int			file = BasicOpenFile(path, O_RDONLY);
-	ssize_t		length;
+	char	found[sizeof(FIRST_LINE) - 1];
+	int		file = BasicOpenFile(path, O_RDONLY);
+	ssize_t length;
 
 	if (file < 0)
 		return false;
@@ -83,7 +82,7 @@ static bool
 place(const char *path)
 {
 	return (is_guard(SUSPENDED_FILE) || pgraft_work_directory_write(SUSPENDED_FILE, content, strlen(content), NULL)) &&
-		durable_rename(SUSPENDED_FILE, path, WARNING) == 0;
+		   durable_rename(SUSPENDED_FILE, path, WARNING) == 0;
 }
 
 /* After a crash, the guard may be back, so this need not be durable. */
@@ -94,9 +93,7 @@ suspend(const char *path)
 		return;
 	(void) MakePGDirectory(PGRAFT_WORK_DIRECTORY);
 	if (rename(path, SUSPENDED_FILE) != 0 && unlink(path) != 0)
-		ereport(FATAL,
-				(errcode_for_file_access(),
-				 errmsg("could not remove file \"%s\": %m", path)));
+		ereport(FATAL, (errcode_for_file_access(), errmsg("could not remove file \"%s\": %m", path)));
 }
 
 /* ---------- start ---------- */
@@ -106,11 +103,11 @@ void
 pgraft_guard_refuse(void)
 {
 	if (is_guard(BACKUP_LABEL_FILE))
-		ereport(FATAL,
-				(errcode(ERRCODE_CONFIG_FILE_ERROR),
-				 errmsg("pgraft.failover is off, but this server is a member of a cluster with failover"),
-				 errdetail("It could accept writes while another server is the primary."),
-				 errhint("Set pgraft.failover = on. To turn off failover, start all servers with it, and run SELECT pgraft_failover_disable() first.")));
+		ereport(FATAL, (errcode(ERRCODE_CONFIG_FILE_ERROR),
+						errmsg("pgraft.failover is off, but this server is a member of a cluster with failover"),
+						errdetail("It could accept writes while another server is the primary."),
+						errhint("Set pgraft.failover = on. To turn off failover, start all servers with it, and run "
+								"SELECT pgraft_failover_disable() first.")));
 }
 
 /* Called before the files of the stopped server are exchanged. */
@@ -163,7 +160,8 @@ pgraft_guard_suspend(void)
 	else
 		RegisterXactCallback(restore_after_recovery, NULL);
 	suspend(BACKUP_LABEL_FILE);
-	/* If recovery fails early, the guard returns only when the server stops.  pg_upgrade has no shared memory of pgraft. */
+	/* If recovery fails early, the guard returns only when the server stops.  pg_upgrade has no shared memory of
+	 * pgraft. */
 	if (pgraft_shared != NULL)
 		pgraft_failover()->guarded = is_guard(SUSPENDED_FILE);
 }
@@ -210,10 +208,10 @@ pgraft_guard_restore(void)
 void
 pgraft_guard_maintain(void)
 {
-	static int64 due = 0;
+	static int64	   due = 0;
 	static PgraftGuard last = PGRAFT_GUARD_UNKNOWN;
-	PgraftFailover *failover = pgraft_failover();
-	PgraftGuard wanted = PGRAFT_READ(failover->guard);
+	PgraftFailover	  *failover = pgraft_failover();
+	PgraftGuard		   wanted = PGRAFT_READ(failover->guard);
 
 	/* Recovery has not begun, so it may still look for a backup label. */
 	if (RecoveryInProgress() && GetXLogReplayRecPtr(NULL) == InvalidXLogRecPtr)
@@ -242,8 +240,8 @@ pgraft_guard_maintain(void)
 static bool
 preloads_pgraft(const char *libraries)
 {
-	List	   *paths;
-	ListCell   *cell;
+	List	 *paths;
+	ListCell *cell;
 
 	if (libraries == NULL || !SplitDirectoriesString(pstrdup(libraries), ',', &paths))
 		return false;
@@ -263,7 +261,7 @@ preloads_pgraft(const char *libraries)
 static bool
 accepts(const char *name, const char *value)
 {
-	bool		enabled;
+	bool enabled;
 
 	/* The command line takes precedence over the files. */
 	if (pgraft_setting(name)->source > PGC_S_FILE)
@@ -278,8 +276,8 @@ bool
 pgraft_guard_accepts(const ConfigVariable *settings)
 {
 	return pgraft_failover()->guarded == 0 ||
-		(accepts(LIBRARIES_SETTING, pgraft_settings_find(settings, LIBRARIES_SETTING)) &&
-		 accepts(FAILOVER_SETTING, pgraft_settings_find(settings, FAILOVER_SETTING)));
+		   (accepts(LIBRARIES_SETTING, pgraft_settings_find(settings, LIBRARIES_SETTING)) &&
+			accepts(FAILOVER_SETTING, pgraft_settings_find(settings, FAILOVER_SETTING)));
 }
 
 /* ALTER SYSTEM RESET leaves the value in postgresql.conf. */
@@ -288,7 +286,7 @@ check_change(VariableSetStmt *change, const char *name)
 {
 	ConfigVariable *settings = NULL;
 	ConfigVariable *last = NULL;
-	const char *value;
+	const char	   *value;
 
 	if (change->kind != VAR_RESET_ALL && pg_strcasecmp(change->name, name) != 0)
 		return;
@@ -302,13 +300,13 @@ check_change(VariableSetStmt *change, const char *name)
 	else
 		return;
 	if (!accepts(name, value))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 strcmp(name, LIBRARIES_SETTING) == 0 ?
-				 errmsg("cannot remove pgraft from shared_preload_libraries on a member of a cluster") :
-				 errmsg("cannot turn off pgraft.failover on a member of a cluster"),
-				 errdetail("The server would not start again."),
-				 errhint("First remove this server from the cluster with pgraft_remove_node(), or turn off failover for all servers with pgraft_failover_disable().")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						strcmp(name, LIBRARIES_SETTING) == 0 ?
+							errmsg("cannot remove pgraft from shared_preload_libraries on a member of a cluster") :
+							errmsg("cannot turn off pgraft.failover on a member of a cluster"),
+						errdetail("The server would not start again."),
+						errhint("First remove this server from the cluster with pgraft_remove_node(), or turn off "
+								"failover for all servers with pgraft_failover_disable().")));
 }
 
 /* Called before ALTER SYSTEM.  Raises an error if the server would not start again. */

@@ -16,4 +16,4 @@ extern bool pgraft_guard_restore(void);
 extern void pgraft_guard_check_change(const AlterSystemStmt *statement);
 extern bool pgraft_guard_accepts(const ConfigVariable *settings);
 
-#endif							/* PGRAFT_GUARD_H */
+#endif /* PGRAFT_GUARD_H */

@@ -6,4 +6,4 @@ extern void pgraft_hand_over(void);
 extern bool pgraft_hand_over_is_done(void);
 extern void pgraft_hand_over_cancel(void);
 
-#endif							/* PGRAFT_HAND_OVER_H */
+#endif /* PGRAFT_HAND_OVER_H */

@@ -23,14 +23,14 @@
 #include "guc.h"
 
 /* The value of default_transaction_isolation. */
-static int	isolation;
+static int isolation;
 
 /* The postmaster and the logger cannot know whether the server is a standby. */
 static void
 use(int level)
 {
-	DefaultXactIsoLevel = level == XACT_SERIALIZABLE && MyProc != NULL && RecoveryInProgress() ?
-		XACT_REPEATABLE_READ : level;
+	DefaultXactIsoLevel =
+		level == XACT_SERIALIZABLE && MyProc != NULL && RecoveryInProgress() ? XACT_REPEATABLE_READ : level;
 }
 
 /* Called when a transaction ends, also the one that starts a session. */
@@ -50,10 +50,9 @@ pgraft_isolation_statement_starts(void)
 	if (XactReadOnly || XactIsoLevel != XACT_REPEATABLE_READ)
 		return;
 	if (FirstSnapshotSet)
-		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access because this server has become the primary"),
-				 errhint("The transaction might succeed if retried.")));
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("could not serialize access because this server has become the primary"),
+						errhint("The transaction might succeed if retried.")));
 	XactIsoLevel = isolation;
 }
 

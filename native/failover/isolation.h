@@ -6,4 +6,4 @@ extern void pgraft_isolation_install(void);
 extern void pgraft_isolation_transaction_ends(void);
 extern void pgraft_isolation_statement_starts(void);
 
-#endif							/* PGRAFT_ISOLATION_H */
+#endif /* PGRAFT_ISOLATION_H */

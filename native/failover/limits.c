@@ -37,35 +37,34 @@
 #include "failover/work_directory.h"
 
 /* The values for the next start, after replay has failed. */
-#define NEEDED_FILE			PGRAFT_WORK_DIRECTORY "/limits"
+#define NEEDED_FILE PGRAFT_WORK_DIRECTORY "/limits"
 
 /* Each failure multiplies a value, within these bounds. */
-#define NEEDED_FACTOR		4
-#define NEEDED_MIN			64
-#define NEEDED_MAX			16384
+#define NEEDED_FACTOR 4
+#define NEEDED_MIN	  64
+#define NEEDED_MAX	  16384
 
 typedef struct Limit
 {
 	const char *name;
 	int		   *value;
-	size_t		offset;			/* of the minimum in the control file */
-	int			least;			/* see settings.c */
-	const char *failure;		/* PostgreSQL's error if replay needs more, or NULL */
+	size_t		offset;	 /* of the minimum in the control file */
+	int			least;	 /* see settings.c */
+	const char *failure; /* PostgreSQL's error if replay needs more, or NULL */
 } Limit;
 
 static const Limit limits[] = {
-	{"max_connections", &MaxConnections, offsetof(ControlFileData, MaxConnections), 0,
-	"too many KnownAssignedXids"},
-	{"max_worker_processes", &max_worker_processes, offsetof(ControlFileData, max_worker_processes),
-	PGRAFT_WORKERS_MIN, NULL},
+	{"max_connections", &MaxConnections, offsetof(ControlFileData, MaxConnections), 0, "too many KnownAssignedXids"},
+	{"max_worker_processes", &max_worker_processes, offsetof(ControlFileData, max_worker_processes), PGRAFT_WORKERS_MIN,
+	 NULL},
 	{"max_wal_senders", &max_wal_senders, offsetof(ControlFileData, max_wal_senders), PGRAFT_CONNECTIONS_MIN, NULL},
 	{"max_prepared_transactions", &max_prepared_xacts, offsetof(ControlFileData, max_prepared_xacts), 0,
-	"maximum number of prepared transactions reached"},
+	 "maximum number of prepared transactions reached"},
 	{"max_locks_per_transaction", &max_locks_per_xact, offsetof(ControlFileData, max_locks_per_xact), 0,
-	"out of shared memory"},
+	 "out of shared memory"},
 };
 
-#define LIMITS				((int) lengthof(limits))
+#define LIMITS ((int) lengthof(limits))
 
 static int *
 minimum_in(ControlFileData *control, int limit)
@@ -76,13 +75,12 @@ minimum_in(ControlFileData *control, int limit)
 static ControlFileData *
 read_control_file(void)
 {
-	bool		valid;
+	bool			 valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
 
 	if (!valid)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("calculated CRC checksum does not match value stored in file")));
+		ereport(ERROR, (errcode(ERRCODE_DATA_CORRUPTED),
+						errmsg("calculated CRC checksum does not match value stored in file")));
 	return control;
 }
 
@@ -93,9 +91,8 @@ raise_to(int limit, int value, const char *reason, const char *hint)
 {
 	if (*limits[limit].value >= value)
 		return;
-	ereport(LOG,
-			(errmsg("using %s = %d instead of %d, because %s", limits[limit].name, value, *limits[limit].value,
-					reason)));
+	ereport(LOG, (errmsg("using %s = %d instead of %d, because %s", limits[limit].name, value, *limits[limit].value,
+						 reason)));
 	pgraft_override(limits[limit].name, psprintf("%d", value), reason, hint);
 }
 
@@ -103,8 +100,8 @@ raise_to(int limit, int value, const char *reason, const char *hint)
 static bool
 take_needed(int *needed)
 {
-	int			file = IsPostmasterEnvironment ? BasicOpenFile(NEEDED_FILE, O_RDONLY | PG_BINARY) : -1;
-	bool		complete;
+	int	 file = IsPostmasterEnvironment ? BasicOpenFile(NEEDED_FILE, O_RDONLY | PG_BINARY) : -1;
+	bool complete;
 
 	if (file < 0)
 		return false;
@@ -119,8 +116,8 @@ void
 pgraft_limits_raise(void)
 {
 	ControlFileData *control = read_control_file();
-	int			needed[LIMITS];
-	bool		failed = take_needed(needed);
+	int				 needed[LIMITS];
+	bool			 failed = take_needed(needed);
 
 	for (int i = 0; i < LIMITS; i++)
 	{
@@ -139,7 +136,7 @@ bool
 pgraft_limits_suffice(void)
 {
 	ControlFileData *control = read_control_file();
-	bool		suffice = true;
+	bool			 suffice = true;
 
 	for (int i = 0; i < LIMITS; i++)
 		suffice &= *limits[i].value >= *minimum_in(control, i);
@@ -151,8 +148,8 @@ pgraft_limits_suffice(void)
 void
 pgraft_limits_see_failure(const ErrorData *message)
 {
-	int			needed[LIMITS];
-	bool		found = false;
+	int	 needed[LIMITS];
+	bool found = false;
 
 	for (int i = 0; i < LIMITS; i++)
 	{
@@ -199,7 +196,7 @@ find_wanted(int *wanted)
 void
 pgraft_limits_end_of_recovery(void)
 {
-	int			wanted[LIMITS];
+	int wanted[LIMITS];
 
 	Assert(AmStartupProcess());
 	if (find_wanted(wanted))
@@ -210,16 +207,14 @@ pgraft_limits_end_of_recovery(void)
 static void
 write_record(const ControlFileData *control)
 {
-	xl_parameter_change record = {
-		.MaxConnections = control->MaxConnections,
-		.max_worker_processes = control->max_worker_processes,
-		.max_wal_senders = control->max_wal_senders,
-		.max_prepared_xacts = control->max_prepared_xacts,
-		.max_locks_per_xact = control->max_locks_per_xact,
-		.wal_level = control->wal_level,
-		.wal_log_hints = control->wal_log_hints,
-		.track_commit_timestamp = control->track_commit_timestamp
-	};
+	xl_parameter_change record = {.MaxConnections = control->MaxConnections,
+								  .max_worker_processes = control->max_worker_processes,
+								  .max_wal_senders = control->max_wal_senders,
+								  .max_prepared_xacts = control->max_prepared_xacts,
+								  .max_locks_per_xact = control->max_locks_per_xact,
+								  .wal_level = control->wal_level,
+								  .wal_log_hints = control->wal_log_hints,
+								  .track_commit_timestamp = control->track_commit_timestamp};
 
 	XLogBeginInsert();
 	XLogRegisterData((char *) &record, sizeof(record));
@@ -237,10 +232,10 @@ void
 pgraft_limits_announce(int64 unused)
 {
 	static ControlFileData *shared = NULL;
-	ControlFileData next;
-	int			wanted[LIMITS];
-	bool		found = true;
-	bool		changed = false;
+	ControlFileData			next;
+	int						wanted[LIMITS];
+	bool					found = true;
+	bool					changed = false;
 
 	if (shared == NULL)
 		shared = ShmemInitStruct("Control File", sizeof(ControlFileData), &found);
@@ -261,9 +256,8 @@ pgraft_limits_announce(int64 unused)
 		return;
 	write_record(&next);
 	RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
-	ereport(LOG,
-			(errmsg("the standbys can now restart with the limits in this server's configuration files"),
-			 errdetail("They need at least max_connections = %d, max_worker_processes = %d, max_wal_senders = %d, "
-					   "max_prepared_transactions = %d and max_locks_per_transaction = %d.",
-					   wanted[0], wanted[1], wanted[2], wanted[3], wanted[4])));
+	ereport(LOG, (errmsg("the standbys can now restart with the limits in this server's configuration files"),
+				  errdetail("They need at least max_connections = %d, max_worker_processes = %d, max_wal_senders = %d, "
+							"max_prepared_transactions = %d and max_locks_per_transaction = %d.",
+							wanted[0], wanted[1], wanted[2], wanted[3], wanted[4])));
 }

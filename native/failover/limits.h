@@ -8,4 +8,4 @@ extern void pgraft_limits_announce(int64 unused);
 extern void pgraft_limits_end_of_recovery(void);
 extern void pgraft_limits_see_failure(const ErrorData *message);
 
-#endif							/* PGRAFT_LIMITS_H */
+#endif /* PGRAFT_LIMITS_H */

@@ -4,4 +4,4 @@
 
 extern bool pgraft_login_may_replicate(const char *name);
 
-#endif							/* PGRAFT_LOGIN_H */
+#endif /* PGRAFT_LOGIN_H */

@@ -24,31 +24,37 @@
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define PLAN_FILE			PGRAFT_WORK_DIRECTORY "/plan"
-#define STANDBY_FILE		PGRAFT_WORK_DIRECTORY "/standby"
-#define POLL_US				20000
-
+#define PLAN_FILE	 PGRAFT_WORK_DIRECTORY "/plan"
+#define STANDBY_FILE PGRAFT_WORK_DIRECTORY "/standby"
+#define POLL_US		 20000
 
 /*
  * How long the program may continue after a request to stop the server.  It ends soon, except while pg_rewind changes
  * files, which are lost if it is killed.  pg_ctl waits for 60 s.
  */
-#define STOP_LIMIT_NS		(50 * PGRAFT_NS_PER_S)
-#define QUIT_LIMIT_NS		(3 * PGRAFT_NS_PER_S)
+#define STOP_LIMIT_NS (50 * PGRAFT_NS_PER_S)
+#define QUIT_LIMIT_NS (3 * PGRAFT_NS_PER_S)
 
 /* Time between two attempts. */
-#define RETRY_S				5
+#define RETRY_S 5
 
 static void
 execute_program(void)
 {
-	char		java[MAXPGPATH];
-	char		class_path[MAXPGPATH];
-	char		programs[MAXPGPATH];
-	char	   *arguments[] = {java, "-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-	"-Djdk.lang.Process.launchMechanism=FORK",	/* see jvm_options.c */
-	"-cp", class_path, "org.pgraft.failover.offline.Offline", programs, NULL};
-	sigset_t	none;
+	char	 java[MAXPGPATH];
+	char	 class_path[MAXPGPATH];
+	char	 programs[MAXPGPATH];
+	char	*arguments[] = {java,
+							"-Xmx64m",
+							"-XX:+UseSerialGC",
+							"-XX:TieredStopAtLevel=1",
+							"-Djdk.lang.Process.launchMechanism=FORK", /* see jvm_options.c */
+							"-cp",
+							class_path,
+							"org.pgraft.failover.offline.Offline",
+							programs,
+							NULL};
+	sigset_t none;
 
 	/* bin/java is in the directory that contains lib/server/libjvm.so. */
 	if (realpath(pgraft_libjvm, java) == NULL)
@@ -77,7 +83,7 @@ execute_program(void)
 static bool
 is_pending(int signal_number)
 {
-	sigset_t	pending;
+	sigset_t pending;
 
 	return sigpending(&pending) == 0 && sigismember(&pending, signal_number) == 1;
 }
@@ -92,8 +98,8 @@ stop_requested(void)
 static int
 wait_for_program(pid_t program)
 {
-	int64		stopped = 0;
-	int			status;
+	int64 stopped = 0;
+	int	  status;
 
 	while (waitpid(program, &status, WNOHANG) == 0)
 	{
@@ -123,7 +129,7 @@ wait_for_program(pid_t program)
 static bool
 run_program(void)
 {
-	pid_t		program;
+	pid_t program;
 
 	pgraft_guard_protect_exchange();
 	fflush(NULL);
@@ -139,12 +145,11 @@ run_program(void)
 static void
 pause_after_failure(void)
 {
-	int64		end = pgraft_boottime() + RETRY_S * PGRAFT_NS_PER_S;
+	int64 end = pgraft_boottime() + RETRY_S * PGRAFT_NS_PER_S;
 
-	ereport(LOG,
-			(errmsg("could not change the data directory, trying again in %d s", RETRY_S),
-			 errdetail("The messages before this one contain the reason."),
-			 errhint("Remove the cause, for example by freeing disk space.")));
+	ereport(LOG, (errmsg("could not change the data directory, trying again in %d s", RETRY_S),
+				  errdetail("The messages before this one contain the reason."),
+				  errhint("Remove the cause, for example by freeing disk space.")));
 	while (pgraft_boottime() < end && !stop_requested())
 		(void) usleep(POLL_US);
 }
@@ -156,7 +161,7 @@ pause_after_failure(void)
 bool
 pgraft_offline_run(void)
 {
-	sigset_t	stop;
+	sigset_t stop;
 
 	if (access(PLAN_FILE, F_OK) != 0)
 		return false;
@@ -165,7 +170,8 @@ pgraft_offline_run(void)
 	sigaddset(&stop, SIGTERM);
 	sigaddset(&stop, SIGQUIT);
 	(void) sigprocmask(SIG_BLOCK, &stop, NULL);
-	/* The signals remain blocked until the server has started again.  Since PostgreSQL 16, this process would forget them. */
+	/* The signals remain blocked until the server has started again.  Since PostgreSQL 16, this process would forget
+	 * them. */
 	while (!run_program())
 		pause_after_failure();
 	return true;

@@ -6,4 +6,4 @@ extern bool pgraft_offline_run(void);
 extern bool pgraft_offline_was_standby(void);
 extern void pgraft_offline_promoted(void);
 
-#endif							/* PGRAFT_OFFLINE_H */
+#endif /* PGRAFT_OFFLINE_H */

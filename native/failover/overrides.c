@@ -21,7 +21,7 @@ static List *overrides = NIL;
 static PgraftOverride *
 find(const char *name)
 {
-	ListCell   *cell;
+	ListCell *cell;
 
 	foreach(cell, overrides)
 		if (strcmp(((PgraftOverride *) lfirst(cell))->name, name) == 0)

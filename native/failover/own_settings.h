@@ -4,4 +4,4 @@
 
 extern void pgraft_own_settings_use(void);
 
-#endif							/* PGRAFT_OWN_SETTINGS_H */
+#endif /* PGRAFT_OWN_SETTINGS_H */

@@ -24,7 +24,7 @@
 #include "shmem/shared.h"
 
 /* Identifies the WAL receiver.  The startup process uses primary_conninfo. */
-#define CONNECTION			"application_name=pgraft_paused"
+#define CONNECTION "application_name=pgraft_paused"
 
 /* Whether this process is such a WAL receiver. */
 static bool during_pause = false;
@@ -52,8 +52,8 @@ pgraft_paused_receiver_check(int64 promised)
 void
 pgraft_paused_receiver_start(void)
 {
-	TimeLineID	timeline;
-	XLogRecPtr	received = GetWalRcvFlushRecPtr(NULL, &timeline);
+	TimeLineID timeline;
+	XLogRecPtr received = GetWalRcvFlushRecPtr(NULL, &timeline);
 
 	if (GetRecoveryPauseState() == RECOVERY_PAUSED && IsInstallXLogFileSegmentActive() &&
 		received != InvalidXLogRecPtr && !WalRcvRunning())

@@ -6,4 +6,4 @@ extern void pgraft_paused_receiver_init(const char *connection);
 extern void pgraft_paused_receiver_check(int64 promised);
 extern void pgraft_paused_receiver_start(void);
 
-#endif							/* PGRAFT_PAUSED_RECEIVER_H */
+#endif /* PGRAFT_PAUSED_RECEIVER_H */

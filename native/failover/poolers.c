@@ -26,13 +26,13 @@
 #include "shmem/watch.h"
 
 /* A pause closes the connections of a pooler, so a lease that is renewed a moment late causes none. */
-#define LATE_LEASE_NS		(500 * PGRAFT_NS_PER_MS)
+#define LATE_LEASE_NS (500 * PGRAFT_NS_PER_MS)
 
 PgraftPoolerState
 pgraft_poolers_state(void)
 {
-	int64		late = PGRAFT_READ(pgraft_failover()->lease_expiry_ns) + LATE_LEASE_NS;
-	int64		deadline = pgraft_fence_lease_deadline();
+	int64 late = PGRAFT_READ(pgraft_failover()->lease_expiry_ns) + LATE_LEASE_NS;
+	int64 deadline = pgraft_fence_lease_deadline();
 
 	if (PGRAFT_READ(pgraft_pooler_page()->closing_ns) != 0)
 		return PGRAFT_POOLER_CLOSING;
@@ -68,7 +68,7 @@ pgraft_poolers_limit_seconds(void)
 void
 pgraft_poolers_round(void)
 {
-	static int	announced = -1;
+	static int		  announced = -1;
 	PgraftPoolerState state = pgraft_poolers_state();
 
 	if ((int) state == announced)
@@ -82,23 +82,24 @@ pgraft_poolers_round(void)
 bool
 pgraft_poolers_drain(void)
 {
-	PgraftPoolerPage *page = pgraft_pooler_page();
+	PgraftPoolerPage   *page = pgraft_pooler_page();
 	const PgraftPooler *busy;
 
 	if (page->closing_ns == 0)
 	{
 		page->closing_ns = pgraft_boottime();
 		pgraft_event_report(PGRAFT_EVENT_SERVER_CLOSING, pgraft_failover()->stopping != 0 ?
-							"the server is being stopped" : "another server is going to take over");
+															 "the server is being stopped" :
+															 "another server is going to take over");
 	}
 	busy = find_busy(page->closing_ns);
 	if (busy == NULL)
 		return true;
 	if (pgraft_boottime() < page->closing_ns + pgraft_pooler_timeout_ms * PGRAFT_NS_PER_MS)
 		return false;
-	ereport(LOG,
-			(errmsg("closing although the pooler at %.*s is not ready", PGRAFT_POOLER_TEXT_SIZE, busy->address),
-			 errdetail("It has transactions that stay open for longer than pgraft.pooler_timeout, or its agent does not respond.")));
+	ereport(LOG, (errmsg("closing although the pooler at %.*s is not ready", PGRAFT_POOLER_TEXT_SIZE, busy->address),
+				  errdetail("It has transactions that stay open for longer than pgraft.pooler_timeout, or its agent "
+							"does not respond.")));
 	return true;
 }
 

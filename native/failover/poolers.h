@@ -15,11 +15,11 @@ typedef enum PgraftPoolerState
 
 /* Any process. */
 extern PgraftPoolerState pgraft_poolers_state(void);
-extern int	pgraft_poolers_limit_seconds(void);
+extern int				 pgraft_poolers_limit_seconds(void);
 
 /* The worker. */
 extern void pgraft_poolers_round(void);
 extern bool pgraft_poolers_drain(void);
 extern void pgraft_poolers_resume(void);
 
-#endif							/* PGRAFT_POOLERS_H */
+#endif /* PGRAFT_POOLERS_H */

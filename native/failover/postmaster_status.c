@@ -24,17 +24,17 @@
 #include "failover/postmaster_status.h"
 
 /* All server processes run in the data directory. */
-#define LOCK_FILE		"postmaster.pid"
-#define LOCK_FILE_SIZE	(2 * MAXPGPATH + 512)
+#define LOCK_FILE	   "postmaster.pid"
+#define LOCK_FILE_SIZE (2 * MAXPGPATH + 512)
 
 /* Returns false if the file cannot be read. */
 bool
 pgraft_server_accepts_connections(void)
 {
-	char		text[LOCK_FILE_SIZE];
-	char	   *line = text;
-	ssize_t		length;
-	int			file = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
+	char	text[LOCK_FILE_SIZE];
+	char   *line = text;
+	ssize_t length;
+	int		file = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
 
 	if (file < 0)
 		return false;

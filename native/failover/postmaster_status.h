@@ -4,4 +4,4 @@
 
 extern bool pgraft_server_accepts_connections(void);
 
-#endif							/* PGRAFT_POSTMASTER_STATUS_H */
+#endif /* PGRAFT_POSTMASTER_STATUS_H */

@@ -28,7 +28,7 @@
 #include "failover/settings.h"
 #include "shmem/shared.h"
 
-#define RELOAD_INTERVAL_NS		(100 * PGRAFT_NS_PER_MS)
+#define RELOAD_INTERVAL_NS (100 * PGRAFT_NS_PER_MS)
 
 /* Another WAL sender can have used the same entry before. */
 static int64
@@ -49,7 +49,7 @@ of_process(pid_t pid, int64 generation)
 static void
 hold_back_subscribers(char *names)
 {
-	char	   *slots = strchr(names, '(');
+	char *slots = strchr(names, '(');
 
 	names[strcspn(names, ")")] = '\0';
 	/* If no standby counts, the list names a slot that never exists.  See settings.c. */
@@ -61,8 +61,8 @@ hold_back_subscribers(char *names)
 	 * streams through its slot before it counts, and a new standby creates the slots of
 	 * the others within about a second.
 	 */
-	(void) set_config_option("synchronized_standby_slots", slots == NULL ? "" : slots + 1,
-							 PGC_SIGHUP, PGC_S_OVERRIDE, GUC_ACTION_SET, true, DEBUG1, false);
+	(void) set_config_option("synchronized_standby_slots", slots == NULL ? "" : slots + 1, PGC_SIGHUP, PGC_S_OVERRIDE,
+							 GUC_ACTION_SET, true, DEBUG1, false);
 }
 #endif
 
@@ -71,9 +71,9 @@ void
 pgraft_quorum_apply(void)
 {
 	PgraftFailover *failover;
-	int64		generation;
-	int64		sequence;
-	char		names[sizeof(failover->quorum)];
+	int64			generation;
+	int64			sequence;
+	char			names[sizeof(failover->quorum)];
 
 	/* The logger has inherited the pointer, but not the memory. */
 	if (pgraft_shared == NULL || MyBackendType == B_LOGGER)
@@ -111,9 +111,9 @@ pgraft_quorum_apply(void)
 static bool
 commits_wait(void)
 {
-	uint8		status = *((volatile uint8 *) WalSndCtl + offsetof(WalSndCtlData, lsn) + sizeof(WalSndCtl->lsn));
-	int			version = atoi(GetConfigOption("server_version_num", false, false));
-	int			first = version < 160000 ? 150013 : version < 170000 ? 160009 : 170005;
+	uint8 status = *((volatile uint8 *) WalSndCtl + offsetof(WalSndCtlData, lsn) + sizeof(WalSndCtl->lsn));
+	int	  version = atoi(GetConfigOption("server_version_num", false, false));
+	int	  first = version < 160000 ? 150013 : version < 170000 ? 160009 : 170005;
 
 	return version < first ? status != 0 : (status & 2) != 0;
 }
@@ -126,8 +126,8 @@ commits_wait(void)
 static bool
 checkpointer_is_done(const PgraftFailover *failover, int64 generation)
 {
-	int64		read = PGRAFT_READ(failover->checkpointer_generation);
-	bool		waits = failover->quorum[0] != '\0';
+	int64 read = PGRAFT_READ(failover->checkpointer_generation);
+	bool  waits = failover->quorum[0] != '\0';
 
 	pg_read_barrier();
 	return (read == generation || (read == 0 && generation == 1 && waits)) && commits_wait() == waits;
@@ -137,12 +137,11 @@ checkpointer_is_done(const PgraftFailover *failover, int64 generation)
 static bool
 is_applied(const PgraftFailover *failover, int64 generation)
 {
-	if (PGRAFT_READ(failover->postmaster_generation) != generation ||
-		!checkpointer_is_done(failover, generation))
+	if (PGRAFT_READ(failover->postmaster_generation) != generation || !checkpointer_is_done(failover, generation))
 		return false;
 	for (int i = 0; i < max_wal_senders; i++)
 	{
-		pid_t		pid = *(volatile pid_t *) &WalSndCtl->walsnds[i].pid;
+		pid_t pid = *(volatile pid_t *) &WalSndCtl->walsnds[i].pid;
 
 		/* A base backup or an idle connection confirms nothing.  It reads the settings before it streams. */
 		if (*(volatile WalSndState *) &WalSndCtl->walsnds[i].state < WALSNDSTATE_CATCHUP)
@@ -153,8 +152,8 @@ is_applied(const PgraftFailover *failover, int64 generation)
 			*(volatile int *) &WalSndCtl->walsnds[i].sync_standby_priority == 0)
 			continue;
 #endif
-		if (pid != 0 && (i >= PGRAFT_SENDERS_MAX ||
-						 PGRAFT_READ(failover->sender_generation[i]) != of_process(pid, generation)))
+		if (pid != 0 &&
+			(i >= PGRAFT_SENDERS_MAX || PGRAFT_READ(failover->sender_generation[i]) != of_process(pid, generation)))
 			return false;
 	}
 	return true;
@@ -164,14 +163,15 @@ is_applied(const PgraftFailover *failover, int64 generation)
 void
 pgraft_quorum_check(void)
 {
-	static int64 reload_due = 0;
+	static int64	reload_due = 0;
 	PgraftFailover *failover = pgraft_failover();
-	int64		generation = PGRAFT_READ(failover->quorum_generation);
+	int64			generation = PGRAFT_READ(failover->quorum_generation);
 
 	if (generation == 0 || failover->quorum_applied == generation)
 		return;
 	Assert(failover->quorum_applied < generation);
-	/* While a server is being promoted, no process counts yet.  Those that start later have the quorum of the postmaster. */
+	/* While a server is being promoted, no process counts yet.  Those that start later have the quorum of the
+	 * postmaster. */
 	if (RecoveryInProgress() && PGRAFT_READ(failover->postmaster_generation) == generation)
 		return;
 	if (!RecoveryInProgress() && is_applied(failover, generation))

@@ -5,4 +5,4 @@
 extern void pgraft_quorum_apply(void);
 extern void pgraft_quorum_check(void);
 
-#endif							/* PGRAFT_QUORUM_H */
+#endif /* PGRAFT_QUORUM_H */

@@ -36,46 +36,46 @@
 #include "shmem/shared.h"
 
 #if PG_VERSION_NUM >= 190000
-#define WAKE_RECEIVER()			WalRcvRequestApplyReply()
+#define WAKE_RECEIVER() WalRcvRequestApplyReply()
 #else
-#define WAKE_RECEIVER()			WalRcvForceReply()
+#define WAKE_RECEIVER() WalRcvForceReply()
 #endif
 
-#define WAIT_MS					5
-#define RETRY_MS				20
-#define RETRY_MS_MAX			1000
+#define WAIT_MS		 5
+#define RETRY_MS	 20
+#define RETRY_MS_MAX 1000
 
 /* Value of receiver_epoch while the WAL receiver waits.  It keeps every promise. */
-#define NOT_CONNECTED			PG_INT64_MAX
+#define NOT_CONNECTED PG_INT64_MAX
 
 /* How often recovery may ask for the same WAL of an earlier timeline. */
-#define REPEATED_MAX			3
+#define REPEATED_MAX 3
 
-#define CONNECT_TIMEOUT_NS		(10 * PGRAFT_NS_PER_S)
+#define CONNECT_TIMEOUT_NS (10 * PGRAFT_NS_PER_S)
 
 /* How often the primary must send something, and after which time it is silent. */
-#define ANSWER_INTERVAL_NS		(300 * PGRAFT_NS_PER_MS)
-#define SILENT_NS				(700 * PGRAFT_NS_PER_MS)
+#define ANSWER_INTERVAL_NS (300 * PGRAFT_NS_PER_MS)
+#define SILENT_NS		   (700 * PGRAFT_NS_PER_MS)
 
 /*
  * After this time without any message, the WAL receiver connects again.  Each attempt
  * without success doubles it, because the primary can need longer to accept a
  * connection, for example to resolve host names for log_hostname.
  */
-#define RECONNECT_NS			(5 * PGRAFT_NS_PER_S)
-#define RECONNECT_NS_MAX		(8 * RECONNECT_NS)
+#define RECONNECT_NS	 (5 * PGRAFT_NS_PER_S)
+#define RECONNECT_NS_MAX (8 * RECONNECT_NS)
 
 static WalReceiverFunctionsType *original;
-static WalReceiverFunctionsType wrapped;
+static WalReceiverFunctionsType	 wrapped;
 
 /* Epoch of the primary to which this WAL receiver is connected. */
 static int64 connected_epoch = 0;
 
 /* Format of a confirmation: 'r', the positions written, flushed and replayed, the time, and a flag. */
-#define STATUS_FLUSHED			(1 + sizeof(int64))
-#define STATUS_REPLAYED			(1 + 2 * sizeof(int64))
-#define STATUS_TIME				(1 + 3 * sizeof(int64))
-#define STATUS_LENGTH			((int) (STATUS_TIME + sizeof(int64) + 1))
+#define STATUS_FLUSHED	(1 + sizeof(int64))
+#define STATUS_REPLAYED (1 + 2 * sizeof(int64))
+#define STATUS_TIME		(1 + 3 * sizeof(int64))
+#define STATUS_LENGTH	((int) (STATUS_TIME + sizeof(int64) + 1))
 
 /* The timeline that it streams. */
 static TimeLineID streamed_timeline = 0;
@@ -98,8 +98,7 @@ find_primary(int64 epoch, char *upstream, Size size)
 {
 	if (epoch != PGRAFT_NO_CLUSTER)
 		return pgraft_find_primary(epoch, upstream, size) ? upstream : NULL;
-	return PGRAFT_READ(pgraft_failover()->action) == PGRAFT_FAILOVER_FOLLOW ?
-		pgraft_standby_own_primary() : NULL;
+	return PGRAFT_READ(pgraft_failover()->action) == PGRAFT_FAILOVER_FOLLOW ? pgraft_standby_own_primary() : NULL;
 }
 
 /*
@@ -110,7 +109,7 @@ static char *
 wait_for_primary(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	char		upstream[sizeof(failover->upstream)];
+	char			upstream[sizeof(failover->upstream)];
 
 	for (;;)
 	{
@@ -148,24 +147,23 @@ wait_for_primary(void)
 static void
 prepare_timeline(void)
 {
-	TimeLineID	replayed;
-	XLogRecPtr	end = GetXLogReplayRecPtr(&replayed);
+	TimeLineID replayed;
+	XLogRecPtr end = GetXLogReplayRecPtr(&replayed);
 
 	if (pgraft_failover()->ended_epoch == replayed && connected_epoch == (int64) replayed + 1)
 		pgraft_segment_copy_start((TimeLineID) connected_epoch, end);
 }
 
 #if PG_VERSION_NUM >= 170000
-#define CONNECT_PARAMETERS	const char *conninfo, bool replication, bool logical, \
-	bool must_use_password, const char *appname, char **err
-#define CONNECT_ARGUMENTS	conninfo, replication, logical, must_use_password, appname, err
+#define CONNECT_PARAMETERS \
+	const char *conninfo, bool replication, bool logical, bool must_use_password, const char *appname, char **err
+#define CONNECT_ARGUMENTS conninfo, replication, logical, must_use_password, appname, err
 #elif PG_VERSION_NUM >= 160000
-#define CONNECT_PARAMETERS	const char *conninfo, bool logical, \
-	bool must_use_password, const char *appname, char **err
-#define CONNECT_ARGUMENTS	conninfo, logical, must_use_password, appname, err
+#define CONNECT_PARAMETERS const char *conninfo, bool logical, bool must_use_password, const char *appname, char **err
+#define CONNECT_ARGUMENTS  conninfo, logical, must_use_password, appname, err
 #else
-#define CONNECT_PARAMETERS	const char *conninfo, bool logical, const char *appname, char **err
-#define CONNECT_ARGUMENTS	conninfo, logical, appname, err
+#define CONNECT_PARAMETERS const char *conninfo, bool logical, const char *appname, char **err
+#define CONNECT_ARGUMENTS  conninfo, logical, appname, err
 #endif
 
 /*
@@ -177,7 +175,7 @@ static void
 pause_after_refusal(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	int64		now = pgraft_boottime();
+	int64			now = pgraft_boottime();
 
 	if (failover->refused_ns == 0)
 		failover->refused_ns = now;
@@ -191,14 +189,14 @@ pause_after_refusal(void)
 static WalReceiverConn *
 connect_to_primary(CONNECT_PARAMETERS)
 {
-	int64		give_up = pgraft_boottime() + CONNECT_TIMEOUT_NS;
+	int64 give_up = pgraft_boottime() + CONNECT_TIMEOUT_NS;
 
 #if PG_VERSION_NUM >= 170000
 	if (AmLogicalSlotSyncWorkerProcess())
 		conninfo = pgraft_slot_sync_prepare();
 #endif
 	if (!AmWalReceiverProcess())
-		return (original->walrcv_connect) (CONNECT_ARGUMENTS);
+		return (original->walrcv_connect)(CONNECT_ARGUMENTS);
 	pgraft_paused_receiver_init(conninfo);
 	pgraft_failover()->heard_ns = 0;
 	for (;;)
@@ -208,7 +206,7 @@ connect_to_primary(CONNECT_PARAMETERS)
 		conninfo = wait_for_primary();
 		prepare_timeline();
 		*err = NULL;
-		connection = (original->walrcv_connect) (CONNECT_ARGUMENTS);
+		connection = (original->walrcv_connect)(CONNECT_ARGUMENTS);
 		if (connection != NULL)
 		{
 			pgraft_failover()->refused_ns = 0;
@@ -224,7 +222,7 @@ connect_to_primary(CONNECT_PARAMETERS)
 }
 
 /* The last confirmation that was sent, and when. */
-static char last_status[STATUS_LENGTH];
+static char	 last_status[STATUS_LENGTH];
 static int64 last_status_ns = 0;
 
 /*
@@ -238,17 +236,16 @@ confirm(WalReceiverConn *connection, const char *buffer, int length)
 {
 	if (!AmWalReceiverProcess())
 	{
-		(original->walrcv_send) (connection, buffer, length);
+		(original->walrcv_send)(connection, buffer, length);
 		return;
 	}
 	pg_memory_barrier();
 	if (connected_epoch < PGRAFT_READ(pgraft_failover()->promised))
-		ereport(FATAL,
-				(errcode(ERRCODE_ADMIN_SHUTDOWN),
-				 errmsg("terminating walreceiver because another primary is being elected")));
+		ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
+						errmsg("terminating walreceiver because another primary is being elected")));
 	if (buffer[0] == 'r' && length == STATUS_LENGTH)
 	{
-		int64		now = pgraft_boottime();
+		int64 now = pgraft_boottime();
 
 		memmove(last_status, buffer, length);
 		/*
@@ -271,7 +268,7 @@ confirm(WalReceiverConn *connection, const char *buffer, int length)
 		}
 		buffer = last_status;
 	}
-	(original->walrcv_send) (connection, buffer, length);
+	(original->walrcv_send)(connection, buffer, length);
 }
 
 /*
@@ -281,7 +278,7 @@ confirm(WalReceiverConn *connection, const char *buffer, int length)
 static void
 repeat_status(WalReceiverConn *connection)
 {
-	int64		now = pg_hton64(GetCurrentTimestamp());
+	int64 now = pg_hton64(GetCurrentTimestamp());
 
 	if (last_status[0] == '\0' || pgraft_boottime() - last_status_ns < ANSWER_INTERVAL_NS)
 		return;
@@ -299,7 +296,7 @@ repeat_status(WalReceiverConn *connection)
 static int
 receive(WalReceiverConn *connection, char **buffer, pgsocket *socket)
 {
-	int			length = (original->walrcv_receive) (connection, buffer, socket);
+	int				length = (original->walrcv_receive)(connection, buffer, socket);
 	PgraftFailover *failover = pgraft_failover();
 
 	if (!AmWalReceiverProcess())
@@ -332,7 +329,7 @@ disconnect(WalReceiverConn *connection)
 		pgraft_failover()->receiver_epoch = NOT_CONNECTED;
 		pgraft_wake_worker();
 	}
-	(original->walrcv_disconnect) (connection);
+	(original->walrcv_disconnect)(connection);
 }
 
 /*
@@ -345,7 +342,7 @@ expects_other_timeline(TimeLineID timeline, XLogRecPtr start)
 {
 	static TimeLineID last_timeline = 0;
 	static XLogRecPtr last_start = InvalidXLogRecPtr;
-	static int	repeated = 0;
+	static int		  repeated = 0;
 
 	if (timeline >= connected_epoch || !existsTimeLineHistory(connected_epoch))
 		return false;
@@ -373,10 +370,10 @@ static bool
 start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 {
 	WalRcvStreamOptions own = *options;
-	char		slot[PGRAFT_SLOT_NAME_SIZE];
+	char				slot[PGRAFT_SLOT_NAME_SIZE];
 
 	if (!AmWalReceiverProcess())
-		return (original->walrcv_startstreaming) (connection, options);
+		return (original->walrcv_startstreaming)(connection, options);
 	streamed_timeline = options->proto.physical.startpointTLI;
 	if (connected_epoch != PGRAFT_NO_CLUSTER)
 	{
@@ -386,13 +383,14 @@ start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 		pgraft_standby_follows();
 		own.startpoint = pgraft_segment_first_missing(streamed_timeline, options->startpoint);
 	}
-	strlcpy(slot, connected_epoch == PGRAFT_NO_CLUSTER ? pgraft_standby_own_slot() : pgraft_failover()->slot, sizeof(slot));
+	strlcpy(slot, connected_epoch == PGRAFT_NO_CLUSTER ? pgraft_standby_own_slot() : pgraft_failover()->slot,
+			sizeof(slot));
 	own.slotname = slot[0] == '\0' ? NULL : slot;
 	/* For pg_stat_wal_receiver. */
 	SpinLockAcquire(&WalRcv->mutex);
 	strlcpy(WalRcv->slotname, slot, sizeof(WalRcv->slotname));
 	SpinLockRelease(&WalRcv->mutex);
-	return (original->walrcv_startstreaming) (connection, &own);
+	return (original->walrcv_startstreaming)(connection, &own);
 }
 
 /* Called while the library is preloaded. */
@@ -421,7 +419,7 @@ pgraft_receiver_install(void)
 void
 pgraft_receiver_end(void)
 {
-	pid_t		pid;
+	pid_t pid;
 
 	SpinLockAcquire(&WalRcv->mutex);
 	pid = WalRcv->pid;
@@ -449,7 +447,7 @@ pgraft_receiver_end_old(int64 promised)
 bool
 pgraft_receiver_hears(void)
 {
-	int64		heard = PGRAFT_READ(pgraft_failover()->heard_ns);
+	int64 heard = PGRAFT_READ(pgraft_failover()->heard_ns);
 
 	return heard != 0 && pgraft_boottime() - heard < SILENT_NS;
 }
@@ -468,7 +466,7 @@ pgraft_receiver_keep_alive(void)
 	static int64 woken = 0;
 	static int64 heard = 0;
 	static int64 limit = RECONNECT_NS;
-	int64		now = pgraft_boottime();
+	int64		 now = pgraft_boottime();
 
 	if (pgraft_receiver_hears())
 	{

@@ -8,4 +8,4 @@ extern void pgraft_receiver_end_old(int64 promised);
 extern bool pgraft_receiver_hears(void);
 extern bool pgraft_receiver_keep_alive(void);
 
-#endif							/* PGRAFT_RECEIVER_H */
+#endif /* PGRAFT_RECEIVER_H */

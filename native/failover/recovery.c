@@ -32,21 +32,21 @@
 #include "shmem/shared.h"
 
 /* The pause before the next attempt doubles with each failure. */
-#define FIRST_PAUSE_S		5
-#define PAUSE_MAX_S			300
+#define FIRST_PAUSE_S 5
+#define PAUSE_MAX_S	  300
 
 /* If the engine does not work, the next attempt begins without it after this time. */
-#define PATIENCE_NS			(60 * PGRAFT_NS_PER_S)
+#define PATIENCE_NS (60 * PGRAFT_NS_PER_S)
 
-#define CHECK_MS			100
+#define CHECK_MS 100
 
 /* For the next start: the number of failures in a row, and whether the startup process was killed. */
-#define FAILURES_VARIABLE	"PGRAFT_FAILED_RECOVERIES"
-#define CRASHED_VARIABLE	"PGRAFT_RECOVERY_CRASHED"
-#define FAILURES_MAX		100
+#define FAILURES_VARIABLE "PGRAFT_FAILED_RECOVERIES"
+#define CRASHED_VARIABLE  "PGRAFT_RECOVERY_CRASHED"
+#define FAILURES_MAX	  100
 
 static emit_log_hook_type previous_log_hook = NULL;
-static void (*request_restart) (void);
+static void (*request_restart)(void);
 static int	failures = 0;
 static bool crashed_before = false;
 
@@ -73,16 +73,16 @@ static void
 wait_for_next_attempt(const char *reason, const char *detail, const char *hint)
 {
 	PgraftFailover *failover = pgraft_failover();
-	int64		due = pgraft_boottime() + pause_s() * PGRAFT_NS_PER_S;
+	int64			due = pgraft_boottime() + pause_s() * PGRAFT_NS_PER_S;
 
-	snprintf(failover->recovery_error, sizeof(failover->recovery_error), "%s%s%s%s%s", reason,
-			 detail ? ". " : "", detail ? detail : "", hint ? (detail ? " " : ". ") : "", hint ? hint : "");
+	snprintf(failover->recovery_error, sizeof(failover->recovery_error), "%s%s%s%s%s", reason, detail ? ". " : "",
+			 detail ? detail : "", hint ? (detail ? " " : ". ") : "", hint ? hint : "");
 	pg_write_barrier();
 	*(volatile int64 *) &failover->recovery_due_ns = due;
 	ereport(LOG,
-			(errmsg("recovery has failed, next attempt in %d s", pause_s()),
-			 errdetail("The server keeps its files."),
-			 errhint("Remove the cause. If the files are corrupted, replace them by a copy of the primary: SELECT pgraft_reinit('name of this server').")));
+			(errmsg("recovery has failed, next attempt in %d s", pause_s()), errdetail("The server keeps its files."),
+			 errhint("Remove the cause. If the files are corrupted, replace them by a copy of the primary: SELECT "
+					 "pgraft_reinit('name of this server').")));
 	while (pgraft_boottime() < due + patience_ns() || PGRAFT_PREVENTS_START(PGRAFT_READ(failover->problem)))
 	{
 		PGRAFT_STARTUP_INTERRUPTS();
@@ -132,7 +132,7 @@ pgraft_recovery_timeline(void)
 
 	if (timeline == 0)
 	{
-		bool		valid;
+		bool			 valid;
 		ControlFileData *control = get_controlfile(DataDir, &valid);
 
 		timeline = Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI);
@@ -176,7 +176,7 @@ pgraft_recovery_watch(void)
 void
 pgraft_recovery_prepare_start(bool crashed)
 {
-	char		value[16];
+	char value[16];
 
 	if (!has_waited && !crashed)
 		return;
@@ -191,7 +191,7 @@ pgraft_recovery_prepare_start(bool crashed)
 
 /* Called while the library is preloaded.  "restart" asks the postmaster for the next attempt. */
 void
-pgraft_recovery_install(void (*restart) (void))
+pgraft_recovery_install(void (*restart)(void))
 {
 	const char *failed = getenv(FAILURES_VARIABLE);
 

@@ -23,10 +23,10 @@
 #include "shmem/shared.h"
 
 /* Replay that makes no progress for this time is blocked. */
-#define BLOCKED_NS			(200 * PGRAFT_NS_PER_MS)
+#define BLOCKED_NS (200 * PGRAFT_NS_PER_MS)
 
 /* After this time, operators learn which process delays an election or a promotion. */
-#define DELAYED_NS			PGRAFT_NS_PER_S
+#define DELAYED_NS PGRAFT_NS_PER_S
 
 /* Whether the server can be read and replays WAL.  Clients must not be sent to the old data of a delayed standby. */
 bool
@@ -53,8 +53,8 @@ pgraft_replay_is_paused(void)
 bool
 pgraft_replay_is_consistent(void)
 {
-	static bool consistent = false;
-	bool		valid;
+	static bool		 consistent = false;
+	bool			 valid;
 	ControlFileData *control;
 
 	consistent = consistent || HotStandbyActive();
@@ -62,9 +62,8 @@ pgraft_replay_is_consistent(void)
 	if (consistent || GetXLogReplayRecPtr(NULL) == InvalidXLogRecPtr)
 		return consistent;
 	control = get_controlfile(DataDir, &valid);
-	consistent = valid && control->state == DB_IN_ARCHIVE_RECOVERY &&
-		!control->backupEndRequired && control->backupEndPoint == InvalidXLogRecPtr &&
-		control->minRecoveryPoint <= GetXLogReplayRecPtr(NULL);
+	consistent = valid && control->state == DB_IN_ARCHIVE_RECOVERY && !control->backupEndRequired &&
+				 control->backupEndPoint == InvalidXLogRecPtr && control->minRecoveryPoint <= GetXLogReplayRecPtr(NULL);
 	pfree(control);
 	return consistent;
 }
@@ -73,7 +72,7 @@ pgraft_replay_is_consistent(void)
 static bool
 is_complete(XLogRecPtr replayed)
 {
-	XLogRecPtr	received = GetWalRcvFlushRecPtr(NULL, NULL);
+	XLogRecPtr received = GetWalRcvFlushRecPtr(NULL, NULL);
 
 	return received != InvalidXLogRecPtr && replayed >= received;
 }
@@ -86,9 +85,9 @@ void
 pgraft_replay_complete(void)
 {
 	static XLogRecPtr last = InvalidXLogRecPtr;
-	static int64 blocked_at = 0;
-	XLogRecPtr	replayed = GetXLogReplayRecPtr(NULL);
-	int64		now = pgraft_boottime();
+	static int64	  blocked_at = 0;
+	XLogRecPtr		  replayed = GetXLogReplayRecPtr(NULL);
+	int64			  now = pgraft_boottime();
 
 	if (pgraft_replay_is_paused() && pgraft_limits_suffice())
 	{
@@ -119,7 +118,7 @@ awaits_receiver(bool promoting)
 	if (promoting)
 		return *(volatile WalRcvState *) &WalRcv->walRcvState == WALRCV_STOPPING;
 	return PGRAFT_READ(failover->receiver_epoch) < PGRAFT_READ(failover->promised) ||
-		is_complete(GetXLogReplayRecPtr(NULL));
+		   is_complete(GetXLogReplayRecPtr(NULL));
 }
 
 /*
@@ -129,10 +128,10 @@ awaits_receiver(bool promoting)
 void
 pgraft_replay_name_delay(bool completing, bool promoting)
 {
-	static int64 due = 0;
+	static int64	due = 0;
 	PgraftFailover *failover = pgraft_failover();
-	char		name[sizeof(failover->delayed_by)] = "";
-	int			pid;
+	char			name[sizeof(failover->delayed_by)] = "";
+	int				pid;
 
 	if (!completing && !promoting)
 	{

@@ -9,4 +9,4 @@ extern void pgraft_replay_complete(void);
 extern void pgraft_replay_name_delay(bool completing, bool promoting);
 extern bool pgraft_replay_needs_restart(void);
 
-#endif							/* PGRAFT_REPLAY_H */
+#endif /* PGRAFT_REPLAY_H */

@@ -40,41 +40,41 @@
 #include "shmem/shared.h"
 
 /* Values of the signal with which the worker requests a restart. */
-#define RESTART_REQUEST		0x70677266
-#define DEMOTE_REQUEST		0x70677267
+#define RESTART_REQUEST 0x70677266
+#define DEMOTE_REQUEST	0x70677267
 
 /* After this time, an unresponsive standby no longer delays the restart. */
-#define SHUTDOWN_LIMIT_S	30
+#define SHUTDOWN_LIMIT_S 30
 
 /* After this time, a primary stops although it has not handed over. */
-#define HAND_OVER_LIMIT_S	6
+#define HAND_OVER_LIMIT_S 6
 
 /* On a busy machine, the primary lease can be renewed so late. */
-#define LATE_RENEWAL_NS		PGRAFT_NS_PER_S
+#define LATE_RENEWAL_NS PGRAFT_NS_PER_S
 
-#define CHILDREN_LIMIT_NS	(15 * PGRAFT_NS_PER_S)
+#define CHILDREN_LIMIT_NS (15 * PGRAFT_NS_PER_S)
 
 /* The pause after an unexpected exit, for example because no process could be created. */
-#define PAUSE_S				2
+#define PAUSE_S 2
 
 /* The pause after a failure before recovery. */
-#define START_PAUSE_S		5
+#define START_PAUSE_S 5
 
 /* Set if this process has executed the server again. */
-#define AGAIN_VARIABLE		"PGRAFT_EXECUTED_AGAIN"
+#define AGAIN_VARIABLE "PGRAFT_EXECUTED_AGAIN"
 
 extern char **environ;
 
-static char command_line[65536];
+static char	   command_line[65536];
 static ssize_t command_line_length;
-static int	original_stderr;
-static bool executed_again = false;
+static int	   original_stderr;
+static bool	   executed_again = false;
 
 static volatile sig_atomic_t restart_requested = false;
 static volatile sig_atomic_t stop_requested = false;
 static volatile sig_atomic_t stop_delayed = false;
 static volatile sig_atomic_t shutdown_seconds = 0;
-static struct sigaction original_actions[NSIG];
+static struct sigaction		 original_actions[NSIG];
 
 /*
  * "NOTIFY_SOCKET=..." in the environment, or NULL.  With Type=notify, systemd
@@ -101,7 +101,7 @@ static bool
 delay_stop(int signal_number)
 {
 	PgraftFailover *failover;
-	int			poolers_s;
+	int				poolers_s;
 
 	if (signal_number == SIGQUIT || stop_delayed || stop_requested || restart_requested || pgraft_shared == NULL)
 		return false;
@@ -109,7 +109,7 @@ delay_stop(int signal_number)
 	poolers_s = pgraft_poolers_limit_seconds();
 	/* Without a recent lease, the engine does not respond, or another server may be the primary. */
 	if (failover->role == PGRAFT_SERVER_PRIMARY ? failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime() :
-		failover->role != PGRAFT_SERVER_STANDBY || poolers_s == 0)
+												  failover->role != PGRAFT_SERVER_STANDBY || poolers_s == 0)
 		return false;
 	stop_delayed = true;
 	failover->stopping = signal_number;
@@ -141,13 +141,13 @@ handle_stop(int signal_number, siginfo_t *info, void *context)
 static void
 handle_restart(int signal_number, siginfo_t *info, void *context)
 {
-	bool		demote = info->si_value.sival_int == DEMOTE_REQUEST;
+	bool demote = info->si_value.sival_int == DEMOTE_REQUEST;
 
-	if (info->si_code != SI_QUEUE ||
-		(info->si_value.sival_int != RESTART_REQUEST && !demote))
+	if (info->si_code != SI_QUEUE || (info->si_value.sival_int != RESTART_REQUEST && !demote))
 		return;
 	/* If the postmaster could not run for a while, the switchover was canceled, and sessions work again. */
-	if (!demote && pgraft_shared != NULL && pgraft_failover()->role == PGRAFT_SERVER_PRIMARY && pgraft_failover()->closing == 0)
+	if (!demote && pgraft_shared != NULL && pgraft_failover()->role == PGRAFT_SERVER_PRIMARY &&
+		pgraft_failover()->closing == 0)
 		return;
 	/* The server stops instead, also if a smart shutdown still waits for sessions. */
 	if (stop_delayed || stop_requested)
@@ -166,7 +166,7 @@ handle_restart(int signal_number, siginfo_t *info, void *context)
 static void
 handle_limit(int signal_number, siginfo_t *info, void *context)
 {
-	int			saved_errno = errno;
+	int saved_errno = errno;
 
 	if (restart_requested && ++shutdown_seconds >= SHUTDOWN_LIMIT_S)
 		call_original(SIGQUIT, info, context);
@@ -182,7 +182,7 @@ handle_limit(int signal_number, siginfo_t *info, void *context)
 }
 
 static void
-install_handler(int signal_number, void (*handler) (int, siginfo_t *, void *))
+install_handler(int signal_number, void (*handler)(int, siginfo_t *, void *))
 {
 	struct sigaction action;
 
@@ -205,8 +205,8 @@ install_handler(int signal_number, void (*handler) (int, siginfo_t *, void *))
 static void
 wait_for_children(void)
 {
-	int64		deadline = pgraft_boottime() + CHILDREN_LIMIT_NS;
-	pid_t		child;
+	int64 deadline = pgraft_boottime() + CHILDREN_LIMIT_NS;
+	pid_t child;
 
 	while ((child = waitpid(-1, NULL, WNOHANG)) >= 0 && pgraft_boottime() < deadline)
 		if (child == 0)
@@ -221,7 +221,7 @@ wait_for_children(void)
 static char *
 with_absolute_path(char *argument, const char *previous)
 {
-	char		configuration[MAXPGPATH];
+	char configuration[MAXPGPATH];
 
 	if (previous == NULL || strcmp(previous, "-D") != 0 || is_absolute_path(argument))
 		return argument;
@@ -234,10 +234,9 @@ with_absolute_path(char *argument, const char *previous)
 void
 pgraft_restart_arguments(char **arguments)
 {
-	int			count = 0;
+	int count = 0;
 
-	for (char *at = command_line;
-		 at < command_line + command_line_length && count < PGRAFT_ARGUMENTS_MAX - 1;
+	for (char *at = command_line; at < command_line + command_line_length && count < PGRAFT_ARGUMENTS_MAX - 1;
 		 at += strlen(at) + 1, count++)
 		arguments[count] = with_absolute_path(at, count == 0 ? NULL : arguments[count - 1]);
 	arguments[count] = NULL;
@@ -250,8 +249,8 @@ pgraft_restart_arguments(char **arguments)
 void
 pgraft_restart_execute(void)
 {
-	char	   *arguments[PGRAFT_ARGUMENTS_MAX];
-	sigset_t	stop;
+	char	*arguments[PGRAFT_ARGUMENTS_MAX];
+	sigset_t stop;
 
 	pgraft_restart_arguments(arguments);
 	(void) alarm(0);
@@ -285,7 +284,7 @@ pgraft_restart_execute(void)
 static bool
 pause_after_crash(void)
 {
-	sigset_t	stop;
+	sigset_t		stop;
 	struct timespec pause = {PgStartTime != 0 ? PAUSE_S : START_PAUSE_S, 0};
 
 	ereport(LOG, (errmsg("the server has failed, starting again in %d s", (int) pause.tv_sec)));
@@ -305,7 +304,7 @@ pause_after_crash(void)
 static void
 at_exit(int code, Datum argument)
 {
-	bool		crashed = code != 0 && (PgStartTime != 0 || executed_again) && restart_after_crash && !restart_requested;
+	bool crashed = code != 0 && (PgStartTime != 0 || executed_again) && restart_after_crash && !restart_requested;
 
 	if (MyProcPid != PostmasterPid || stop_requested)
 		return;
@@ -319,7 +318,7 @@ at_exit(int code, Datum argument)
 static void
 read_command_line(void)
 {
-	int			file = open("/proc/self/cmdline", O_RDONLY);
+	int file = open("/proc/self/cmdline", O_RDONLY);
 
 	command_line_length = file < 0 ? -1 : read(file, command_line, sizeof(command_line));
 	if (file >= 0)

@@ -30,14 +30,14 @@ void
 pgraft_segment_copy_start(TimeLineID timeline, XLogRecPtr start)
 {
 	static const char *const temporary = XLOGDIR "/xlogtemp.pgraft";
-	char		from[MAXPGPATH];
-	char		to[MAXPGPATH];
-	TimeLineID	replayed;
-	XLogRecPtr	end = GetXLogReplayRecPtr(&replayed);
-	int			length = (int) XLogSegmentOffset(end, wal_segment_size);
-	XLogSegNo	segment;
-	char	   *buffer;
-	int			file;
+	char					 from[MAXPGPATH];
+	char					 to[MAXPGPATH];
+	TimeLineID				 replayed;
+	XLogRecPtr				 end = GetXLogReplayRecPtr(&replayed);
+	int						 length = (int) XLogSegmentOffset(end, wal_segment_size);
+	XLogSegNo				 segment;
+	char					*buffer;
+	int						 file;
 
 	XLByteToSeg(start, segment, wal_segment_size);
 	if (timeline <= replayed || length == 0 || !XLByteInSeg(end, segment, wal_segment_size))
@@ -50,17 +50,12 @@ pgraft_segment_copy_start(TimeLineID timeline, XLogRecPtr start)
 	buffer = palloc(length);
 	file = BasicOpenFile(from, O_RDONLY | PG_BINARY);
 	if (file < 0 || pg_pread(file, buffer, length, 0) != length)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not read file \"%s\": %m", from)));
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read file \"%s\": %m", from)));
 	close(file);
 	file = BasicOpenFile(temporary, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
 	if (file < 0 || (errno = posix_fallocate(file, 0, wal_segment_size)) != 0 ||
-		pg_pwrite(file, buffer, length, 0) != length ||
-		pg_fsync(file) != 0 || close(file) != 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", temporary)));
+		pg_pwrite(file, buffer, length, 0) != length || pg_fsync(file) != 0 || close(file) != 0)
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", temporary)));
 	pfree(buffer);
 	durable_rename(temporary, to, ERROR);
 	copied_timeline = timeline;
@@ -74,7 +69,7 @@ pgraft_segment_copy_start(TimeLineID timeline, XLogRecPtr start)
 XLogRecPtr
 pgraft_segment_first_missing(TimeLineID timeline, XLogRecPtr start)
 {
-	XLogRecPtr	end = InvalidXLogRecPtr;
+	XLogRecPtr end = InvalidXLogRecPtr;
 
 	if (timeline == copied_timeline)
 		end = copied_end;

@@ -49,12 +49,11 @@
 #include "failover/user_data.h"
 #include "shmem/shared.h"
 
-
 /* What a server promises until there is a primary; see FailoverState.java. */
-#define BEFORE_FIRST_PRIMARY	1
+#define BEFORE_FIRST_PRIMARY 1
 
 /* About one second. */
-#define URGENT_ROUNDS_MAX		200
+#define URGENT_ROUNDS_MAX 200
 
 static shmem_startup_hook_type previous_startup_hook = NULL;
 
@@ -108,8 +107,8 @@ oldest_wal(void)
 {
 	static XLogSegNo removed = PG_UINT64_MAX;
 	static XLogSegNo oldest;
-	DIR		   *directory;
-	struct dirent *file;
+	DIR				*directory;
+	struct dirent	*file;
 
 	if (removed == XLogGetLastRemovedSegno())
 		return (int64) (oldest * wal_segment_size);
@@ -118,8 +117,8 @@ oldest_wal(void)
 	directory = AllocateDir(XLOGDIR);
 	while ((file = ReadDirExtended(directory, XLOGDIR, LOG)) != NULL)
 	{
-		TimeLineID	timeline;
-		XLogSegNo	segment;
+		TimeLineID timeline;
+		XLogSegNo  segment;
 
 		if (!IsXLogFileName(file->d_name))
 			continue;
@@ -137,36 +136,34 @@ oldest_wal(void)
 static PgraftServerProblem
 find_problem(bool standby, bool restarting)
 {
-	static int64 due = 0;
+	static int64			   due = 0;
 	static PgraftServerProblem found = PGRAFT_PROBLEM_NONE;
-	static char reported[1024] = "";
+	static char				   reported[1024] = "";
 
 	if (pgraft_start_check_round(restarting) || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
-		const char *error;
+		const char		   *error;
 
 		found = pgraft_config_check(&error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
 		if (found == PGRAFT_PROBLEM_FILES && before != found)
-			ereport(WARNING,
-					(errcode(ERRCODE_CONFIG_FILE_ERROR),
-					 errmsg("the configuration files contain errors"),
-					 errdetail("Until they are corrected, this server cannot work as a new primary, and does not restart."),
-					 errhint("The view pg_file_settings shows the errors.")));
+			ereport(
+				WARNING,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("the configuration files contain errors"),
+				 errdetail("Until they are corrected, this server cannot work as a new primary, and does not restart."),
+				 errhint("The view pg_file_settings shows the errors.")));
 		if (found == PGRAFT_PROBLEM_GUARD && before != found)
 			ereport(WARNING,
-					(errcode(ERRCODE_CONFIG_FILE_ERROR),
-					 errmsg("the configuration files turn off pgraft or failover"),
+					(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("the configuration files turn off pgraft or failover"),
 					 errdetail("This server is a member of a cluster, and would not start again."),
 					 errhint("Add pgraft to shared_preload_libraries, and set pgraft.failover = on.")));
 		/* There can be several errors, and each is shown when those before it are corrected. */
 		if (found == PGRAFT_PROBLEM_START && strncmp(error, reported, sizeof(reported) - 1) != 0)
-			ereport(WARNING,
-					(errcode(ERRCODE_CONFIG_FILE_ERROR),
-					 errmsg("this server would not start again, because of an error in its configuration"),
-					 errdetail_internal("%s", error),
-					 errhint("Correct it. Until then, this server does not restart, so a switchover waits.")));
+			ereport(WARNING, (errcode(ERRCODE_CONFIG_FILE_ERROR),
+							  errmsg("this server would not start again, because of an error in its configuration"),
+							  errdetail_internal("%s", error),
+							  errhint("Correct it. Until then, this server does not restart, so a switchover waits.")));
 		strlcpy(reported, found == PGRAFT_PROBLEM_START ? error : "", sizeof(reported));
 	}
 	if (found != PGRAFT_PROBLEM_NONE)
@@ -184,8 +181,8 @@ find_problem(bool standby, bool restarting)
 static XLogRecPtr
 flushed_record(bool standby, TimeLineID timeline, XLogRecPtr replayed)
 {
-	TimeLineID	flushed_timeline;
-	XLogRecPtr	flushed = standby ? GetWalRcvFlushRecPtr(NULL, &flushed_timeline) : GetFlushRecPtr(&flushed_timeline);
+	TimeLineID flushed_timeline;
+	XLogRecPtr flushed = standby ? GetWalRcvFlushRecPtr(NULL, &flushed_timeline) : GetFlushRecPtr(&flushed_timeline);
 
 	/* A delayed standby can remove WAL that it has not replayed; see delay.c. */
 	if (flushed_timeline != timeline || flushed % XLOG_BLCKSZ == 0 || pgraft_delay_is_used())
@@ -196,11 +193,11 @@ flushed_record(bool standby, TimeLineID timeline, XLogRecPtr replayed)
 static void
 report(PgraftFailover *failover, bool standby, bool complete)
 {
-	TimeLineID	timeline;
-	XLogRecPtr	end;
-	int64		flushed;
-	int64		waited = PGRAFT_READ(failover->waited_epoch);
-	bool		failed = pgraft_recovery_has_failed();
+	TimeLineID timeline;
+	XLogRecPtr end;
+	int64	   flushed;
+	int64	   waited = PGRAFT_READ(failover->waited_epoch);
+	bool	   failed = pgraft_recovery_has_failed();
 
 	/* A server that ends its recovery has stopped streaming, so it keeps every promise. */
 	if (failover->promoting != 0 && !WalRcvRunning())
@@ -253,7 +250,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
  * Returns false after an error.
  */
 static bool
-attempt(void (*function) (int64), int64 argument)
+attempt(void (*function)(int64), int64 argument)
 {
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool succeeded = false;
@@ -279,7 +276,7 @@ attempt(void (*function) (int64), int64 argument)
 static bool
 request_promotion(int64 epoch)
 {
-	FILE	   *file;
+	FILE *file;
 
 	if (!pgraft_guard_restore() || !attempt(pgraft_timeline_reserve, epoch))
 		return false;
@@ -289,9 +286,7 @@ request_promotion(int64 epoch)
 	file = AllocateFile(PROMOTE_SIGNAL_FILE, "w");
 	if (file == NULL || FreeFile(file) != 0)
 	{
-		ereport(WARNING,
-				(errcode_for_file_access(),
-				 errmsg("could not create file \"%s\": %m", PROMOTE_SIGNAL_FILE)));
+		ereport(WARNING, (errcode_for_file_access(), errmsg("could not create file \"%s\": %m", PROMOTE_SIGNAL_FILE)));
 		return false;
 	}
 	ereport(LOG, (errmsg("this server was elected as the primary of epoch %lld", (long long) epoch)));
@@ -410,7 +405,7 @@ primary_round(PgraftFailover *failover, PgraftFailoverAction action)
 	}
 	pgraft_hand_over_cancel();
 	return failover->quorum_applied != failover->quorum_generation ||
-		PGRAFT_READ(failover->admitted_epoch) != failover->timeline;
+		   PGRAFT_READ(failover->admitted_epoch) != failover->timeline;
 }
 
 /*
@@ -421,7 +416,7 @@ static bool
 is_urgent(bool pending, int64 order)
 {
 	static int64 last_order = 0;
-	static int	rounds = 0;
+	static int	 rounds = 0;
 
 	if (!pending || order != last_order)
 		rounds = 0;
@@ -436,12 +431,12 @@ is_urgent(bool pending, int64 order)
 bool
 pgraft_server_round(void)
 {
-	static int64 slots_due = 0;
-	bool		pending;
+	static int64	slots_due = 0;
+	bool			pending;
 	PgraftFailover *failover = pgraft_failover();
-	bool		standby = RecoveryInProgress();
-	int64		promised = PGRAFT_READ(failover->promised);
-	int64		word = PGRAFT_READ(failover->action);
+	bool			standby = RecoveryInProgress();
+	int64			promised = PGRAFT_READ(failover->promised);
+	int64			word = PGRAFT_READ(failover->action);
 	/* The engine writes the epoch first, and the action of an earlier epoch is obsolete. */
 	PgraftFailoverAction action = word >> 8 == promised ? word & 0xFF : PGRAFT_FAILOVER_NONE;
 
@@ -449,10 +444,10 @@ pgraft_server_round(void)
 		action = PGRAFT_FAILOVER_NONE;
 	pgraft_guard_maintain();
 	failover->problem = find_problem(standby, action == PGRAFT_FAILOVER_RESTART ||
-									 (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
+												  (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
 	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && !pgraft_delay_is_used() &&
-							 (failover->kept_promise < promised || catches_up(failover, action)),
+								 (failover->kept_promise < promised || catches_up(failover, action)),
 							 failover->role == PGRAFT_SERVER_STANDBY && action == PGRAFT_FAILOVER_PROMOTE);
 	if (failover->role == PGRAFT_SERVER_FAILED)
 		return failed_round(failover, action);

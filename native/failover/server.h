@@ -5,4 +5,4 @@
 extern void pgraft_server_install(void);
 extern bool pgraft_server_round(void);
 
-#endif							/* PGRAFT_SERVER_H */
+#endif /* PGRAFT_SERVER_H */

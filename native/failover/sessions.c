@@ -60,11 +60,11 @@
 #include "shmem/events.h"
 #include "shmem/shared.h"
 
-#define READ_ONLY_SETTING	"default_transaction_read_only"
+#define READ_ONLY_SETTING "default_transaction_read_only"
 
-static ExecutorStart_hook_type previous_executor_start = NULL;
-static ProcessUtility_hook_type previous_process_utility = NULL;
-static object_access_hook_type previous_object_access = NULL;
+static ExecutorStart_hook_type		  previous_executor_start = NULL;
+static ProcessUtility_hook_type		  previous_process_utility = NULL;
+static object_access_hook_type		  previous_object_access = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
 
 /* The login changed default_transaction_read_only, because the fence was closed. */
@@ -84,15 +84,15 @@ static bool calls_others = false;
 static void
 set_at_login(const char *name, const char *value)
 {
-	(void) set_config_option_ext(name, value, PGC_SUSET, PGC_S_SESSION, BOOTSTRAP_SUPERUSERID,
-								 GUC_ACTION_SET, true, 0, false);
+	(void) set_config_option_ext(name, value, PGC_SUSET, PGC_S_SESSION, BOOTSTRAP_SUPERUSERID, GUC_ACTION_SET, true, 0,
+								 false);
 }
 
 /* Superusers, and roles for monitoring. */
 static bool
 is_operator(const char *name)
 {
-	Oid			role = get_role_oid(name, true);
+	Oid role = get_role_oid(name, true);
 
 	return OidIsValid(role) && has_privs_of_role(role, ROLE_PG_READ_ALL_STATS);
 }
@@ -104,7 +104,7 @@ is_member(const Port *port)
 	const char *name = port->application_name;
 
 	return name != NULL && strncmp(name, "pgraft", strlen("pgraft")) == 0 &&
-		(am_walsender || name[strlen("pgraft")] == ' ') && pgraft_login_may_replicate(port->user_name);
+		   (am_walsender || name[strlen("pgraft")] == ' ') && pgraft_login_may_replicate(port->user_name);
 }
 
 /*
@@ -118,7 +118,7 @@ is_member(const Port *port)
 static void
 client_authentication(Port *port, int status)
 {
-	bool		standby = RecoveryInProgress();
+	bool standby = RecoveryInProgress();
 
 	if (previous_client_authentication)
 		previous_client_authentication(port, status);
@@ -171,7 +171,7 @@ show_in_hot_standby(void)
 static bool
 is_available(Oid function)
 {
-	Oid			extension;
+	Oid extension;
 
 	switch (function)
 	{
@@ -191,7 +191,7 @@ is_available(Oid function)
 static bool
 reads_only_views(const PlannedStmt *plan)
 {
-	ListCell   *cell;
+	ListCell *cell;
 
 	foreach(cell, plan->relationOids)
 		if (get_rel_relkind(lfirst_oid(cell)) != RELKIND_VIEW)
@@ -202,15 +202,15 @@ reads_only_views(const PlannedStmt *plan)
 static void
 executor_start(QueryDesc *query, int flags)
 {
-	bool		closed = false;
+	bool closed = false;
 
 	if (pgraft_is_client())
 	{
 		pgraft_isolation_statement_starts();
 		if (admitted_read_only)
 			allow_writes();
-		closed = (pgraft_fence_reads || query->operation != CMD_SELECT ||
-				  query->plannedstmt->hasModifyingCTE) && !pgraft_fence_admits();
+		closed = (pgraft_fence_reads || query->operation != CMD_SELECT || query->plannedstmt->hasModifyingCTE) &&
+				 !pgraft_fence_admits();
 	}
 	if (closed && !reads_only_views(query->plannedstmt))
 	{
@@ -234,10 +234,10 @@ executor_start(QueryDesc *query, int flags)
 static bool
 may_read_data(Oid function)
 {
-	char		volatility = func_volatile(function);
+	char volatility = func_volatile(function);
 
 	return volatility != PROVOLATILE_IMMUTABLE &&
-		(volatility == PROVOLATILE_VOLATILE || function >= FirstNormalObjectId);
+		   (volatility == PROVOLATILE_VOLATILE || function >= FirstNormalObjectId);
 }
 
 static void
@@ -282,19 +282,17 @@ static bool
 ends_prepared_transaction(const Node *statement)
 {
 	return IsA(statement, TransactionStmt) &&
-		(((const TransactionStmt *) statement)->kind == TRANS_STMT_COMMIT_PREPARED ||
-		 ((const TransactionStmt *) statement)->kind == TRANS_STMT_ROLLBACK_PREPARED);
+		   (((const TransactionStmt *) statement)->kind == TRANS_STMT_COMMIT_PREPARED ||
+			((const TransactionStmt *) statement)->kind == TRANS_STMT_ROLLBACK_PREPARED);
 }
 
 static void
-process_utility(PlannedStmt *statement, const char *text, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo parameters,
-				QueryEnvironment *environment, DestReceiver *receiver,
+process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, ProcessUtilityContext context,
+				ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver,
 				QueryCompletion *completion)
 {
-	ProcessUtility_hook_type next = previous_process_utility ?
-		previous_process_utility : standard_ProcessUtility;
-	volatile bool committed = false;
+	ProcessUtility_hook_type next = previous_process_utility ? previous_process_utility : standard_ProcessUtility;
+	volatile bool			 committed = false;
 
 	if (pgraft_is_client())
 	{
@@ -352,7 +350,7 @@ pgraft_sessions_find(BackendType type)
 static bool
 is_sleeping(int pid)
 {
-	PGPROC	   *process = BackendPidGetProc(pid);
+	PGPROC *process = BackendPidGetProc(pid);
 
 	return process != NULL && *(volatile uint32 *) &process->wait_event_info == PG_WAIT_EXTENSION;
 }
@@ -372,12 +370,11 @@ pgraft_sessions_are_answering(TimestampTz commits_ended)
 	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
 	{
 		const LocalPgBackendStatus *entry = session(i);
-		const PgBackendStatus *status = &entry->backendStatus;
+		const PgBackendStatus	   *status = &entry->backendStatus;
 
 		if (status->st_backendType == B_BACKEND && status->st_state == STATE_RUNNING &&
-			status->st_state_start_timestamp <= commits_ended &&
-			!TransactionIdIsValid(entry->backend_xid) && !TransactionIdIsValid(entry->backend_xmin) &&
-			!is_sleeping(status->st_procpid))
+			status->st_state_start_timestamp <= commits_ended && !TransactionIdIsValid(entry->backend_xid) &&
+			!TransactionIdIsValid(entry->backend_xmin) && !is_sleeping(status->st_procpid))
 			return true;
 	}
 	return false;
@@ -392,10 +389,10 @@ pgraft_sessions_end_expired(void)
 {
 	static int64 ended = 0;
 	/* Read first: if the lease is renewed meanwhile, there is no deadline. */
-	int64		expiry = PGRAFT_READ(pgraft_failover()->lease_expiry_ns);
-	int64		deadline = pgraft_fence_lease_deadline();
-	int64		now = pgraft_boottime();
-	int			count = 0;
+	int64 expiry = PGRAFT_READ(pgraft_failover()->lease_expiry_ns);
+	int64 deadline = pgraft_fence_lease_deadline();
+	int64 now = pgraft_boottime();
+	int	  count = 0;
 
 	if (deadline == 0 || expiry == ended || now < deadline)
 		return;
@@ -411,9 +408,9 @@ pgraft_sessions_end_expired(void)
 		if (status->st_backendType == B_BG_WORKER && pgraft_subscription_uses(status->st_procpid))
 			(void) kill(status->st_procpid, SIGTERM);
 	}
-	ereport(LOG,
-			(errmsg("terminated %d client sessions, because the primary lease was not renewed within %d ms after it had expired",
-					count, (int) ((now - expiry) / 1000000))));
+	ereport(LOG, (errmsg("terminated %d client sessions, because the primary lease was not renewed within %d ms after "
+						 "it had expired",
+						 count, (int) ((now - expiry) / 1000000))));
 	pgraft_event_report(PGRAFT_EVENT_PRIMARY_FENCED,
 						"terminated %d client sessions, because the primary lease was not renewed", count);
 }

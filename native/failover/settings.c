@@ -21,8 +21,8 @@
 #include "failover/settings.h"
 #include "guc.h"
 
-#define FROM_PRIMARY		"members receive WAL only from the elected primary"
-#define BY_QUORUM			"the cluster chooses the standbys that count for commits"
+#define FROM_PRIMARY "members receive WAL only from the elected primary"
+#define BY_QUORUM	 "the cluster chooses the standbys that count for commits"
 
 static void
 force(const char *name, const char *value, const char *reason)
@@ -40,8 +40,8 @@ may_become_primary(void)
 static void
 remove_recovery_target(void)
 {
-	static const char *const targets[] = {"recovery_target", "recovery_target_lsn",
-	"recovery_target_name", "recovery_target_time", "recovery_target_xid"};
+	static const char *const targets[] = {"recovery_target", "recovery_target_lsn", "recovery_target_name",
+										  "recovery_target_time", "recovery_target_xid"};
 
 	for (int i = 0; i < (int) lengthof(targets); i++)
 		if (GetConfigOption(targets[i], false, false)[0] != '\0')
@@ -56,7 +56,7 @@ remove_recovery_target(void)
 bool
 pgraft_settings_accept_missing_slots(void)
 {
-	int			version = atoi(GetConfigOption("server_version_num", false, false));
+	int version = atoi(GetConfigOption("server_version_num", false, false));
 
 	return version >= 170007 && version != 180000;
 }
@@ -69,8 +69,7 @@ pgraft_settings_force(void)
 	/* Processes take over the quorum when they read this setting from a file; see quorum.c. */
 	if (pgraft_setting("pgraft.failover")->source != PGC_S_FILE)
 		ereport(FATAL,
-				(errcode(ERRCODE_CONFIG_FILE_ERROR),
-				 errmsg("pgraft.failover must be set in a configuration file"),
+				(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("pgraft.failover must be set in a configuration file"),
 				 errhint("Remove it from the command line, and set it in postgresql.conf.")));
 	if (wal_level < WAL_LEVEL_REPLICA)
 		force("wal_level", "replica", "the standbys need this WAL");
@@ -140,7 +139,8 @@ pgraft_settings_default(void)
 	if (wal_level >= WAL_LEVEL_LOGICAL && !pgraft_witness && recovery_min_apply_delay == 0)
 	{
 		SetConfigOption("hot_standby_feedback", "on", PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
-		SetConfigOption("sync_replication_slots", hot_standby_feedback ? "on" : "off", PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
+		SetConfigOption("sync_replication_slots", hot_standby_feedback ? "on" : "off", PGC_POSTMASTER,
+						PGC_S_DYNAMIC_DEFAULT);
 	}
 #endif
 }

@@ -27,10 +27,11 @@
 #include "failover/slot_sync.h"
 #include "shmem/shared.h"
 
-#define RETRY_MS			20
+#define RETRY_MS 20
 
-#define OPTIONS				" application_name='pgraft slots'" \
-							" keepalives_idle=10 keepalives_interval=5 keepalives_count=6"
+#define OPTIONS \
+	" application_name='pgraft slots'" \
+	" keepalives_idle=10 keepalives_interval=5 keepalives_count=6"
 
 /* on_shmem_exit callback */
 static void
@@ -43,7 +44,7 @@ forget_process(int code, Datum argument)
 static bool
 find_original(NameData *name)
 {
-	bool		found = false;
+	bool found = false;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 	for (int i = 0; i < max_replication_slots && !found; i++)
@@ -65,7 +66,7 @@ find_original(NameData *name)
 static void
 convert_originals(void)
 {
-	NameData	name;
+	NameData name;
 
 	while (find_original(&name))
 	{
@@ -91,13 +92,13 @@ char *
 pgraft_slot_sync_prepare(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	char		upstream[sizeof(failover->upstream) + 2 * NAMEDATALEN + 16];
-	char	   *database;
+	char			upstream[sizeof(failover->upstream) + 2 * NAMEDATALEN + 16];
+	char		   *database;
 
 	on_shmem_exit(forget_process, (Datum) 0);
 	for (;;)
 	{
-		int64		promised = PGRAFT_READ(failover->promised);
+		int64 promised = PGRAFT_READ(failover->promised);
 
 		/* Written first, so that an election that begins now ends this process. */
 		failover->slot_sync = (int64) MyProcPid << 32 | promised;
@@ -110,7 +111,8 @@ pgraft_slot_sync_prepare(void)
 			pgraft_find_primary(promised, upstream, sizeof(failover->upstream)))
 			break;
 		failover->slot_sync = 0;
-		/* Early minor releases do not tell this process that a promotion waits for it, also one that will be refused. */
+		/* Early minor releases do not tell this process that a promotion waits for it, also one that will be refused.
+		 */
 		if ((PGRAFT_READ(failover->action) & 0xFF) == PGRAFT_FAILOVER_PROMOTE || PromoteIsTriggered())
 			proc_exit(0);
 		CHECK_FOR_INTERRUPTS();
@@ -137,7 +139,7 @@ pgraft_slot_sync_prepare(void)
 void
 pgraft_slot_sync_end_old(int64 promised)
 {
-	int64		connected = PGRAFT_READ(pgraft_failover()->slot_sync);
+	int64 connected = PGRAFT_READ(pgraft_failover()->slot_sync);
 
 	if (connected != 0 && (connected & 0xFFFFFFFF) < promised)
 		kill((pid_t) (connected >> 32), SIGTERM);

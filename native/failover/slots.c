@@ -36,14 +36,14 @@
 #include "shmem/shared.h"
 
 /* Names of slots that belong to pgraft; see org.pgraft.failover.SlotName. */
-#define SLOT_PREFIX			"pgraft_"
+#define SLOT_PREFIX "pgraft_"
 
-#define CHECK_MS			5
-#define PREVIOUS_LIMIT_NS	(2 * PGRAFT_NS_PER_S)
-#define PRIMARY_LIMIT_NS	(10 * PGRAFT_NS_PER_S)
+#define CHECK_MS		  5
+#define PREVIOUS_LIMIT_NS (2 * PGRAFT_NS_PER_S)
+#define PRIMARY_LIMIT_NS  (10 * PGRAFT_NS_PER_S)
 
 /* A standby confirms several times per second; see receiver.c.  After this time, its connection is broken. */
-#define SILENT_NS			PGRAFT_NS_PER_S
+#define SILENT_NS PGRAFT_NS_PER_S
 
 static ClientAuthentication_hook_type previous_authentication = NULL;
 
@@ -51,7 +51,7 @@ static pid_t
 user_of(const char *slot_name)
 {
 	ReplicationSlot *slot = SearchNamedReplicationSlot(slot_name, true);
-	pid_t		pid = 0;
+	pid_t			 pid = 0;
 
 	if (slot != NULL)
 	{
@@ -70,7 +70,7 @@ user_of(const char *slot_name)
 static bool
 is_invalid(ReplicationSlot *slot)
 {
-	bool		invalid;
+	bool invalid;
 
 	SpinLockAcquire(&slot->mutex);
 #if PG_VERSION_NUM >= 160000
@@ -136,7 +136,7 @@ advance_slot(ReplicationSlot *slot, XLogRecPtr member_end)
 static void
 forget_transactions(ReplicationSlot *slot)
 {
-	bool		found;
+	bool found;
 
 	SpinLockAcquire(&slot->mutex);
 	found = TransactionIdIsValid(slot->data.xmin) || TransactionIdIsValid(slot->data.catalog_xmin);
@@ -157,9 +157,9 @@ static int
 read_peers(PgraftPeerServer *peers)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64		sequence = PGRAFT_READ(failover->text_sequence);
+	int64				  sequence = PGRAFT_READ(failover->text_sequence);
 	/* The engine writes the name of this server's own slot together with the list. */
-	int			count = failover->slot[0] == '\0' ? -1 : (int) failover->peers_count;
+	int count = failover->slot[0] == '\0' ? -1 : (int) failover->peers_count;
 
 	pg_read_barrier();
 	memcpy(peers, failover->peers, sizeof(failover->peers));
@@ -180,7 +180,7 @@ is_peer(const char *name, const PgraftPeerServer *peers, int count)
 static bool
 find_unused(const PgraftPeerServer *peers, int count, NameData *name)
 {
-	bool		found = false;
+	bool found = false;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 	for (int i = 0; i < max_replication_slots && !found; i++)
@@ -189,7 +189,7 @@ find_unused(const PgraftPeerServer *peers, int count, NameData *name)
 
 		*name = slot->data.name;
 		found = slot->in_use && strncmp(NameStr(*name), SLOT_PREFIX, strlen(SLOT_PREFIX)) == 0 &&
-			!is_peer(NameStr(*name), peers, count);
+				!is_peer(NameStr(*name), peers, count);
 	}
 	LWLockRelease(ReplicationSlotControlLock);
 	return found;
@@ -198,7 +198,7 @@ find_unused(const PgraftPeerServer *peers, int count, NameData *name)
 static bool
 is_full(void)
 {
-	bool		full = true;
+	bool full = true;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 	for (int i = 0; i < max_replication_slots; i++)
@@ -220,14 +220,14 @@ void
 pgraft_slots_maintain(int64 following)
 {
 	PgraftPeerServer peers[PGRAFT_STANDBYS_MAX];
-	int			count = read_peers(peers);
-	NameData	name;
+	int				 count = read_peers(peers);
+	NameData		 name;
 
 	if (count >= 0 && find_unused(peers, count, &name) && user_of(NameStr(name)) == 0)
 		ReplicationSlotDrop(NameStr(name), true);
 	for (int i = 0; i < count; i++)
 	{
-		const char *slot_name = peers[i].slot;
+		const char		*slot_name = peers[i].slot;
 		ReplicationSlot *slot = SearchNamedReplicationSlot(slot_name, true);
 
 		if (slot != NULL && is_invalid(slot) && user_of(slot_name) == 0)
@@ -251,7 +251,7 @@ pgraft_slots_maintain(int64 following)
 /* The last reply of a standby, and when it arrived. */
 typedef struct Reply
 {
-	TimestampTz sent;			/* by the clock of the standby */
+	TimestampTz sent; /* by the clock of the standby */
 	int64		heard_ns;
 } Reply;
 
@@ -290,14 +290,14 @@ flushed_by(pid_t sender, Reply *reply)
 int
 pgraft_slots_report(PgraftStandby *standbys)
 {
-	static Reply replies[PGRAFT_STANDBYS_MAX];
+	static Reply		  replies[PGRAFT_STANDBYS_MAX];
 	const PgraftFailover *failover = pgraft_failover();
-	int			count = 0;
+	int					  count = 0;
 
 	Assert(failover->peers_count <= PGRAFT_STANDBYS_MAX);
 	for (int i = 0; i < failover->peers_count; i++)
 	{
-		pid_t		sender = user_of(failover->peers[i].slot);
+		pid_t sender = user_of(failover->peers[i].slot);
 
 		if (sender == 0)
 			continue;
@@ -325,17 +325,16 @@ pgraft_slots_is_connected(int64 node_id)
 PGRAFT_NORETURN static void
 refuse_name(const char *application)
 {
-	ereport(FATAL,
-			(errcode(ERRCODE_RESERVED_NAME),
-			 errmsg("application_name \"%s\" is reserved for a member of the cluster", application),
-			 errhint("Use another application_name.")));
+	ereport(FATAL, (errcode(ERRCODE_RESERVED_NAME),
+					errmsg("application_name \"%s\" is reserved for a member of the cluster", application),
+					errhint("Use another application_name.")));
 }
 
 /* Returns the process that streams through a slot, or 0.  The worker also uses it, while it creates or moves it. */
 static pid_t
 sender_of(const char *slot)
 {
-	pid_t		user = user_of(slot);
+	pid_t user = user_of(slot);
 
 	while (user != 0 && user == (pid_t) pgraft_status()->worker_pid)
 	{
@@ -355,7 +354,7 @@ stop_counting(pid_t sender)
 {
 	for (int i = 0; i < max_wal_senders; i++)
 	{
-		WalSnd	   *walsnd = &WalSndCtl->walsnds[i];
+		WalSnd *walsnd = &WalSndCtl->walsnds[i];
 
 		SpinLockAcquire(&walsnd->mutex);
 		if (walsnd->pid == sender)
@@ -374,15 +373,15 @@ stop_counting(pid_t sender)
 static void
 end_previous_connection(const char *slot)
 {
-	pid_t		previous = sender_of(slot);
-	int64		deadline = pgraft_boottime() + PREVIOUS_LIMIT_NS;
-	bool		ended = false;
-	Reply		reply = {0, 0};
+	pid_t previous = sender_of(slot);
+	int64 deadline = pgraft_boottime() + PREVIOUS_LIMIT_NS;
+	bool  ended = false;
+	Reply reply = {0, 0};
 
 	/* It releases the slot before its position stops to count. */
 	while (previous != 0 && (user_of(slot) == previous || kill(previous, 0) == 0))
 	{
-		int64		now = pgraft_boottime();
+		int64 now = pgraft_boottime();
 
 		(void) flushed_by(previous, &reply);
 		if (!ended && now - reply.heard_ns > SILENT_NS)
@@ -399,9 +398,8 @@ end_previous_connection(const char *slot)
 			if (!ended)
 				refuse_name(slot);
 			if (user_of(slot) == previous)
-				ereport(FATAL,
-						(errcode(ERRCODE_OBJECT_IN_USE),
-						 errmsg("the previous connection of standby \"%s\" has not ended yet", slot)));
+				ereport(FATAL, (errcode(ERRCODE_OBJECT_IN_USE),
+								errmsg("the previous connection of standby \"%s\" has not ended yet", slot)));
 			stop_counting(previous);
 			break;
 		}
@@ -413,8 +411,7 @@ end_previous_connection(const char *slot)
 static bool
 is_primary(void)
 {
-	return !RecoveryInProgress() ||
-		(PGRAFT_READ(pgraft_failover()->action) & 0xFF) == PGRAFT_FAILOVER_PROMOTE;
+	return !RecoveryInProgress() || (PGRAFT_READ(pgraft_failover()->action) & 0xFF) == PGRAFT_FAILOVER_PROMOTE;
 }
 
 /*
@@ -425,14 +422,12 @@ is_primary(void)
 static void
 wait_until_primary(void)
 {
-	int64		deadline = pgraft_boottime() + PRIMARY_LIMIT_NS;
+	int64 deadline = pgraft_boottime() + PRIMARY_LIMIT_NS;
 
 	while (!is_primary())
 	{
 		if (pgraft_boottime() >= deadline)
-			ereport(FATAL,
-					(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-					 errmsg("this server is not the primary")));
+			ereport(FATAL, (errcode(ERRCODE_CANNOT_CONNECT_NOW), errmsg("this server is not the primary")));
 		CHECK_FOR_INTERRUPTS();
 		pgraft_wait_latch(CHECK_MS);
 	}

@@ -5,8 +5,8 @@
 #include "shmem/shared.h"
 
 /* The highest wal_sender_timeout for the connection of a member. */
-#define SENDER_TIMEOUT		"10s"
-#define SENDER_TIMEOUT_MS	10000
+#define SENDER_TIMEOUT	  "10s"
+#define SENDER_TIMEOUT_MS 10000
 
 extern void pgraft_slots_install(void);
 extern void pgraft_slots_maintain(int64 following);
@@ -14,4 +14,4 @@ extern int	pgraft_slots_report(PgraftStandby *standbys);
 extern bool pgraft_slots_is_connected(int64 node_id);
 extern void pgraft_slots_check_sender(void);
 
-#endif							/* PGRAFT_SLOTS_H */
+#endif /* PGRAFT_SLOTS_H */

@@ -29,8 +29,8 @@
 #include "failover/commit.h"
 #include "failover/stalled.h"
 
-#define STALLED_SIGNAL		SIGWINCH
-#define STANDBY_PREFIX		"pgraft_"
+#define STALLED_SIGNAL SIGWINCH
+#define STANDBY_PREFIX "pgraft_"
 
 /* Members are never disconnected, because the next primary needs the last record of the shutdown. */
 static bool
@@ -45,9 +45,9 @@ sends_to_member(void)
 static bool
 stream_has_stalled(void)
 {
-	static uint64 last = PG_UINT64_MAX;
+	static uint64		   last = PG_UINT64_MAX;
 	const volatile WalSnd *sender = MyWalSnd;
-	uint64		before = last;
+	uint64				   before = last;
 
 	if (sender == NULL || sends_to_member())
 		return false;
@@ -58,9 +58,9 @@ stream_has_stalled(void)
 static void
 handle_signal(int signal_number, siginfo_t *info, void *context)
 {
-	int			saved_errno = errno;
-	int			reason = info->si_value.sival_int;
-	bool		stalled;
+	int	 saved_errno = errno;
+	int	 reason = info->si_value.sival_int;
+	bool stalled;
 
 	/* A terminal also sends this signal. */
 	if (info->si_code != SI_QUEUE || MyProc == NULL || getpid() != MyProcPid)

@@ -66,17 +66,15 @@ pgraft_standby_own_slot(void)
 static void
 fail(void)
 {
-	ereport(FATAL,
-			(errcode_for_file_access(),
-			 errmsg("could not write file \"%s\": %m", STANDBY_SIGNAL_FILE)));
+	ereport(FATAL, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", STANDBY_SIGNAL_FILE)));
 }
 
 /* Replaces the content of the file, which is empty for 0. */
 static void
 record(int file, int64 own_wal)
 {
-	char		text[32];
-	int			length = own_wal == 0 ? 0 : snprintf(text, sizeof(text), INT64_FORMAT, own_wal);
+	char text[32];
+	int	 length = own_wal == 0 ? 0 : snprintf(text, sizeof(text), INT64_FORMAT, own_wal);
 
 	if (ftruncate(file, 0) != 0 || pg_pwrite(file, text, length, 0) != length)
 		fail();
@@ -85,10 +83,10 @@ record(int file, int64 own_wal)
 static int64
 find_own_wal(int64 recorded)
 {
-	bool		valid;
+	bool			 valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
-	DBState		state = control->state;
-	int64		own_wal = (int64) control->crc + 1;
+	DBState			 state = control->state;
+	int64			 own_wal = (int64) control->crc + 1;
 
 	pfree(control);
 	/* The control file of a base backup describes the server from which it was taken. */
@@ -104,10 +102,10 @@ find_own_wal(int64 recorded)
 void
 pgraft_standby_start(void)
 {
-	char		text[32] = "";
-	int			file = BasicOpenFile(STANDBY_SIGNAL_FILE, O_RDWR | O_CREAT);
-	int64		recorded;
-	int64		own_wal;
+	char  text[32] = "";
+	int	  file = BasicOpenFile(STANDBY_SIGNAL_FILE, O_RDWR | O_CREAT);
+	int64 recorded;
+	int64 own_wal;
 
 	if (file < 0 || read(file, text, sizeof(text) - 1) < 0)
 		fail();
@@ -125,7 +123,7 @@ pgraft_standby_start(void)
 void
 pgraft_standby_follows(void)
 {
-	int			file;
+	int file;
 
 	if (pgraft_failover()->own_wal == 0)
 		return;

@@ -31,17 +31,17 @@
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define INTERVAL_NS			(60 * PGRAFT_NS_PER_S)
+#define INTERVAL_NS (60 * PGRAFT_NS_PER_S)
 
 /* The interval after an error.  An operator can correct it without changing a configuration file. */
-#define RETRY_NS			(5 * PGRAFT_NS_PER_S)
+#define RETRY_NS (5 * PGRAFT_NS_PER_S)
 
 /* After this time, a restart no longer waits for the result. */
-#define PATIENCE_NS			(10 * PGRAFT_NS_PER_S)
+#define PATIENCE_NS (10 * PGRAFT_NS_PER_S)
 
 /* The first character of the script's output.  Any other one means that there was no trial. */
-#define STARTS				'+'
-#define REFUSES				'-'
+#define STARTS	'+'
+#define REFUSES '-'
 
 /*
  * The script's arguments are the data directory, the pgraft directory, and the command line
@@ -80,12 +80,12 @@ static const char script[] =
 
 /* The trial that runs. */
 static pid_t process = 0;
-static int	output = -1;
+static int	 output = -1;
 static int64 begun_ns;
 
 /* The last result: when its trial has begun, and the error. */
 static int64 result_ns = 0;
-static char error[2048] = "";
+static char	 error[2048] = "";
 
 static int64 due_ns = 0;
 
@@ -96,8 +96,8 @@ static int64 restart_ns = 0;
 PGRAFT_NORETURN static void
 execute(char **arguments, const char *directory, int pipe_end)
 {
-	sigset_t	none;
-	bool		closed = false;
+	sigset_t none;
+	bool	 closed = false;
 
 	/* The server signals the process group of the worker. */
 	(void) setsid();
@@ -126,17 +126,15 @@ report_no_trial(const char *reason)
 
 	if (!reported)
 		ereport(WARNING,
-				(errmsg("could not check whether this server would start again"),
-				 errdetail_internal("%s", reason)));
+				(errmsg("could not check whether this server would start again"), errdetail_internal("%s", reason)));
 	reported = true;
 }
 
 static void
 begin_trial(void)
 {
-	char	   *arguments[PGRAFT_ARGUMENTS_MAX + 7] = {
-		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())
-	};
+	char *arguments[PGRAFT_ARGUMENTS_MAX + 7] = {
+		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())};
 	const char *directory = getenv("PWD");
 	int			ends[2];
 	sigset_t	all;
@@ -171,7 +169,7 @@ begin_trial(void)
 static bool
 end_trial(void)
 {
-	char		text[sizeof(error)] = "";
+	char text[sizeof(error)] = "";
 
 	if (waitpid(process, NULL, WNOHANG) == 0)
 		return false;
@@ -195,7 +193,7 @@ end_trial(void)
 bool
 pgraft_start_check_round(bool restarting)
 {
-	int64		now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 
 	if (!restarting || restart_ns == 0)
 		restart_ns = restarting ? now : 0;
@@ -227,8 +225,8 @@ const char *
 pgraft_start_check(const ConfigVariable *settings)
 {
 	static uint64 last = 0;
-	struct stat rules = {0};
-	uint64		hash;
+	struct stat	  rules = {0};
+	uint64		  hash;
 
 	(void) stat(HbaFileName, &rules);
 	hash = (uint64) rules.st_ctim.tv_sec * PGRAFT_NS_PER_S + rules.st_ctim.tv_nsec;

@@ -5,10 +5,10 @@
 #include "utils/guc.h"
 
 /* Set for a trial start.  Its value is the real data directory. */
-#define PGRAFT_TRIAL_VARIABLE	"PGRAFT_TRIAL_START"
+#define PGRAFT_TRIAL_VARIABLE "PGRAFT_TRIAL_START"
 
 extern const char *pgraft_start_check(const ConfigVariable *settings);
-extern bool pgraft_start_check_round(bool restarting);
-extern bool pgraft_start_check_is_pending(void);
+extern bool		   pgraft_start_check_round(bool restarting);
+extern bool		   pgraft_start_check_is_pending(void);
 
-#endif							/* PGRAFT_START_CHECK_H */
+#endif /* PGRAFT_START_CHECK_H */

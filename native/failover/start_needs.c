@@ -37,9 +37,8 @@ static const char *data_directory;
 /* Whether the real start uses TLS. */
 static bool uses_tls;
 
-static const char *const tls_files[] = {
-	"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file", "ssl_dh_params_file"
-};
+static const char *const tls_files[] = {"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file",
+										"ssl_dh_params_file"};
 
 static char *
 value_of(const char *name)
@@ -67,7 +66,7 @@ static const char *
 check_memory(void)
 {
 	struct sysinfo machine;
-	int			megabytes = atoi(value_of("shared_memory_size"));
+	int			   megabytes = atoi(value_of("shared_memory_size"));
 
 	if (sysinfo(&machine) != 0 ||
 		(uint64) megabytes << 20 <= ((uint64) machine.totalram + machine.totalswap) * machine.mem_unit)
@@ -80,8 +79,8 @@ check_memory(void)
 static int
 read_pages(const char *path)
 {
-	int			pages = 0;
-	FILE	   *file = AllocateFile(path, "r");
+	int	  pages = 0;
+	FILE *file = AllocateFile(path, "r");
 
 	if (file == NULL)
 		return 0;
@@ -98,13 +97,14 @@ read_pages(const char *path)
 static const char *
 check_huge_pages(void)
 {
-	int			needed = atoi(value_of("shared_memory_size_in_huge_pages"));
-	int			pages;
+	int needed = atoi(value_of("shared_memory_size_in_huge_pages"));
+	int pages;
 
 	if (!is_on("huge_pages") || atoi(value_of("huge_page_size")) != 0)
 		return NULL;
 	pages = read_pages("/proc/sys/vm/nr_hugepages") + read_pages("/proc/sys/vm/nr_overcommit_hugepages");
-	return pages >= needed ? NULL : psprintf("huge_pages = on needs %d huge pages, but this machine has %d", needed, pages);
+	return pages >= needed ? NULL :
+							 psprintf("huge_pages = on needs %d huge pages, but this machine has %d", needed, pages);
 }
 
 /* ---------- files and directories ---------- */
@@ -154,7 +154,7 @@ check_sockets(void)
 static const char *
 check_log(void)
 {
-	char	   *path = real_path(psprintf("%s/%s", value_of("log_directory"), value_of("log_filename")));
+	char *path = real_path(psprintf("%s/%s", value_of("log_directory"), value_of("log_filename")));
 
 	if (!is_on("logging_collector") || access(path, W_OK) == 0)
 		return NULL;
@@ -196,10 +196,10 @@ check_hba(void)
 static bool
 may_listen(const char *host)
 {
-	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+	struct addrinfo	 hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
 	struct addrinfo *address;
-	int			listener;
-	bool		available;
+	int				 listener;
+	bool			 available;
 
 	if (getaddrinfo(host, NULL, &hints, &address) != 0)
 		return true;
@@ -215,8 +215,8 @@ may_listen(const char *host)
 static const char *
 check_addresses(void)
 {
-	List	   *hosts;
-	ListCell   *cell;
+	List	 *hosts;
+	ListCell *cell;
 
 	if (!SplitGUCList(value_of("listen_addresses"), ',', &hosts))
 		return "listen_addresses: invalid list syntax";
@@ -224,7 +224,8 @@ check_addresses(void)
 		if (may_listen(lfirst(cell)))
 			return NULL;
 	return hosts == NIL ? NULL :
-		psprintf("listen_addresses: this machine does not have the address \"%s\"", value_of("listen_addresses"));
+						  psprintf("listen_addresses: this machine does not have the address \"%s\"",
+								   value_of("listen_addresses"));
 }
 
 /* ---------- the trial ---------- */
@@ -233,14 +234,13 @@ check_addresses(void)
 static void
 check_at_exit(int code, Datum argument)
 {
-	static const char *(*const checks[]) (void) = {
-		check_data_directory, check_memory, check_huge_pages, check_sockets, check_log, check_addresses, check_tls,
-		check_java, check_hba
-	};
+	static const char *(*const checks[])(void) = {
+		check_data_directory, check_memory, check_huge_pages, check_sockets, check_log,
+		check_addresses,	  check_tls,	check_java,		  check_hba};
 
 	for (int i = 0; i < (int) lengthof(checks) && code == 0; i++)
 	{
-		const char *error = checks[i] ();
+		const char *error = checks[i]();
 
 		if (error != NULL)
 		{

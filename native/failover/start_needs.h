@@ -4,4 +4,4 @@
 
 extern bool pgraft_start_needs_install(void);
 
-#endif							/* PGRAFT_START_NEEDS_H */
+#endif /* PGRAFT_START_NEEDS_H */

@@ -42,11 +42,11 @@ check_synchronous_commit(int *value, void **extra, GucSource source)
 static bool
 can_commit_prepared(void)
 {
-	uint32		event = *(volatile uint32 *) my_wait_event_info;
-	uint32		class = event & 0xFF000000;
+	uint32 event = *(volatile uint32 *) my_wait_event_info;
+	uint32 class = event & 0xFF000000;
 
 	return !TransactionIdIsValid(GetTopTransactionIdIfAny()) &&
-		(class == 0 || class == PG_WAIT_IO || class == PG_WAIT_LWLOCK || event == WAIT_EVENT_SYNC_REP);
+		   (class == 0 || class == PG_WAIT_IO || class == PG_WAIT_LWLOCK || event == WAIT_EVENT_SYNC_REP);
 }
 
 /*

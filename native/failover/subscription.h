@@ -8,4 +8,4 @@ extern void pgraft_subscription_install(void);
 extern void pgraft_subscription_signaled(void);
 extern bool pgraft_subscription_uses(pid_t process);
 
-#endif							/* PGRAFT_SUBSCRIPTION_H */
+#endif /* PGRAFT_SUBSCRIPTION_H */

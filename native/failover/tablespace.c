@@ -21,7 +21,7 @@
 #include "failover/tablespace.h"
 #include "guc.h"
 
-static void (*original_redo) (XLogReaderState *record);
+static void (*original_redo)(XLogReaderState *record);
 
 /*
  * Reads the next "/old=/new" from a list that is separated by commas.  Returns false
@@ -79,7 +79,7 @@ pgraft_tablespace_map(const char *location)
 
 	while (next_entry(&list, from, to, &valid))
 	{
-		size_t		length = strlen(from);
+		size_t length = strlen(from);
 
 		if (valid && strncmp(location, from, length) == 0 && (location[length] == '/' || location[length] == '\0'))
 			return psprintf("%s%s", to, location + length);
@@ -94,9 +94,9 @@ pgraft_tablespace_map(const char *location)
 static char *
 find_location(Oid tablespace, const char *location)
 {
-	char		link[64];
-	char		target[MAXPGPATH];
-	ssize_t		length;
+	char	link[64];
+	char	target[MAXPGPATH];
+	ssize_t length;
 
 	snprintf(link, sizeof(link), "pg_tblspc/%u", tablespace);
 	length = readlink(link, target, sizeof(target) - 1);
@@ -110,9 +110,9 @@ static void
 redo(XLogReaderState *record)
 {
 	xl_tblspc_create_rec *original = (xl_tblspc_create_rec *) XLogRecGetData(record);
-	uint32		length = XLogRecGetDataLen(record);
+	uint32				  length = XLogRecGetDataLen(record);
 	xl_tblspc_create_rec *changed;
-	char	   *location;
+	char				 *location;
 
 	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_TBLSPC_CREATE || original->ts_path[0] != '/')
 	{

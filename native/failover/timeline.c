@@ -28,7 +28,7 @@
 #include "failover/two_phase.h"
 #include "shmem/shared.h"
 
-#define CHECK_MS			100
+#define CHECK_MS 100
 
 /* Writes the part of this server's history that is older than a timeline. */
 static void
@@ -54,17 +54,16 @@ write_history(TimeLineID timeline, List *history, XLogRecPtr end)
 void
 pgraft_timeline_reserve(int64 epoch)
 {
-	TimeLineID	replayed;
-	XLogRecPtr	end = GetXLogReplayRecPtr(&replayed);
-	List	   *history = readTimeLineHistory(replayed);
+	TimeLineID replayed;
+	XLogRecPtr end = GetXLogReplayRecPtr(&replayed);
+	List	  *history = readTimeLineHistory(replayed);
 
 	Assert(epoch > replayed && epoch <= PG_UINT32_MAX);
 	/* PostgreSQL would choose a later number, which another server can use, too. */
 	if (existsTimeLineHistory((TimeLineID) epoch))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("an earlier promotion in epoch %lld was interrupted", (long long) epoch),
-				 errdetail("The server waits for the next election.")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("an earlier promotion in epoch %lld was interrupted", (long long) epoch),
+						errdetail("The server waits for the next election.")));
 
 	for (TimeLineID timeline = 2; timeline < epoch; timeline++)
 		if (timeline != replayed && !existsTimeLineHistory(timeline))
@@ -75,12 +74,11 @@ pgraft_timeline_reserve(int64 epoch)
 static void
 refuse_promotion(void)
 {
-	bool		requested = false;
+	bool requested = false;
 
-	ereport(WARNING,
-			(errmsg("promotion was refused, because this server was not elected as the primary"),
-			 errdetail("The server restarts as a standby."),
-			 errhint("Use pgraft_switchover() to choose another primary.")));
+	ereport(WARNING, (errmsg("promotion was refused, because this server was not elected as the primary"),
+					  errdetail("The server restarts as a standby."),
+					  errhint("Use pgraft_switchover() to choose another primary.")));
 	for (;;)
 	{
 		if (!requested && !PGRAFT_PREVENTS_START(PGRAFT_READ(pgraft_failover()->problem)))
@@ -101,8 +99,8 @@ static void
 end_of_recovery(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64		promised = PGRAFT_READ(failover->promised);
-	TimeLineID	replayed;
+	int64				  promised = PGRAFT_READ(failover->promised);
+	TimeLineID			  replayed;
 
 	/* pg_rewind recovers a stopped server in single-user mode. */
 	if (!IsUnderPostmaster)
@@ -131,14 +129,12 @@ identify(uint8 info)
 	return NULL;
 }
 
-static RmgrData resource_manager = {
-	.rm_name = "pgraft",
-	.rm_redo = redo,
-	.rm_desc = describe,
-	.rm_identify = identify,
-	.rm_startup = pgraft_two_phase_remove_future,
-	.rm_cleanup = end_of_recovery
-};
+static RmgrData resource_manager = {.rm_name = "pgraft",
+									.rm_redo = redo,
+									.rm_desc = describe,
+									.rm_identify = identify,
+									.rm_startup = pgraft_two_phase_remove_future,
+									.rm_cleanup = end_of_recovery};
 
 /* Called while the library is preloaded. */
 void

@@ -5,4 +5,4 @@
 extern void pgraft_timeline_install(void);
 extern void pgraft_timeline_reserve(int64 epoch);
 
-#endif							/* PGRAFT_TIMELINE_H */
+#endif /* PGRAFT_TIMELINE_H */

@@ -17,17 +17,17 @@
 
 #include "failover/two_phase.h"
 
-#define DIRECTORY			"pg_twophase"
+#define DIRECTORY "pg_twophase"
 
 /* Since PostgreSQL 17, the name of a file is the transaction id with its epoch. */
-#define NAME_LENGTH			16
+#define NAME_LENGTH 16
 
 /* Called after PostgreSQL has read the files, and before it replays the first record. */
 void
 pgraft_two_phase_remove_future(void)
 {
-	uint64		next = U64FromFullTransactionId(ReadNextFullTransactionId());
-	DIR		   *directory = AllocateDir(DIRECTORY);
+	uint64		   next = U64FromFullTransactionId(ReadNextFullTransactionId());
+	DIR			  *directory = AllocateDir(DIRECTORY);
 	struct dirent *entry;
 
 	while ((entry = ReadDir(directory, DIRECTORY)) != NULL)

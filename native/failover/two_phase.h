@@ -4,4 +4,4 @@
 
 extern void pgraft_two_phase_remove_future(void);
 
-#endif							/* PGRAFT_TWO_PHASE_H */
+#endif /* PGRAFT_TWO_PHASE_H */

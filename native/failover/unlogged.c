@@ -22,8 +22,8 @@
 
 #include "failover/unlogged.h"
 
-#define UPGRADE_QUERY		"WITH regular_heap "
-#define NAMES_MAX			100
+#define UPGRADE_QUERY "WITH regular_heap "
+#define NAMES_MAX	  100
 
 static ExecutorEnd_hook_type previous_executor_end = NULL;
 
@@ -40,11 +40,11 @@ printable(char *text)
 static void
 warn(void)
 {
-	Relation	relations = table_open(RelationRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(relations, InvalidOid, false, NULL, 0, NULL);
+	Relation	   relations = table_open(RelationRelationId, AccessShareLock);
+	SysScanDesc	   scan = systable_beginscan(relations, InvalidOid, false, NULL, 0, NULL);
 	StringInfoData names;
-	HeapTuple	tuple;
-	int			count = 0;
+	HeapTuple	   tuple;
+	int			   count = 0;
 
 	initStringInfo(&names);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
@@ -53,9 +53,9 @@ warn(void)
 
 		if (table->relkind == RELKIND_RELATION && table->relpersistence == RELPERSISTENCE_UNLOGGED &&
 			count++ < NAMES_MAX)
-			appendStringInfo(&names, "%s%s", count == 1 ? "" : ", ",
-							 quote_qualified_identifier(get_namespace_name(table->relnamespace),
-														NameStr(table->relname)));
+			appendStringInfo(
+				&names, "%s%s", count == 1 ? "" : ", ",
+				quote_qualified_identifier(get_namespace_name(table->relnamespace), NameStr(table->relname)));
 	}
 	systable_endscan(scan);
 	table_close(relations, AccessShareLock);
@@ -72,8 +72,7 @@ warn(void)
 static void
 executor_end(QueryDesc *query)
 {
-	bool		upgrade = query->sourceText != NULL &&
-		strncmp(query->sourceText, UPGRADE_QUERY, strlen(UPGRADE_QUERY)) == 0;
+	bool upgrade = query->sourceText != NULL && strncmp(query->sourceText, UPGRADE_QUERY, strlen(UPGRADE_QUERY)) == 0;
 
 	if (previous_executor_end)
 		previous_executor_end(query);

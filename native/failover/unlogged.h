@@ -4,4 +4,4 @@
 
 extern void pgraft_unlogged_install(void);
 
-#endif							/* PGRAFT_UNLOGGED_H */
+#endif /* PGRAFT_UNLOGGED_H */

@@ -20,10 +20,10 @@
 #include "shmem/shared.h"
 
 /* Age in transactions after which a slot is reported. */
-#define AGE_MAX				1000
+#define AGE_MAX 1000
 
 /* The age for a logical slot on the primary, whose subscriber may connect only from time to time. */
-#define SUBSCRIBER_AGE_MAX	1000000
+#define SUBSCRIBER_AGE_MAX 1000000
 
 static int32
 age_of(TransactionId xid, TransactionId next)
@@ -36,9 +36,9 @@ static bool
 is_unused(const ReplicationSlot *slot)
 {
 #if PG_VERSION_NUM >= 190000
-	bool		active = slot->active_proc != INVALID_PROC_NUMBER;
+	bool active = slot->active_proc != INVALID_PROC_NUMBER;
 #else
-	bool		active = slot->active_pid != 0;
+	bool active = slot->active_pid != 0;
 #endif
 
 #if PG_VERSION_NUM >= 170000
@@ -56,16 +56,16 @@ void
 pgraft_unused_slots_check(int64 unused)
 {
 	TransactionId next = ReadNextTransactionId();
-	bool		primary = !RecoveryInProgress();
-	NameData	oldest = {{0}};
-	int32		oldest_age = 0;
+	bool		  primary = !RecoveryInProgress();
+	NameData	  oldest = {{0}};
+	int32		  oldest_age = 0;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 	for (int i = 0; i < max_replication_slots; i++)
 	{
 		ReplicationSlot *shared = &ReplicationSlotCtl->replication_slots[i];
-		ReplicationSlot slot;
-		int32		age;
+		ReplicationSlot	 slot;
+		int32			 age;
 
 		if (!shared->in_use)
 			continue;

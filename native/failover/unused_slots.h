@@ -4,4 +4,4 @@
 
 extern void pgraft_unused_slots_check(int64 unused);
 
-#endif							/* PGRAFT_UNUSED_SLOTS_H */
+#endif /* PGRAFT_UNUSED_SLOTS_H */

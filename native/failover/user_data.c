@@ -23,8 +23,8 @@
 #include "failover/user_data.h"
 #include "shmem/shared.h"
 
-#define FIRST_DATABASE		1	/* template1 */
-#define RETRY_NS			(10 * PGRAFT_NS_PER_S)
+#define FIRST_DATABASE 1 /* template1 */
+#define RETRY_NS	   (10 * PGRAFT_NS_PER_S)
 
 /* initdb uses object ids below 16384, except in single-user mode. */
 static const char find_user_data[] =
@@ -44,7 +44,8 @@ static const char find_user_data[] =
 	" UNION ALL SELECT 'pg_operator'::regclass, oid, 'an operator' FROM pg_operator WHERE oid >= 16384"
 	" UNION ALL SELECT 'pg_cast'::regclass, oid, 'a cast' FROM pg_cast WHERE oid >= 16384"
 	" UNION ALL SELECT 'pg_collation'::regclass, oid, 'a collation' FROM pg_collation WHERE oid >= 16384"
-	" UNION ALL SELECT 'pg_ts_config'::regclass, oid, 'a text search configuration' FROM pg_ts_config WHERE oid >= 16384"
+	" UNION ALL SELECT 'pg_ts_config'::regclass, oid, 'a text search configuration' FROM pg_ts_config WHERE oid >= "
+	"16384"
 	" UNION ALL SELECT 'pg_ts_dict'::regclass, oid, 'a text search dictionary' FROM pg_ts_dict WHERE oid >= 16384"
 	" UNION ALL SELECT 'pg_namespace'::regclass, oid, 'a schema' FROM pg_namespace"
 	"  WHERE nspname <> 'public' AND oid NOT IN (TABLE initial)"
@@ -67,16 +68,14 @@ PGDLLEXPORT void pgraft_user_data_main(Datum argument);
 static void
 start_worker(Oid database)
 {
-	BackgroundWorker worker = {
-		.bgw_name = "pgraft user data check",
-		.bgw_type = "pgraft user data check",
-		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_ConsistentState,
-		.bgw_restart_time = BGW_NEVER_RESTART,
-		.bgw_library_name = "pgraft",
-		.bgw_function_name = "pgraft_user_data_main",
-		.bgw_main_arg = ObjectIdGetDatum(database)
-	};
+	BackgroundWorker worker = {.bgw_name = "pgraft user data check",
+							   .bgw_type = "pgraft user data check",
+							   .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+							   .bgw_start_time = BgWorkerStart_ConsistentState,
+							   .bgw_restart_time = BGW_NEVER_RESTART,
+							   .bgw_library_name = "pgraft",
+							   .bgw_function_name = "pgraft_user_data_main",
+							   .bgw_main_arg = ObjectIdGetDatum(database)};
 
 	RegisterDynamicBackgroundWorker(&worker, NULL);
 }
@@ -87,8 +86,7 @@ select_text(const char *query)
 {
 	if (SPI_execute(query, true, 1) != SPI_OK_SELECT)
 		elog(ERROR, "could not look for user data");
-	return SPI_processed == 0 ? NULL :
-		SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
+	return SPI_processed == 0 ? NULL : SPI_getvalue(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1);
 }
 
 /*
@@ -99,10 +97,10 @@ void
 pgraft_user_data_main(Datum argument)
 {
 	PgraftFailover *failover = pgraft_failover();
-	Oid			database = DatumGetObjectId(argument);
-	char		next_query[128];
-	char	   *found;
-	char	   *next;
+	Oid				database = DatumGetObjectId(argument);
+	char			next_query[128];
+	char		   *found;
+	char		   *next;
 
 	BackgroundWorkerUnblockSignals();
 	/* template1 has another object id if it was created again. */
@@ -117,13 +115,12 @@ pgraft_user_data_main(Datum argument)
 	PushActiveSnapshot(GetTransactionSnapshot());
 	found = select_text(find_user_data);
 	snprintf(next_query, sizeof(next_query),
-			 "SELECT oid FROM pg_database WHERE oid > %u AND datconnlimit <> -2 ORDER BY oid LIMIT 1",
-			 database);
+			 "SELECT oid FROM pg_database WHERE oid > %u AND datconnlimit <> -2 ORDER BY oid LIMIT 1", database);
 	next = select_text(next_query);
 	if (found != NULL)
 	{
-		ereport(LOG, (errmsg("this server has user data: %s in database \"%s\"",
-							 found, select_text("SELECT current_database()"))));
+		ereport(LOG, (errmsg("this server has user data: %s in database \"%s\"", found,
+							 select_text("SELECT current_database()"))));
 		failover->user_data = PGRAFT_USER_DATA_PRESENT;
 	}
 	else if (next != NULL)

@@ -5,4 +5,4 @@
 extern void pgraft_user_data_check(void);
 extern void pgraft_user_data_assume(void);
 
-#endif							/* PGRAFT_USER_DATA_H */
+#endif /* PGRAFT_USER_DATA_H */

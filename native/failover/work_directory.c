@@ -20,17 +20,15 @@
 bool
 pgraft_work_directory_write(const char *path, const void *data, size_t length, const char *detail)
 {
-	int			file;
-	bool		written;
+	int	 file;
+	bool written;
 
 	(void) MakePGDirectory(PGRAFT_WORK_DIRECTORY);
 	file = BasicOpenFile(path, O_WRONLY | O_CREAT | O_TRUNC | PG_BINARY);
 	written = file >= 0 && write(file, data, length) == (ssize_t) length;
 	if (!written)
-		ereport(WARNING,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", path),
-				 detail != NULL ? errdetail_internal("%s", detail) : 0));
+		ereport(WARNING, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", path),
+						  detail != NULL ? errdetail_internal("%s", detail) : 0));
 	if (file >= 0)
 		(void) close(file);
 	return written;

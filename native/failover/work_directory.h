@@ -3,8 +3,8 @@
 #define PGRAFT_WORK_DIRECTORY_H
 
 /* Base backups and pg_rewind skip names that begin with "pgsql_tmp". */
-#define PGRAFT_WORK_DIRECTORY	"pgsql_tmp_pgraft"
+#define PGRAFT_WORK_DIRECTORY "pgsql_tmp_pgraft"
 
 extern bool pgraft_work_directory_write(const char *path, const void *data, size_t length, const char *detail);
 
-#endif							/* PGRAFT_WORK_DIRECTORY_H */
+#endif /* PGRAFT_WORK_DIRECTORY_H */

@@ -42,10 +42,10 @@
 #include "shmem/text.h"
 #include "worker/signals.h"
 
-#define RESTART_SECONDS		5
+#define RESTART_SECONDS 5
 
 /* Interval of the check for changed keys, in case a wakeup is missing. */
-#define CHECK_MS				1000
+#define CHECK_MS 1000
 
 /*
  * The payload always fits into a notification, even if JSON escapes every
@@ -55,19 +55,18 @@
 	"SELECT pg_catalog.pg_notify('pgraft_events', pg_catalog.json_build_object(" \
 	"'node', $1, 'run', $2, 'id', $3, 'happened_at', $4, 'kind', $5, 'detail', $6)::pg_catalog.text)"
 
-#define ARGUMENTS	6
+#define ARGUMENTS 6
 
 /* ---------- sending ---------- */
 
 static void
 send_event(const PgraftEventCopy *event)
 {
-	static Oid	types[ARGUMENTS] = {INT8OID, TIMESTAMPTZOID, INT8OID,
-	TIMESTAMPTZOID, TEXTOID, TEXTOID};
-	int64		node = pgraft_status()->node_id;
-	char		nulls[ARGUMENTS + 1] = "      ";
-	Datum		values[ARGUMENTS];
-	int			result;
+	static Oid types[ARGUMENTS] = {INT8OID, TIMESTAMPTZOID, INT8OID, TIMESTAMPTZOID, TEXTOID, TEXTOID};
+	int64	   node = pgraft_status()->node_id;
+	char	   nulls[ARGUMENTS + 1] = "      ";
+	Datum	   values[ARGUMENTS];
+	int		   result;
 
 	values[0] = Int64GetDatum(node);
 	/* The engine has not set the node id yet. */
@@ -77,10 +76,8 @@ send_event(const PgraftEventCopy *event)
 	values[2] = Int64GetDatum(event->id);
 	values[3] = TimestampTzGetDatum(pgraft_timestamp(event->time_ms));
 	values[4] = CStringGetTextDatum(pgraft_event_kind_name(event->kind));
-	values[5] = CStringGetTextDatum(pgraft_lossy_text(event->detail,
-													  sizeof(event->detail)));
-	result = SPI_execute_with_args(STATEMENT, ARGUMENTS, types, values, nulls,
-								   false, 0);
+	values[5] = CStringGetTextDatum(pgraft_lossy_text(event->detail, sizeof(event->detail)));
+	result = SPI_execute_with_args(STATEMENT, ARGUMENTS, types, values, nulls, false, 0);
 	if (result != SPI_OK_SELECT)
 		elog(ERROR, "could not send event notification: %s", SPI_result_code_string(result));
 }
@@ -90,9 +87,9 @@ static bool
 send_new_events(void)
 {
 	pg_atomic_uint64 *notified = &pgraft_events_area()->notified;
-	int64		since = (int64) pg_atomic_read_u64(notified);
-	int64		last = pgraft_events_last();
-	PgraftEventCopy event;
+	int64			  since = (int64) pg_atomic_read_u64(notified);
+	int64			  last = pgraft_events_last();
+	PgraftEventCopy	  event;
 
 	if (since == last)
 		return false;
@@ -123,21 +120,20 @@ send_new_events(void)
 static void
 add_hint(void *argument)
 {
-	int			code = geterrcode();
-	int			class = ERRCODE_TO_CATEGORY(code);
+	int code = geterrcode();
+	int class = ERRCODE_TO_CATEGORY(code);
 
 	/* Warnings are not fatal and have their own hints. */
-	if (code != ERRCODE_ADMIN_SHUTDOWN && class != ERRCODE_SUCCESSFUL_COMPLETION &&
-		class != ERRCODE_WARNING)
-		errhint("Create the database in pgraft.notify_database and allow connections to it, or change the setting and restart the server. pgraft sends no notifications until then. It retries in %d s.",
+	if (code != ERRCODE_ADMIN_SHUTDOWN && class != ERRCODE_SUCCESSFUL_COMPLETION && class != ERRCODE_WARNING)
+		errhint("Create the database in pgraft.notify_database and allow connections to it, or change the setting and "
+				"restart the server. pgraft sends no notifications until then. It retries in %d s.",
 				RESTART_SECONDS);
 }
 
 static void
 connect_database(void)
 {
-	ErrorContextCallback context = {.previous = error_context_stack,
-	.callback = add_hint};
+	ErrorContextCallback context = {.previous = error_context_stack, .callback = add_hint};
 
 	error_context_stack = &context;
 	BackgroundWorkerInitializeConnection(pgraft_notify_database, NULL, 0);
@@ -155,14 +151,12 @@ at_exit(int code, Datum argument)
 static void
 register_notifier(void)
 {
-	uint64		never = PG_UINT64_MAX;
+	uint64 never = PG_UINT64_MAX;
 
 	before_shmem_exit(at_exit, (Datum) 0);
-	pg_atomic_write_u32(&pgraft_shared->notifier_procno,
-						(uint32) PGRAFT_MY_PROCNO);
+	pg_atomic_write_u32(&pgraft_shared->notifier_procno, (uint32) PGRAFT_MY_PROCNO);
 	pg_memory_barrier();
-	(void) pg_atomic_compare_exchange_u64(&pgraft_events_area()->notified, &never,
-										  (uint64) pgraft_events_last());
+	(void) pg_atomic_compare_exchange_u64(&pgraft_events_area()->notified, &never, (uint64) pgraft_events_last());
 }
 
 void
@@ -180,7 +174,7 @@ pgraft_notifier_main(Datum argument)
 	pgraft_notify_keys_begin();
 	for (;;)
 	{
-		bool		sent;
+		bool sent;
 
 		CHECK_FOR_INTERRUPTS();
 		if (ConfigReloadPending)
@@ -201,9 +195,8 @@ pgraft_notifier_main(Datum argument)
 		 */
 		if (sent)
 			continue;
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH |
-						 (pgraft_notify_keys[0] != '\0' ? WL_TIMEOUT : 0), CHECK_MS,
-						 PG_WAIT_EXTENSION);
+		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_EXIT_ON_PM_DEATH | (pgraft_notify_keys[0] != '\0' ? WL_TIMEOUT : 0),
+						 CHECK_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}
 }
@@ -212,15 +205,13 @@ pgraft_notifier_main(Datum argument)
 void
 pgraft_notifier_register(void)
 {
-	BackgroundWorker worker = {
-		.bgw_name = "pgraft notifier",
-		.bgw_type = "pgraft notifier",
-		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_RecoveryFinished,
-		.bgw_restart_time = RESTART_SECONDS,
-		.bgw_library_name = "pgraft",
-		.bgw_function_name = "pgraft_notifier_main"
-	};
+	BackgroundWorker worker = {.bgw_name = "pgraft notifier",
+							   .bgw_type = "pgraft notifier",
+							   .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
+							   .bgw_restart_time = RESTART_SECONDS,
+							   .bgw_library_name = "pgraft",
+							   .bgw_function_name = "pgraft_notifier_main"};
 
 	if (pgraft_notify_database[0] == '\0')
 		return;

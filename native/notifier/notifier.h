@@ -7,4 +7,4 @@ extern void pgraft_notifier_register(void);
 /* Entry point, found by name; see notifier.c. */
 PGRAFT_NORETURN extern PGDLLEXPORT void pgraft_notifier_main(Datum argument);
 
-#endif							/* PGRAFT_NOTIFIER_H */
+#endif /* PGRAFT_NOTIFIER_H */

@@ -26,8 +26,8 @@
 #include "shmem/watch.h"
 #include "store/store_reader.h"
 
-#define PAGE_BYTES	(256 * 1024)
-#define PAGE_ROWS	1000
+#define PAGE_BYTES (256 * 1024)
+#define PAGE_ROWS  1000
 
 /*
  * Keys have at most 480 bytes, so every payload fits into a notification, even
@@ -37,7 +37,7 @@
 	"SELECT pg_catalog.pg_notify('pgraft_keys', pg_catalog.json_strip_nulls(pg_catalog.json_build_object(" \
 	"'revision', $1, 'event', $2, 'key', $3, 'key_base64', pg_catalog.encode($4, 'base64')))::pg_catalog.text)"
 
-#define ARGUMENTS	4
+#define ARGUMENTS 4
 
 /* Buffer for one page of changes. It grows to the size of the largest row. */
 static PgraftStoreChanges page;
@@ -65,10 +65,10 @@ prefix(void)
 static void
 send_change(int64 revision, const PgraftStoreEntry *entry)
 {
-	static Oid	types[ARGUMENTS] = {INT8OID, TEXTOID, TEXTOID, BYTEAOID};
-	char		nulls[ARGUMENTS + 1] = "  nn";
-	Datum		values[ARGUMENTS] = {0};
-	int			result;
+	static Oid types[ARGUMENTS] = {INT8OID, TEXTOID, TEXTOID, BYTEAOID};
+	char	   nulls[ARGUMENTS + 1] = "  nn";
+	Datum	   values[ARGUMENTS] = {0};
+	int		   result;
 
 	values[0] = Int64GetDatum(revision);
 	if (entry == NULL)
@@ -80,12 +80,10 @@ send_change(int64 revision, const PgraftStoreEntry *entry)
 		int			place = text != NULL ? 2 : 3;
 
 		values[1] = CStringGetTextDatum(PGRAFT_STORE_IS_DELETION(entry) ? "delete" : "put");
-		values[place] = text != NULL ? CStringGetTextDatum(text) :
-			pgraft_datum(key, PGRAFT_BINARY, "key");
+		values[place] = text != NULL ? CStringGetTextDatum(text) : pgraft_datum(key, PGRAFT_BINARY, "key");
 		nulls[place] = ' ';
 	}
-	result = SPI_execute_with_args(STATEMENT, ARGUMENTS, types, values, nulls,
-								   false, 0);
+	result = SPI_execute_with_args(STATEMENT, ARGUMENTS, types, values, nulls, false, 0);
 	if (result != SPI_OK_SELECT)
 		elog(ERROR, "could not send key notification: %s", SPI_result_code_string(result));
 }
@@ -94,7 +92,7 @@ send_change(int64 revision, const PgraftStoreEntry *entry)
 static void
 send_page(void)
 {
-	Size		at = 0;
+	Size at = 0;
 
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
@@ -125,7 +123,7 @@ read_page(void)
 {
 	for (;;)
 	{
-		int			rc = pgraft_store_run(NULL, pgraft_store_changes, &page);
+		int rc = pgraft_store_run(NULL, pgraft_store_changes, &page);
 
 		switch (rc)
 		{
@@ -155,8 +153,7 @@ read_page(void)
 void
 pgraft_notify_keys_begin(void)
 {
-	call_context = AllocSetContextCreate(TopMemoryContext, "pgraft changes",
-								 ALLOCSET_SMALL_SIZES);
+	call_context = AllocSetContextCreate(TopMemoryContext, "pgraft changes", ALLOCSET_SMALL_SIZES);
 	page.prefix = prefix();
 	page.max_rows = PAGE_ROWS;
 	page.capacity = PAGE_BYTES;
@@ -172,7 +169,7 @@ pgraft_notify_keys_begin(void)
 bool
 pgraft_notify_keys_send(void)
 {
-	bool		sent = false;
+	bool		  sent = false;
 	MemoryContext caller = MemoryContextSwitchTo(call_context);
 
 	pgraft_watch_arm();
@@ -186,8 +183,7 @@ pgraft_notify_keys_send(void)
 			sent = true;
 		}
 		page.from = page.next;
-		pg_atomic_write_u64(&pgraft_events_area()->notified_revision,
-							(uint64) page.from.revision);
+		pg_atomic_write_u64(&pgraft_events_area()->notified_revision, (uint64) page.from.revision);
 		CHECK_FOR_INTERRUPTS();
 		/* The end of a transaction changes the memory context. */
 		MemoryContextSwitchTo(call_context);

@@ -5,4 +5,4 @@
 extern void pgraft_notify_keys_begin(void);
 extern bool pgraft_notify_keys_send(void);
 
-#endif							/* PGRAFT_NOTIFY_KEYS_H */
+#endif /* PGRAFT_NOTIFY_KEYS_H */

@@ -30,16 +30,15 @@ static char note_path[MAXPGPATH];
 void
 pgraft_corruption_prepare(void)
 {
-	snprintf(note_path, sizeof(note_path), "%s/store/suspect",
-			 pgraft_data_directory());
+	snprintf(note_path, sizeof(note_path), "%s/store/suspect", pgraft_data_directory());
 }
 
 /* Creates the file.  Fails silently if there is no store yet. */
 void
 pgraft_corruption_note(void)
 {
-	int			saved = errno;
-	int			fd = open(note_path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	int saved = errno;
+	int fd = open(note_path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
 	if (fd >= 0)
 		(void) close(fd);
@@ -58,8 +57,7 @@ pgraft_corruption_report(int64 generation)
 bool
 pgraft_corruption_reported(void)
 {
-	int64		generation = pgraft_store_generation();
+	int64 generation = pgraft_store_generation();
 
-	return generation != 0 &&
-		(uint64) generation == pg_atomic_read_u64(&pgraft_shared->corrupt_generation);
+	return generation != 0 && (uint64) generation == pg_atomic_read_u64(&pgraft_shared->corrupt_generation);
 }

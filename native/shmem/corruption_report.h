@@ -7,4 +7,4 @@ extern void pgraft_corruption_note(void);
 extern void pgraft_corruption_report(int64 generation);
 extern bool pgraft_corruption_reported(void);
 
-#endif							/* PGRAFT_CORRUPTION_REPORT_H */
+#endif /* PGRAFT_CORRUPTION_REPORT_H */

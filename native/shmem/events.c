@@ -31,23 +31,23 @@
 #include "shmem/events.h"
 #include "shmem/watch.h"
 
-#define QUEUE_EVENTS	64
-#define DRAIN_WAIT_NS	(200 * 1000 * 1000)
+#define QUEUE_EVENTS  64
+#define DRAIN_WAIT_NS (200 * 1000 * 1000)
 
 /* An event in the queue. */
 typedef struct QueuedEvent
 {
-	int64		time_ms;
-	int			kind;
-	int			len;
-	char		text[PGRAFT_EVENT_DETAIL_SIZE];
+	int64 time_ms;
+	int	  kind;
+	int	  len;
+	char  text[PGRAFT_EVENT_DETAIL_SIZE];
 } QueuedEvent;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static QueuedEvent queue[QUEUE_EVENTS];
-static uint32 queued = 0;		/* event counters, modulo 2^32 */
-static uint32 dequeued = 0;
-static int64 dropped = 0;
+static QueuedEvent	   queue[QUEUE_EVENTS];
+static uint32		   queued = 0; /* event counters, modulo 2^32 */
+static uint32		   dequeued = 0;
+static int64		   dropped = 0;
 
 /*
  * 1: the queue is not empty or events were dropped.  Avoids the mutex in the
@@ -68,7 +68,7 @@ current_time_ms(void)
 static void
 copy_detail(char *detail, const char *text, int len)
 {
-	int			fits = Min(len, PGRAFT_EVENT_DETAIL_SIZE - 1);
+	int fits = Min(len, PGRAFT_EVENT_DETAIL_SIZE - 1);
 
 	while (fits > 0 && fits < len && (text[fits] & 0xC0) == 0x80)
 		fits--;
@@ -102,7 +102,7 @@ static bool lease_reported = false;
 static void
 write_event(int64 kind, int64 time_ms, const char *text, int len)
 {
-	int64		id = pgraft_events_last() + 1;
+	int64		 id = pgraft_events_last() + 1;
 	PgraftEvent *event = entry_of(id);
 
 	/* There is only one writer. */
@@ -133,10 +133,10 @@ skip_ids(int64 count)
 
 /* Writes an event, after those that the engine has queued. */
 void
-pgraft_event_report(PgraftEventKind kind, const char *format,...)
+pgraft_event_report(PgraftEventKind kind, const char *format, ...)
 {
-	char		text[PGRAFT_EVENT_DETAIL_SIZE * 2];
-	va_list		arguments;
+	char	text[PGRAFT_EVENT_DETAIL_SIZE * 2];
+	va_list arguments;
 
 	va_start(arguments, format);
 	vsnprintf(text, sizeof(text), format, arguments);
@@ -177,7 +177,7 @@ static bool
 dequeue(QueuedEvent *event, bool at_exit, int64 *lost)
 {
 	struct timespec until;
-	bool		found;
+	bool			found;
 
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_nsec += DRAIN_WAIT_NS;
@@ -208,7 +208,7 @@ void
 pgraft_events_drain(bool at_exit)
 {
 	static QueuedEvent event;
-	int64		lost;
+	int64			   lost;
 
 	if (pg_atomic_read_u32(&queue_pending) == 0)
 		return;
@@ -224,12 +224,12 @@ bool
 pgraft_event_is_last(PgraftEventKind kind, const char *detail)
 {
 	PgraftEventCopy event;
-	char		cut[PGRAFT_EVENT_DETAIL_SIZE];
-	int64		last = pgraft_events_last();
+	char			cut[PGRAFT_EVENT_DETAIL_SIZE];
+	int64			last = pgraft_events_last();
 
 	copy_detail(cut, detail, (int) strlen(detail));
-	return pgraft_events_next(last - 1, last, &event) != 0 &&
-		event.kind == (int64) kind && strcmp(event.detail, cut) == 0;
+	return pgraft_events_next(last - 1, last, &event) != 0 && event.kind == (int64) kind &&
+		   strcmp(event.detail, cut) == 0;
 }
 
 /*
@@ -275,7 +275,7 @@ copy_event(int64 id, PgraftEventCopy *copy)
 int64
 pgraft_events_next(int64 since, int64 last, PgraftEventCopy *copy)
 {
-	int64		id;
+	int64 id;
 
 	/* Read the entries after "last". */
 	pg_read_barrier();
@@ -300,13 +300,32 @@ const char *
 pgraft_event_kind_name(int64 kind)
 {
 	/* In the order of PgraftEventKind. */
-	static const char *const names[] = {
-		"unknown", "worker_started", "worker_stopped", "worker_died", "engine_failed", "leader_changed",
-		"lease_acquired", "lease_lost", "lease_released", "member_added", "member_removed", "snapshot_taken",
-		"snapshot_installed", "store_rebuilt", "certificates_reloaded", "certificates_refused", "primary_elected",
-		"primary_lost", "server_rebuilt", "commits_lost", "failover_paused", "failover_resumed", "quorum_changed",
-		"primary_fenced", "server_closing", "server_reopened"
-	};
+	static const char *const names[] = {"unknown",
+										"worker_started",
+										"worker_stopped",
+										"worker_died",
+										"engine_failed",
+										"leader_changed",
+										"lease_acquired",
+										"lease_lost",
+										"lease_released",
+										"member_added",
+										"member_removed",
+										"snapshot_taken",
+										"snapshot_installed",
+										"store_rebuilt",
+										"certificates_reloaded",
+										"certificates_refused",
+										"primary_elected",
+										"primary_lost",
+										"server_rebuilt",
+										"commits_lost",
+										"failover_paused",
+										"failover_resumed",
+										"quorum_changed",
+										"primary_fenced",
+										"server_closing",
+										"server_reopened"};
 
 	StaticAssertStmt(lengthof(names) == PGRAFT_EVENT_SERVER_REOPENED + 1, "each event needs a name");
 	return names[kind > 0 && kind < (int64) lengthof(names) ? kind : 0];

@@ -9,22 +9,22 @@
 
 #include "port/atomics.h"
 
-#define PGRAFT_STANDBYS_MAX		64
-#define PGRAFT_SENDERS_MAX		1024
-#define PGRAFT_SLOT_NAME_SIZE	64
+#define PGRAFT_STANDBYS_MAX	  64
+#define PGRAFT_SENDERS_MAX	  1024
+#define PGRAFT_SLOT_NAME_SIZE 64
 
 /* What the server shall do, in the order of org.pgraft.worker.FailoverPage.Action. */
 typedef enum PgraftFailoverAction
 {
 	PGRAFT_FAILOVER_NONE = 0,
-	PGRAFT_FAILOVER_INSPECT = 1,	/* look for user data */
-	PGRAFT_FAILOVER_FOLLOW = 2, /* stream from the primary */
+	PGRAFT_FAILOVER_INSPECT = 1, /* look for user data */
+	PGRAFT_FAILOVER_FOLLOW = 2,	 /* stream from the primary */
 	PGRAFT_FAILOVER_PROMOTE = 3,
-	PGRAFT_FAILOVER_HAND_OVER = 4,	/* finish commits, then restart */
+	PGRAFT_FAILOVER_HAND_OVER = 4, /* finish commits, then restart */
 	PGRAFT_FAILOVER_RESTART = 5,
-	PGRAFT_FAILOVER_FENCE = 6,	/* clients may not read, because the data has
-									 * diverged */
-	PGRAFT_FAILOVER_STOP = 7	/* stop as requested; no other server takes over */
+	PGRAFT_FAILOVER_FENCE = 6, /* clients may not read, because the data has
+								* diverged */
+	PGRAFT_FAILOVER_STOP = 7   /* stop as requested; no other server takes over */
 } PgraftFailoverAction;
 
 /* Role of the server, in the order of org.pgraft.failover.ServerReport.Role. */
@@ -32,20 +32,20 @@ typedef enum PgraftServerRole
 {
 	PGRAFT_SERVER_PRIMARY = 0,
 	PGRAFT_SERVER_STANDBY = 1,
-	PGRAFT_SERVER_FAILED = 2	/* recovery has failed */
+	PGRAFT_SERVER_FAILED = 2 /* recovery has failed */
 } PgraftServerRole;
 
 /* What a server cannot solve alone, in the order of org.pgraft.failover.PostgresServer.Problem. */
 typedef enum PgraftServerProblem
 {
 	PGRAFT_PROBLEM_NONE = 0,
-	PGRAFT_PROBLEM_FILES = 1,	/* the configuration files contain errors */
-	PGRAFT_PROBLEM_LIMITS = 2,	/* replay needs a restart with higher settings */
-	PGRAFT_PROBLEM_GUARD = 3,	/* the configuration files turn off pgraft or
-								 * failover; see guard.c */
-	PGRAFT_PROBLEM_START = 4,	/* other errors in the configuration; see
-								 * start_check.c */
-	PGRAFT_PROBLEM_FORKED = 5	/* a restart must remove WAL; see delay.c */
+	PGRAFT_PROBLEM_FILES = 1,  /* the configuration files contain errors */
+	PGRAFT_PROBLEM_LIMITS = 2, /* replay needs a restart with higher settings */
+	PGRAFT_PROBLEM_GUARD = 3,  /* the configuration files turn off pgraft or
+								* failover; see guard.c */
+	PGRAFT_PROBLEM_START = 4,  /* other errors in the configuration; see
+								* start_check.c */
+	PGRAFT_PROBLEM_FORKED = 5  /* a restart must remove WAL; see delay.c */
 } PgraftServerProblem;
 
 /* With these problems, the server would not start again. */
@@ -55,9 +55,9 @@ typedef enum PgraftServerProblem
 /* Whether the server may start without pgraft.  See guard.c. */
 typedef enum PgraftGuard
 {
-	PGRAFT_GUARD_UNKNOWN = 0,	/* as before the start */
-	PGRAFT_GUARD_KEEP = 1,		/* it may not */
-	PGRAFT_GUARD_REMOVE = 2		/* it may */
+	PGRAFT_GUARD_UNKNOWN = 0, /* as before the start */
+	PGRAFT_GUARD_KEEP = 1,	  /* it may not */
+	PGRAFT_GUARD_REMOVE = 2	  /* it may */
 } PgraftGuard;
 
 /* In the order of org.pgraft.failover.ServerReport.UserData. */
@@ -81,17 +81,17 @@ typedef enum PgraftProbeStep
 /* Another member, as the leader knows it. */
 typedef struct PgraftPeerServer
 {
-	int64		node_id;
-	int64		wal_end;		/* LSN; 0: unknown */
-	char		slot[PGRAFT_SLOT_NAME_SIZE];	/* its slot, and its application name */
+	int64 node_id;
+	int64 wal_end;					   /* LSN; 0: unknown */
+	char  slot[PGRAFT_SLOT_NAME_SIZE]; /* its slot, and its application name */
 } PgraftPeerServer;
 
 /* A standby that is connected to this primary. */
 typedef struct PgraftStandby
 {
-	int64		node_id;
-	int64		flushed;		/* LSN */
-	int64		heard_ns;		/* BOOTTIME of its last reply */
+	int64 node_id;
+	int64 flushed;	/* LSN */
+	int64 heard_ns; /* BOOTTIME of its last reply */
 } PgraftStandby;
 
 /*
@@ -102,75 +102,75 @@ typedef struct PgraftStandby
 typedef struct PgraftFailover
 {
 	/* Written by the engine. */
-	int64		lease_epoch;	/* primary lease, 0: none */
-	int64		lease_expiry_ns;
-	int64		admitted_epoch; /* the primary of this epoch admits clients */
-	int64		promised;		/* epoch that the server shall promise */
-	int64		action;			/* epoch << 8 | PgraftFailoverAction */
-	int64		text_sequence;	/* odd while the engine changes the texts and peers */
-	int64		quorum_generation;
-	int64		peers_count;
-	char		upstream[1536];	/* connection string of the primary */
-	char		quorum[4608];	/* synchronous_standby_names */
-	char		slot[PGRAFT_SLOT_NAME_SIZE];	/* slot of this server on the others */
+	int64			 lease_epoch; /* primary lease, 0: none */
+	int64			 lease_expiry_ns;
+	int64			 admitted_epoch; /* the primary of this epoch admits clients */
+	int64			 promised;		 /* epoch that the server shall promise */
+	int64			 action;		 /* epoch << 8 | PgraftFailoverAction */
+	int64			 text_sequence;	 /* odd while the engine changes the texts and peers */
+	int64			 quorum_generation;
+	int64			 peers_count;
+	char			 upstream[1536];			  /* connection string of the primary */
+	char			 quorum[4608];				  /* synchronous_standby_names */
+	char			 slot[PGRAFT_SLOT_NAME_SIZE]; /* slot of this server on the others */
 	PgraftPeerServer peers[PGRAFT_STANDBYS_MAX];
-	int64		primary_unarchived; /* unarchived_wal of the last primary, 0: unknown */
-	int64		archived_timeline;	/* the WAL archive has the history files of all
-									 * timelines between this server's and this one, 0:
-									 * unknown */
-	int64		fork_timeline;	/* 0 while the position changes; see delay.c */
-	int64		fork_position;	/* where the primary's history leaves that timeline */
-	int64		lost_lease_ns;	/* lease_expiry_ns of a lease for whose renewal sessions
-								 * do not wait, 0: none */
-	int64		guard;			/* a PgraftGuard */
-	int64		catch_up;		/* a switchover waits for this standby's replay */
+	int64			 primary_unarchived; /* unarchived_wal of the last primary, 0: unknown */
+	int64			 archived_timeline;	 /* the WAL archive has the history files of all
+										  * timelines between this server's and this one, 0:
+										  * unknown */
+	int64 fork_timeline;				 /* 0 while the position changes; see delay.c */
+	int64 fork_position;				 /* where the primary's history leaves that timeline */
+	int64 lost_lease_ns;				 /* lease_expiry_ns of a lease for whose renewal sessions
+										  * do not wait, 0: none */
+	int64 guard;						 /* a PgraftGuard */
+	int64 catch_up;						 /* a switchover waits for this standby's replay */
 
 	/* Written by the worker. */
-	int64		readable;		/* a standby may be read */
+	int64 readable; /* a standby may be read */
 
 	/* Written by the WAL receiver. */
-	int64		receiver_epoch; /* epoch of the primary to which it connects, or
-								 * PG_INT64_MAX */
-	int64		kept_promise;	/* written by the worker: waited_epoch before it read
-								 * wal_end, or PG_INT64_MAX */
-	int64		ended_epoch;	/* the primary of this epoch has shut down, and this
-								 * server has all of its WAL */
-	int64		own_wal;		/* identifies the WAL that this server has written
-								 * as a primary; 0: it has streamed since */
+	int64 receiver_epoch; /* epoch of the primary to which it connects, or
+						   * PG_INT64_MAX */
+	int64 kept_promise;	  /* written by the worker: waited_epoch before it read
+						   * wal_end, or PG_INT64_MAX */
+	int64 ended_epoch;	  /* the primary of this epoch has shut down, and this
+						   * server has all of its WAL */
+	int64 own_wal;		  /* identifies the WAL that this server has written
+						   * as a primary; 0: it has streamed since */
 
 	/* Written by the worker. */
-	int64		report_sequence;	/* odd while the worker changes the report */
-	int64		role;			/* a PgraftServerRole */
-	int64		promoting;		/* epoch for which the server ends its recovery, or has
-								 * ended it, 0: none */
-	int64		promotable;		/* no file is missing, and the data is consistent, also
-								 * if it cannot be read */
-	int64		replaying;		/* standby: can be read, and replays its WAL */
-	int64		system_id;
-	int64		timeline;		/* of the last record */
-	int64		wal_end;
-	int64		received_wal;	/* standby: end of the WAL on its disk; it may not
-								 * have replayed all of it */
-	int64		flushed_wal;	/* end of a record on its disk; never decreases */
-	int64		first_record;	/* primary: end of the first record of its
-								 * timeline, or later */
-	int64		oldest_wal;		/* start of the oldest WAL file */
-	int64		unarchived_wal; /* primary: start of the WAL that is not archived yet,
-								 * 0: unknown */
-	int64		archiving_failed;	/* primary: the archiver makes no progress */
-	int64		receiving;		/* standby: has heard from the primary a moment ago */
-	int64		user_data;		/* a PgraftUserData */
-	int64		quorum_applied; /* generation by which all processes count */
-	int64		quorum_since;	/* end of the WAL at that time */
-	int64		problem;		/* a PgraftServerProblem */
-	char		missing_file[256];	/* a file that this server has lost; empty: none */
-	int64		delayed;		/* receives nothing until its delay has passed */
-	int64		guarded;		/* the server does not start without pgraft */
-	int64		standbys_count;
+	int64 report_sequence; /* odd while the worker changes the report */
+	int64 role;			   /* a PgraftServerRole */
+	int64 promoting;	   /* epoch for which the server ends its recovery, or has
+							* ended it, 0: none */
+	int64 promotable;	   /* no file is missing, and the data is consistent, also
+							* if it cannot be read */
+	int64 replaying;	   /* standby: can be read, and replays its WAL */
+	int64 system_id;
+	int64 timeline; /* of the last record */
+	int64 wal_end;
+	int64 received_wal;				 /* standby: end of the WAL on its disk; it may not
+									  * have replayed all of it */
+	int64 flushed_wal;				 /* end of a record on its disk; never decreases */
+	int64 first_record;				 /* primary: end of the first record of its
+									  * timeline, or later */
+	int64 oldest_wal;				 /* start of the oldest WAL file */
+	int64 unarchived_wal;			 /* primary: start of the WAL that is not archived yet,
+									  * 0: unknown */
+	int64		  archiving_failed;	 /* primary: the archiver makes no progress */
+	int64		  receiving;		 /* standby: has heard from the primary a moment ago */
+	int64		  user_data;		 /* a PgraftUserData */
+	int64		  quorum_applied;	 /* generation by which all processes count */
+	int64		  quorum_since;		 /* end of the WAL at that time */
+	int64		  problem;			 /* a PgraftServerProblem */
+	char		  missing_file[256]; /* a file that this server has lost; empty: none */
+	int64		  delayed;			 /* receives nothing until its delay has passed */
+	int64		  guarded;			 /* the server does not start without pgraft */
+	int64		  standbys_count;
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 
 	/* Written by the postmaster. */
-	int64		stopping;		/* the server shall stop: the signal; otherwise 0 */
+	int64 stopping; /* the server shall stop: the signal; otherwise 0 */
 
 	/*
 	 * Written by sessions: number of commits that were not acknowledged, because
@@ -179,49 +179,49 @@ typedef struct PgraftFailover
 	pg_atomic_uint64 fenced_commits;
 
 	/* Written by the probe; its progress also by other processes. */
-	int64		probed_ns;		/* BOOTTIME of its last progress, 0: no complete attempt yet */
-	int64		probe_step;		/* a PgraftProbeStep */
+	int64 probed_ns;  /* BOOTTIME of its last progress, 0: no complete attempt yet */
+	int64 probe_step; /* a PgraftProbeStep */
 
 	/* Written by the startup process. */
-	int64		recovery_due_ns;	/* recovery has failed: BOOTTIME of the next
-									 * attempt; otherwise 0 */
-	char		recovery_error[1024];	/* why recovery has failed */
+	int64 recovery_due_ns;	   /* recovery has failed: BOOTTIME of the next
+								* attempt; otherwise 0 */
+	char recovery_error[1024]; /* why recovery has failed */
 
 	/* Written by the WAL receiver. */
-	char		replication_error[1024];	/* why it has not received data from the current
-											 * primary; empty: it has, or has not tried yet */
+	char replication_error[1024]; /* why it has not received data from the current
+								   * primary; empty: it has, or has not tried yet */
 
 	/* Written by the engine. */
-	char		problems[4096]; /* see explain.c */
-	int64		certificate_expiry; /* of the first certificate, in Unix time; 0: no TLS */
-	char		unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
+	char  problems[4096];					  /* see explain.c */
+	int64 certificate_expiry;				  /* of the first certificate, in Unix time; 0: no TLS */
+	char  unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
 
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
-	char		delayed_by[64];
+	char delayed_by[64];
 
 	/* Not used by the engine. */
-	int64		probe_pid;
-	int64		evicting;		/* a standby admits no sessions, because they block replay */
-	int64		closing;		/* no new transactions, because another server takes over */
+	int64 probe_pid;
+	int64 evicting; /* a standby admits no sessions, because they block replay */
+	int64 closing;	/* no new transactions, because another server takes over */
 
 	/* Written by the WAL receiver. */
-	int64		heard_ns;		/* BOOTTIME of the last message, 0: no stream */
-	int64		waited_epoch;	/* highest epoch for which it has waited after
-								 * everything was replayed */
-	int64		refused_ns;		/* BOOTTIME of the first attempt to connect that failed since
-								 * the last success, 0: none */
+	int64 heard_ns;		/* BOOTTIME of the last message, 0: no stream */
+	int64 waited_epoch; /* highest epoch for which it has waited after
+						 * everything was replayed */
+	int64 refused_ns;	/* BOOTTIME of the first attempt to connect that failed since
+						 * the last success, 0: none */
 
 	/* Written by PostgreSQL's slot sync worker. */
-	int64		slot_sync;		/* epoch of the primary to which it connects, and its
-								 * process id << 32; 0: none */
+	int64 slot_sync; /* epoch of the primary to which it connects, and its
+					  * process id << 32; 0: none */
 
 	/*
 	 * Written by the postmaster, the checkpointer and each WAL sender: the
 	 * generation by which it counts.  A WAL sender adds its process id << 32.
 	 */
-	int64		postmaster_generation;
-	int64		checkpointer_generation;
-	int64		sender_generation[PGRAFT_SENDERS_MAX];
+	int64 postmaster_generation;
+	int64 checkpointer_generation;
+	int64 sender_generation[PGRAFT_SENDERS_MAX];
 
 	/*
 	 * Number of sessions for which a server that hands over waits.  Each commit
@@ -230,4 +230,4 @@ typedef struct PgraftFailover
 	pg_atomic_uint32 committing;
 } PgraftFailover;
 
-#endif							/* PGRAFT_FAILOVER_PAGE_H */
+#endif /* PGRAFT_FAILOVER_PAGE_H */

@@ -23,7 +23,7 @@ static bool
 read_lease(int64 *term, int64 *expiry)
 {
 	PgraftStatus *status = pgraft_status();
-	int64		term_after;
+	int64		  term_after;
 
 	*term = status->lease_term;
 	pg_read_barrier();
@@ -37,8 +37,8 @@ read_lease(int64 *term, int64 *expiry)
 int64
 pgraft_leader_lease_term(void)
 {
-	int64		term;
-	int64		expiry;
+	int64 term;
+	int64 expiry;
 
 	if (!read_lease(&term, &expiry))
 		return 0;
@@ -49,8 +49,8 @@ pgraft_leader_lease_term(void)
 int64
 pgraft_leader_lease_remaining(void)
 {
-	int64		term;
-	int64		expiry;
+	int64 term;
+	int64 expiry;
 
 	if (!read_lease(&term, &expiry))
 		return 0;
@@ -76,7 +76,6 @@ pgraft_leader_read_end(const PgraftLeaderRead *start, int64 generation)
 {
 	/* Complete the reads before the lease is checked. */
 	pg_memory_barrier();
-	return pgraft_leader_lease_term() == start->term &&
-		pgraft_store_generation() == generation &&
-		pgraft_worker_epoch() == start->epoch;
+	return pgraft_leader_lease_term() == start->term && pgraft_store_generation() == generation &&
+		   pgraft_worker_epoch() == start->epoch;
 }

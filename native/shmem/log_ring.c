@@ -20,21 +20,21 @@
 
 #include "shmem/log_ring.h"
 
-#define RING_BYTES		(128 * 1024)
-#define MESSAGE_MAX		8192
+#define RING_BYTES	(128 * 1024)
+#define MESSAGE_MAX 8192
 
 /* Precedes each message in the buffer. */
 typedef struct MessageHeader
 {
-	int32		level;
-	int32		len;
+	int32 level;
+	int32 len;
 } MessageHeader;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static char ring[RING_BYTES];
-static uint32 write_pos = 0;	/* byte counters, modulo 2^32 */
-static uint32 read_pos = 0;
-static int	dropped = 0;
+static char			   ring[RING_BYTES];
+static uint32		   write_pos = 0; /* byte counters, modulo 2^32 */
+static uint32		   read_pos = 0;
+static int			   dropped = 0;
 
 static void
 copy_in(const void *from, int len)
@@ -74,7 +74,7 @@ static bool
 dequeue(MessageHeader *header, char *text, int *lost)
 {
 	struct timespec until;
-	bool		found;
+	bool			found;
 
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_sec += 1;
@@ -101,10 +101,10 @@ dequeue(MessageHeader *header, char *text, int *lost)
 void
 pgraft_log_drain(void)
 {
-	static char text[MESSAGE_MAX];
+	static char	  text[MESSAGE_MAX];
 	MessageHeader header;
-	int			lost = 0;
-	uint32		end = write_pos;
+	int			  lost = 0;
+	uint32		  end = write_pos;
 
 	/* Limit the loop, because the engine may log as fast as this. */
 	while ((int32) (end - read_pos) > 0)
@@ -112,13 +112,10 @@ pgraft_log_drain(void)
 		if (!dequeue(&header, text, &lost))
 			break;
 		/* pgraft.log_level has already filtered the messages. */
-		ereport(header.level >= PGRAFT_LOG_WARNING ? WARNING : LOG,
-				(errmsg_internal("pgraft: %s", text)));
+		ereport(header.level >= PGRAFT_LOG_WARNING ? WARNING : LOG, (errmsg_internal("pgraft: %s", text)));
 	}
 	if (write_pos == read_pos && dropped > 0)
 		(void) dequeue(&header, text, &lost);
 	if (lost > 0)
-		ereport(WARNING,
-				(errmsg("pgraft: %d log messages were dropped because the buffer was full",
-						lost)));
+		ereport(WARNING, (errmsg("pgraft: %d log messages were dropped because the buffer was full", lost)));
 }

@@ -8,30 +8,30 @@
 #ifndef PGRAFT_PROTOCOL_H
 #define PGRAFT_PROTOCOL_H
 
-#define PGRAFT_WIRE_VERSION			1
+#define PGRAFT_WIRE_VERSION 1
 
 /* The lease id of a key without a lease. */
-#define PGRAFT_NO_LEASE				0
+#define PGRAFT_NO_LEASE 0
 
 /*
  * Limits that the engine enforces, too.  Checking them here gives better
  * messages.
  */
-#define PGRAFT_KEY_MAX				480
-#define PGRAFT_VALUE_MAX			(1024 * 1024)
-#define PGRAFT_REQUEST_MAX			1245184
-#define PGRAFT_TXN_COMPARES_MAX		128
-#define PGRAFT_TXN_OPS_MAX			128
-#define PGRAFT_PUT_MANY_MAX			10000
-#define PGRAFT_LEASE_MS_MIN			1000
-#define PGRAFT_LEASE_DAYS_MAX		366
+#define PGRAFT_KEY_MAX			480
+#define PGRAFT_VALUE_MAX		(1024 * 1024)
+#define PGRAFT_REQUEST_MAX		1245184
+#define PGRAFT_TXN_COMPARES_MAX 128
+#define PGRAFT_TXN_OPS_MAX		128
+#define PGRAFT_PUT_MANY_MAX		10000
+#define PGRAFT_LEASE_MS_MIN		1000
+#define PGRAFT_LEASE_DAYS_MAX	366
 
 /* SQLSTATEs that only pgraft uses. */
-#define PGRAFT_ERRCODE_NOT_ACCEPTED	MAKE_SQLSTATE('P','G','R','0','1')
-#define PGRAFT_ERRCODE_REVISION		MAKE_SQLSTATE('P','G','R','0','2')
+#define PGRAFT_ERRCODE_NOT_ACCEPTED MAKE_SQLSTATE('P', 'G', 'R', '0', '1')
+#define PGRAFT_ERRCODE_REVISION		MAKE_SQLSTATE('P', 'G', 'R', '0', '2')
 /* Internal: the grants have changed, so the session must check and send again. */
-#define PGRAFT_ERRCODE_GRANTS		MAKE_SQLSTATE('P','G','R','0','3')
-#define PGRAFT_ERRCODE_UNKNOWN		ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN
+#define PGRAFT_ERRCODE_GRANTS  MAKE_SQLSTATE('P', 'G', 'R', '0', '3')
+#define PGRAFT_ERRCODE_UNKNOWN ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN
 
 /*
  * The operations: name, name in messages, code.  org.pgraft.command.Op says what
@@ -86,8 +86,8 @@ typedef enum PgraftOp
  * with the version of the grants that the session has checked, or with EXEMPT
  * for a superuser.
  */
-#define PGRAFT_AUTHORIZED_HEADER_SIZE		(1 + 1 + 8)
-#define PGRAFT_AUTHORIZED_EXEMPT		INT64CONST(-1)
+#define PGRAFT_AUTHORIZED_HEADER_SIZE (1 + 1 + 8)
+#define PGRAFT_AUTHORIZED_EXEMPT	  INT64CONST(-1)
 
 /* Kind of a FAILOVER_ORDER. */
 typedef enum PgraftFailoverOrder
@@ -101,8 +101,8 @@ typedef enum PgraftFailoverOrder
 } PgraftFailoverOrder;
 
 /* States of a server that C needs.  org.pgraft.failover.ServerState has all. */
-#define PGRAFT_STATE_STREAMING		"streaming"
-#define PGRAFT_STATE_WAITING		"waiting"
+#define PGRAFT_STATE_STREAMING "streaming"
+#define PGRAFT_STATE_WAITING   "waiting"
 
 /* Source of a BACKUP. */
 typedef enum PgraftBackupSource
@@ -137,11 +137,11 @@ typedef enum PgraftTxnOp
 	PGRAFT_TXN_DELETE = 3
 } PgraftTxnOp;
 
-#define PGRAFT_RANGE_COUNT_ONLY		0x02
+#define PGRAFT_RANGE_COUNT_ONLY 0x02
 
 /* What LOG_WAIT waits for. */
-#define PGRAFT_WAIT_COMMITTED		0
-#define PGRAFT_WAIT_APPLIED			1
+#define PGRAFT_WAIT_COMMITTED 0
+#define PGRAFT_WAIT_APPLIED	  1
 
 /* Bytes in memory that is owned elsewhere. */
 typedef struct PgraftBytes
@@ -150,6 +150,6 @@ typedef struct PgraftBytes
 	int			len;
 } PgraftBytes;
 
-#define PGRAFT_NO_BYTES			((PgraftBytes) {"", 0})
+#define PGRAFT_NO_BYTES ((PgraftBytes) {"", 0})
 
-#endif							/* PGRAFT_PROTOCOL_H */
+#endif /* PGRAFT_PROTOCOL_H */

@@ -36,8 +36,6 @@ void
 pgraft_prevent_write(const char *function)
 {
 	if (XactReadOnly && set_read_only_by_user())
-		ereport(ERROR,
-				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-				 errmsg("cannot execute %s in a read-only transaction",
-						function)));
+		ereport(ERROR, (errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+						errmsg("cannot execute %s in a read-only transaction", function)));
 }

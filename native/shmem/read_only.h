@@ -4,4 +4,4 @@
 
 extern void pgraft_prevent_write(const char *function);
 
-#endif							/* PGRAFT_READ_ONLY_H */
+#endif /* PGRAFT_READ_ONLY_H */

@@ -36,25 +36,25 @@
 #include "shmem/status.h"
 
 /* Time to wait for a free slot or large buffer. */
-#define CLAIM_TIMEOUT_NS	(500 * PGRAFT_NS_PER_MS)
+#define CLAIM_TIMEOUT_NS (500 * PGRAFT_NS_PER_MS)
 
 /* Time limit of an UNATTENDED request; longer than a change of the leader takes. */
-#define UNATTENDED_TIMEOUT_NS	(10 * PGRAFT_NS_PER_S)
+#define UNATTENDED_TIMEOUT_NS (10 * PGRAFT_NS_PER_S)
 
 /* Time to wait for a response after the deadline that the engine got. */
-#define GRACE_NS			PGRAFT_NS_PER_S
+#define GRACE_NS PGRAFT_NS_PER_S
 
 /* Interval of checks whether the worker is still running. */
-#define CHECK_WORKER_MS		1000
+#define CHECK_WORKER_MS 1000
 
 /* The current request; a session has at most one. */
 typedef struct Call
 {
-	PgraftSlot *slot;			/* NULL: no request */
-	uint32		generation;		/* generation of the slot when it was claimed */
+	PgraftSlot *slot;		/* NULL: no request */
+	uint32		generation; /* generation of the slot when it was claimed */
 	int			flags;
 	PgraftOp	op;
-	bool		warned;			/* a warning about the outcome was sent */
+	bool		warned; /* a warning about the outcome was sent */
 } Call;
 
 static Call call;
@@ -68,7 +68,7 @@ static uint32 next_slot = 0;
 static uint64
 slot_word(void)
 {
-	uint64		word = pg_atomic_read_u64(&call.slot->word);
+	uint64 word = pg_atomic_read_u64(&call.slot->word);
 
 	/* Read the state before what the worker wrote earlier. */
 	pg_read_barrier();
@@ -80,12 +80,11 @@ slot_word(void)
 static bool
 slot_change(PgraftSlotState from, PgraftSlotState to)
 {
-	uint64		word = slot_word();
+	uint64 word = slot_word();
 
 	while (PGRAFT_SLOT_STATE(word) == from)
 	{
-		if (pg_atomic_compare_exchange_u64(&call.slot->word, &word,
-										   PGRAFT_SLOT_WITH_STATE(word, to)))
+		if (pg_atomic_compare_exchange_u64(&call.slot->word, &word, PGRAFT_SLOT_WITH_STATE(word, to)))
 			return true;
 	}
 	return false;
@@ -95,12 +94,11 @@ slot_change(PgraftSlotState from, PgraftSlotState to)
 static PgraftResponse
 slot_response(void)
 {
-	PgraftSlot *slot = call.slot;
+	PgraftSlot	  *slot = call.slot;
 	PgraftResponse response = {slot->data, slot->response_len, 0, call.op};
-	int			max_len = PGRAFT_SLOT_DATA_SIZE;
+	int			   max_len = PGRAFT_SLOT_DATA_SIZE;
 
-	if (slot->in_large & PGRAFT_LARGE_RESPONSE && slot->large >= 0 &&
-		slot->large < (int32) pgraft_shared->nlarge)
+	if (slot->in_large & PGRAFT_LARGE_RESPONSE && slot->large >= 0 && slot->large < (int32) pgraft_shared->nlarge)
 	{
 		response.data = pgraft_large(slot->large);
 		max_len = pgraft_shared->large_size;
@@ -116,19 +114,18 @@ slot_response(void)
 /* What is known about a request when its session stops waiting. */
 typedef enum Outcome
 {
-	OUTCOME_NOT_TAKEN,			/* it has no effect */
-	OUTCOME_UNKNOWN,			/* it may have taken effect, or still may */
-	OUTCOME_DONE				/* the response is in the slot */
+	OUTCOME_NOT_TAKEN, /* it has no effect */
+	OUTCOME_UNKNOWN,   /* it may have taken effect, or still may */
+	OUTCOME_DONE	   /* the response is in the slot */
 } Outcome;
 
 /* Stops waiting.  The slot is no longer ours, except with OUTCOME_DONE. */
 static Outcome
 cancel_request(void)
 {
-	Outcome		outcome;
+	Outcome outcome;
 
-	if (slot_change(PGRAFT_SLOT_CLAIMED, PGRAFT_SLOT_FREE) ||
-		slot_change(PGRAFT_SLOT_READY, PGRAFT_SLOT_FREE))
+	if (slot_change(PGRAFT_SLOT_CLAIMED, PGRAFT_SLOT_FREE) || slot_change(PGRAFT_SLOT_READY, PGRAFT_SLOT_FREE))
 		outcome = OUTCOME_NOT_TAKEN;
 	else if (slot_change(PGRAFT_SLOT_TAKEN, PGRAFT_SLOT_ABANDONED))
 		outcome = OUTCOME_UNKNOWN;
@@ -164,9 +161,7 @@ warn_unknown(const char *detail)
 		return;
 	call.warned = true;
 	ereport(WARNING,
-			(errcode(PGRAFT_ERRCODE_UNKNOWN),
-			 errmsg("canceling wait for pgraft request: %s",
-					pgraft_op_name(call.op)),
+			(errcode(PGRAFT_ERRCODE_UNKNOWN), errmsg("canceling wait for pgraft request: %s", pgraft_op_name(call.op)),
 			 errdetail_internal("%s", detail)));
 }
 
@@ -174,7 +169,7 @@ warn_unknown(const char *detail)
 static void
 abandon_request(void)
 {
-	const char *detail = NULL;
+	const char	  *detail = NULL;
 	PgraftResponse response;
 
 	switch (cancel_request())
@@ -220,26 +215,19 @@ fail_request(const char *reason, const char *hint)
 	switch (cancel_request())
 	{
 		case OUTCOME_NOT_TAKEN:
-			ereport(ERROR,
-					(errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
-					 errmsg("pgraft request was not accepted: %s",
-							pgraft_op_name(call.op)),
-					 errdetail_internal("%s", reason),
-					 errhint("%s", hint)));
+			ereport(ERROR, (errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
+							errmsg("pgraft request was not accepted: %s", pgraft_op_name(call.op)),
+							errdetail_internal("%s", reason), errhint("%s", hint)));
 			break;
 		case OUTCOME_UNKNOWN:
 			if (possible_effect() != NULL)
-				ereport(ERROR,
-						(errcode(PGRAFT_ERRCODE_UNKNOWN),
-						 errmsg("outcome of pgraft request is unknown: %s",
-								pgraft_op_name(call.op)),
-						 errdetail_internal("%s %s", reason, possible_effect()),
-						 errhint("%s", pgraft_outcome_hint(call.op))));
-			ereport(ERROR,
-					(errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
-					 errmsg("no response to pgraft request: %s", pgraft_op_name(call.op)),
-					 errdetail_internal("%s", reason),
-					 errhint("%s", hint)));
+				ereport(ERROR, (errcode(PGRAFT_ERRCODE_UNKNOWN),
+								errmsg("outcome of pgraft request is unknown: %s", pgraft_op_name(call.op)),
+								errdetail_internal("%s %s", reason, possible_effect()),
+								errhint("%s", pgraft_outcome_hint(call.op))));
+			ereport(ERROR, (errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
+							errmsg("no response to pgraft request: %s", pgraft_op_name(call.op)),
+							errdetail_internal("%s", reason), errhint("%s", hint)));
 			break;
 		case OUTCOME_DONE:
 			break;
@@ -253,11 +241,9 @@ static void
 wait_for_resource(int64 deadline, const char *what, const char *setting)
 {
 	if (pgraft_boottime() >= deadline)
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_RESOURCES),
-				 errmsg("too many concurrent pgraft requests"),
-				 errdetail("No %s became free in time.", what),
-				 errhint("Try again later, or increase \"%s\".", setting)));
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_RESOURCES), errmsg("too many concurrent pgraft requests"),
+						errdetail("No %s became free in time.", what),
+						errhint("Try again later, or increase \"%s\".", setting)));
 	pgraft_wait_latch(2);
 	CHECK_FOR_INTERRUPTS();
 }
@@ -267,7 +253,7 @@ static bool
 try_claim_slot(int flags, PgraftOp op)
 {
 	PgraftStatus *status = pgraft_status();
-	uint32		slots = pgraft_shared->nslots;
+	uint32		  slots = pgraft_shared->nslots;
 
 	for (uint32 i = 0; i < slots; i++)
 	{
@@ -279,9 +265,7 @@ try_claim_slot(int flags, PgraftOp op)
 		if (PGRAFT_SLOT_STATE(word) != PGRAFT_SLOT_FREE)
 			continue;
 		if (!pg_atomic_compare_exchange_u64(&slot->word, &word,
-											PGRAFT_SLOT_WORD(PGRAFT_SLOT_CLAIMED,
-															 status->worker_epoch,
-															 generation)))
+											PGRAFT_SLOT_WORD(PGRAFT_SLOT_CLAIMED, status->worker_epoch, generation)))
 			continue;
 		call = (Call) {slot, generation, flags, op, false};
 		next_slot = number;
@@ -293,7 +277,7 @@ try_claim_slot(int flags, PgraftOp op)
 static void
 claim_slot(int flags, PgraftOp op)
 {
-	int64		deadline = pgraft_boottime() + CLAIM_TIMEOUT_NS;
+	int64 deadline = pgraft_boottime() + CLAIM_TIMEOUT_NS;
 
 	while (!try_claim_slot(flags, op))
 		wait_for_resource(deadline, "request slot", "pgraft.max_requests");
@@ -303,7 +287,7 @@ claim_slot(int flags, PgraftOp op)
 static void
 claim_large(void)
 {
-	int64		deadline = pgraft_boottime() + CLAIM_TIMEOUT_NS;
+	int64 deadline = pgraft_boottime() + CLAIM_TIMEOUT_NS;
 
 	for (;;)
 	{
@@ -335,8 +319,7 @@ submit(StringInfo request, int64 deadline, PgraftSlotState state)
 	slot->in_large = 0;
 	slot->deadline_ns = deadline;
 	slot->submitted_ns = pgraft_boottime();
-	if (request->len > PGRAFT_SLOT_DATA_SIZE ||
-		(call.flags & PGRAFT_CALL_LARGE) != 0)
+	if (request->len > PGRAFT_SLOT_DATA_SIZE || (call.flags & PGRAFT_CALL_LARGE) != 0)
 		claim_large();
 	if (request->len > PGRAFT_SLOT_DATA_SIZE)
 	{
@@ -369,7 +352,7 @@ wait_for_response(int64 deadline)
 	for (;;)
 	{
 		PgraftSlotState state = PGRAFT_SLOT_STATE(slot_word());
-		int64		left = deadline + GRACE_NS - pgraft_boottime();
+		int64			left = deadline + GRACE_NS - pgraft_boottime();
 
 		if (state == PGRAFT_SLOT_DONE)
 			return;
@@ -396,12 +379,9 @@ check_worker(const char *operation)
 	const char *reason = pgraft_worker_refuses();
 
 	if (reason != NULL)
-		ereport(ERROR,
-				(errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
-				 errmsg("pgraft request was not accepted: %s", operation),
-				 errdetail_internal("%s", reason),
-				 pgraft_status()->message[0] == '\0' ?
-				 errhint("Check the server log for the reason.") : 0));
+		ereport(ERROR, (errcode(PGRAFT_ERRCODE_NOT_ACCEPTED), errmsg("pgraft request was not accepted: %s", operation),
+						errdetail_internal("%s", reason),
+						pgraft_status()->message[0] == '\0' ? errhint("Check the server log for the reason.") : 0));
 }
 
 /*
@@ -411,21 +391,18 @@ check_worker(const char *operation)
 PgraftResponse
 pgraft_call_raw(StringInfo request, int flags)
 {
-	PgraftOp	op = pgraft_wire_op(request->data, request->len);
-	const char *operation = pgraft_op_name(op);
-	int			max_len = PGRAFT_REQUEST_MAX;
-	int64		deadline;
+	PgraftOp	   op = pgraft_wire_op(request->data, request->len);
+	const char	  *operation = pgraft_op_name(op);
+	int			   max_len = PGRAFT_REQUEST_MAX;
+	int64		   deadline;
 	PgraftResponse response;
 
 	pgraft_require_preload();
 	if (request->data[1] == PGRAFT_OP_AUTHORIZED)
 		max_len += PGRAFT_AUTHORIZED_HEADER_SIZE;
 	if (request->len > max_len)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("pgraft request is too large: %s", operation),
-				 errdetail("The request has %d bytes; the maximum is %d bytes.",
-						   request->len, max_len)));
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("pgraft request is too large: %s", operation),
+						errdetail("The request has %d bytes; the maximum is %d bytes.", request->len, max_len)));
 	if (!exit_callback_registered)
 	{
 		before_shmem_exit(abandon_at_exit, (Datum) 0);
@@ -437,14 +414,14 @@ pgraft_call_raw(StringInfo request, int flags)
 	PG_TRY();
 	{
 		claim_slot(flags, op);
-		deadline = pgraft_boottime() + PGRAFT_NS_PER_MS *
-			((flags & PGRAFT_CALL_BRIEF) ? Min(pgraft_command_timeout, PGRAFT_BRIEF_MS) : pgraft_command_timeout);
+		deadline = pgraft_boottime() + PGRAFT_NS_PER_MS * ((flags & PGRAFT_CALL_BRIEF) ?
+															   Min(pgraft_command_timeout, PGRAFT_BRIEF_MS) :
+															   pgraft_command_timeout);
 		submit(request, deadline, PGRAFT_SLOT_READY);
 		wait_for_response(deadline);
 
 		response = slot_response();
-		response.data = memcpy(palloc(response.len + 1), response.data,
-							   response.len);
+		response.data = memcpy(palloc(response.len + 1), response.data, response.len);
 		release_slot();
 	}
 	PG_CATCH();
@@ -475,8 +452,8 @@ pgraft_call(StringInfo request, int flags)
 bool
 pgraft_send(StringInfo request)
 {
-	int64		now = pgraft_boottime();
-	int64		deadline = now + CLAIM_TIMEOUT_NS;
+	int64 now = pgraft_boottime();
+	int64 deadline = now + CLAIM_TIMEOUT_NS;
 
 	Assert(request->len <= PGRAFT_SLOT_DATA_SIZE);
 	if (call.slot != NULL)

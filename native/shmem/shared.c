@@ -17,31 +17,26 @@
 #include "shmem/pooler_page.h"
 #include "shmem/shared.h"
 
-#define HEADER_SIZE		4096
+#define HEADER_SIZE 4096
 
 PgraftShared *pgraft_shared = NULL;
 
 static shmem_request_hook_type previous_request_hook = NULL;
 static shmem_startup_hook_type previous_startup_hook = NULL;
 
-StaticAssertDecl(sizeof(PgraftShared) <= HEADER_SIZE,
-				 "the header must fit in front of the status page");
-StaticAssertDecl(sizeof(PgraftSlot) == PGRAFT_SLOT_SIZE,
-				 "the slot size must match org.pgraft.worker");
+StaticAssertDecl(sizeof(PgraftShared) <= HEADER_SIZE, "the header must fit in front of the status page");
+StaticAssertDecl(sizeof(PgraftSlot) == PGRAFT_SLOT_SIZE, "the slot size must match org.pgraft.worker");
 StaticAssertDecl(offsetof(PgraftSlot, data) == PGRAFT_SLOT_SIZE - PGRAFT_SLOT_DATA_SIZE,
 				 "the offset of slot data must match org.pgraft.worker");
-StaticAssertDecl(offsetof(PgraftStatus, message) == 39 * sizeof(int64),
-				 "the status page must match org.pgraft.worker");
+StaticAssertDecl(offsetof(PgraftStatus, message) == 39 * sizeof(int64), "the status page must match org.pgraft.worker");
 StaticAssertDecl(offsetof(PgraftMember, host) == 72 && sizeof(PgraftMember) == 400,
 				 "the layout of members must match org.pgraft.worker");
 StaticAssertDecl(offsetof(PgraftShared, ready) == 80 &&
-				 offsetof(PgraftShared, worker_procno) == 80 + PGRAFT_SLOTS_MAX / 8,
+					 offsetof(PgraftShared, worker_procno) == 80 + PGRAFT_SLOTS_MAX / 8,
 				 "the header must match org.pgraft.worker");
-StaticAssertDecl(offsetof(PgraftShared, watched) == 1128 &&
-				 offsetof(PgraftShared, store_changed) == 1136,
+StaticAssertDecl(offsetof(PgraftShared, watched) == 1128 && offsetof(PgraftShared, store_changed) == 1136,
 				 "the words for watches must match org.pgraft.worker");
-StaticAssertDecl(sizeof(PgraftEvent) == 512,
-				 "an event must not contain padding");
+StaticAssertDecl(sizeof(PgraftEvent) == 512, "an event must not contain padding");
 
 /* ---------- creation ---------- */
 
@@ -58,26 +53,18 @@ compute_layout(PgraftShared *shared)
 	shared->large_size = PGRAFT_LARGE_SIZE;
 	shared->off_status = HEADER_SIZE;
 	shared->off_members = shared->off_status + TYPEALIGN(64, sizeof(PgraftStatus));
-	shared->off_lease_history = shared->off_members +
-		TYPEALIGN(64, sizeof(PgraftMember) * PGRAFT_MEMBERS_MAX);
-	shared->off_watchers = shared->off_lease_history +
-		TYPEALIGN(64, sizeof(PgraftLeaseHistory));
+	shared->off_lease_history = shared->off_members + TYPEALIGN(64, sizeof(PgraftMember) * PGRAFT_MEMBERS_MAX);
+	shared->off_watchers = shared->off_lease_history + TYPEALIGN(64, sizeof(PgraftLeaseHistory));
 	shared->nwatch = (MaxBackends + 63) / 64;
-	shared->off_events = TYPEALIGN(64, shared->off_watchers +
-								   shared->nwatch * sizeof(pg_atomic_uint64));
-	shared->off_event_watchers = shared->off_events +
-		TYPEALIGN(64, sizeof(PgraftEvents));
-	shared->off_store_readers = shared->off_event_watchers +
-		shared->nwatch * sizeof(pg_atomic_uint64);
-	shared->off_failover = TYPEALIGN(64, shared->off_store_readers +
-									 shared->nwatch * sizeof(pg_atomic_uint64));
+	shared->off_events = TYPEALIGN(64, shared->off_watchers + shared->nwatch * sizeof(pg_atomic_uint64));
+	shared->off_event_watchers = shared->off_events + TYPEALIGN(64, sizeof(PgraftEvents));
+	shared->off_store_readers = shared->off_event_watchers + shared->nwatch * sizeof(pg_atomic_uint64);
+	shared->off_failover = TYPEALIGN(64, shared->off_store_readers + shared->nwatch * sizeof(pg_atomic_uint64));
 	shared->off_poolers = TYPEALIGN(64, shared->off_failover + sizeof(PgraftFailover));
-	shared->off_slots = TYPEALIGN(4096, shared->off_poolers + sizeof(PgraftPoolerPage) +
-								  MaxBackends * sizeof(PgraftPooler));
-	shared->off_large = shared->off_slots +
-		(uint64) shared->nslots * PGRAFT_SLOT_SIZE;
-	shared->total = shared->off_large +
-		(uint64) shared->nlarge * PGRAFT_LARGE_SIZE;
+	shared->off_slots =
+		TYPEALIGN(4096, shared->off_poolers + sizeof(PgraftPoolerPage) + MaxBackends * sizeof(PgraftPooler));
+	shared->off_large = shared->off_slots + (uint64) shared->nslots * PGRAFT_SLOT_SIZE;
+	shared->total = shared->off_large + (uint64) shared->nlarge * PGRAFT_LARGE_SIZE;
 }
 
 static void
@@ -102,7 +89,7 @@ static void
 create_shared_memory(void)
 {
 	PgraftShared layout;
-	bool		found;
+	bool		 found;
 
 	if (previous_startup_hook)
 		previous_startup_hook();
@@ -227,16 +214,15 @@ bool
 pgraft_find_primary(int64 epoch, char *upstream, Size size)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64		action = PGRAFT_READ(failover->action);
-	int64		before = PGRAFT_READ(failover->text_sequence);
+	int64				  action = PGRAFT_READ(failover->action);
+	int64				  before = PGRAFT_READ(failover->text_sequence);
 
 	if (action != (epoch << 8 | PGRAFT_FAILOVER_FOLLOW) || failover->ended_epoch >= epoch)
 		return false;
 	pg_read_barrier();
 	strlcpy(upstream, failover->upstream, size);
 	pg_read_barrier();
-	return (before & 1) == 0 &&
-		before == PGRAFT_READ(failover->text_sequence);
+	return (before & 1) == 0 && before == PGRAFT_READ(failover->text_sequence);
 }
 
 int64
@@ -281,9 +267,7 @@ pgraft_wake_worker(void)
 void
 pgraft_wait_latch(long timeout_ms)
 {
-	(void) WaitLatch(MyLatch,
-					 WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-					 timeout_ms, PG_WAIT_EXTENSION);
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, timeout_ms, PG_WAIT_EXTENSION);
 	ResetLatch(MyLatch);
 }
 
@@ -296,9 +280,9 @@ bool
 pgraft_large_claim(int number, PgraftSlot *slot)
 {
 	pg_atomic_uint64 *owner = &pgraft_shared->large_owner[number];
-	uint64		current = pg_atomic_read_u64(owner);
-	uint32		slot_number = (uint32) (slot - pgraft_slot(0));
-	uint32		generation = PGRAFT_SLOT_GENERATION(pg_atomic_read_u64(&slot->word));
+	uint64			  current = pg_atomic_read_u64(owner);
+	uint32			  slot_number = (uint32) (slot - pgraft_slot(0));
+	uint32			  generation = PGRAFT_SLOT_GENERATION(pg_atomic_read_u64(&slot->word));
 
 	Assert(slot_number < pgraft_shared->nslots);
 	if (current != 0)
@@ -306,22 +290,19 @@ pgraft_large_claim(int number, PgraftSlot *slot)
 		PgraftSlot *owning_slot = pgraft_slot((uint32) current - 1);
 		uint64		word = pg_atomic_read_u64(&owning_slot->word);
 
-		if (PGRAFT_SLOT_STATE(word) != PGRAFT_SLOT_FREE &&
-			PGRAFT_SLOT_GENERATION(word) == (uint32) (current >> 32))
+		if (PGRAFT_SLOT_STATE(word) != PGRAFT_SLOT_FREE && PGRAFT_SLOT_GENERATION(word) == (uint32) (current >> 32))
 			return false;
 	}
-	return pg_atomic_compare_exchange_u64(owner, &current,
-										  (uint64) generation << 32 | (slot_number + 1));
+	return pg_atomic_compare_exchange_u64(owner, &current, (uint64) generation << 32 | (slot_number + 1));
 }
 
 /* Marks a READY slot for the engine and wakes the worker. */
 void
 pgraft_slot_mark_ready(PgraftSlot *slot)
 {
-	uint32		number = (uint32) (slot - pgraft_slot(0));
+	uint32 number = (uint32) (slot - pgraft_slot(0));
 
-	pg_atomic_fetch_or_u64(&pgraft_shared->ready[number / 64],
-						   UINT64CONST(1) << (number % 64));
+	pg_atomic_fetch_or_u64(&pgraft_shared->ready[number / 64], UINT64CONST(1) << (number % 64));
 	pgraft_wake_worker();
 }
 

@@ -21,9 +21,9 @@
 #include "shmem/text.h"
 
 /* An update takes microseconds, unless the writer is preempted. */
-#define COPY_SPINS		100
-#define COPY_ATTEMPTS	600
-#define COPY_PAUSE_US	1000
+#define COPY_SPINS	  100
+#define COPY_ATTEMPTS 600
+#define COPY_PAUSE_US 1000
 
 /* Raises an error if the library was not preloaded. */
 void
@@ -39,9 +39,7 @@ pgraft_require_preload(void)
 static bool
 heartbeat_is_fresh(int64 heartbeat)
 {
-	return heartbeat != 0 &&
-		pgraft_boottime() - heartbeat <
-		(int64) pgraft_hang_timeout * PGRAFT_NS_PER_MS;
+	return heartbeat != 0 && pgraft_boottime() - heartbeat < (int64) pgraft_hang_timeout * PGRAFT_NS_PER_MS;
 }
 
 /* Copies the page and the members.  Returns false if the status is unknown. */
@@ -51,7 +49,7 @@ pgraft_status_read(PgraftStatusCopy *copy)
 	pgraft_require_preload();
 	for (int attempt = 0; attempt < COPY_ATTEMPTS; attempt++)
 	{
-		int64		before = PGRAFT_READ(pgraft_status()->sequence);
+		int64 before = PGRAFT_READ(pgraft_status()->sequence);
 
 		if (before % 2 == 0)
 		{
@@ -62,12 +60,11 @@ pgraft_status_read(PgraftStatusCopy *copy)
 			if (PGRAFT_READ(pgraft_status()->sequence) == before)
 			{
 				copy->read_at_ns = pgraft_boottime();
-				copy->nmembers = Max(0, Min(copy->page.members_count,
-											PGRAFT_MEMBERS_MAX));
+				copy->nmembers = Max(0, Min(copy->page.members_count, PGRAFT_MEMBERS_MAX));
 				return heartbeat_is_fresh(copy->page.heartbeat_ns) &&
-					(copy->page.worker_state == PGRAFT_WORKER_RUNNING ||
-					 copy->page.worker_state == PGRAFT_WORKER_WAITING ||
-					 copy->page.worker_state == PGRAFT_WORKER_STOPPING);
+					   (copy->page.worker_state == PGRAFT_WORKER_RUNNING ||
+						copy->page.worker_state == PGRAFT_WORKER_WAITING ||
+						copy->page.worker_state == PGRAFT_WORKER_STOPPING);
 			}
 		}
 		if (attempt < COPY_SPINS)
@@ -113,13 +110,11 @@ static const char *
 with_message(const char *sentence)
 {
 	PgraftStatus *status = pgraft_status();
-	char	   *message = pgraft_lossy_text(status->message,
-											sizeof(status->message));
+	char		 *message = pgraft_lossy_text(status->message, sizeof(status->message));
 
 	if (message[0] == '\0')
 		return psprintf("%s.", sentence);
-	return psprintf("%s: %s%s", sentence, message,
-					message[strlen(message) - 1] == '.' ? "" : ".");
+	return psprintf("%s: %s%s", sentence, message, message[strlen(message) - 1] == '.' ? "" : ".");
 }
 
 /* Returns NULL if the worker accepts requests, else the reason as a sentence. */
@@ -135,9 +130,8 @@ pgraft_worker_refuses(void)
 		case PGRAFT_WORKER_WAITING:
 			return NULL;
 		case PGRAFT_WORKER_STOPPED:
-			return status->worker_epoch == 0 ?
-				"The pgraft worker has not started yet." :
-				with_message("The pgraft worker is not running");
+			return status->worker_epoch == 0 ? "The pgraft worker has not started yet." :
+											   with_message("The pgraft worker is not running");
 		case PGRAFT_WORKER_STOPPING:
 			return "The pgraft worker is stopping.";
 		case PGRAFT_WORKER_ERROR:
@@ -164,8 +158,7 @@ pgraft_worker_waits(void)
 const char *
 pgraft_role_name(int64 role)
 {
-	static const char *const names[] = {"none", "follower", "candidate",
-	"leader", "learner"};
+	static const char *const names[] = {"none", "follower", "candidate", "leader", "learner"};
 
 	return role >= 0 && role < (int64) lengthof(names) ? names[role] : "unknown";
 }
@@ -186,7 +179,5 @@ pgraft_member_leads(const PgraftStatusCopy *copy, const PgraftMember *member)
 TimestampTz
 pgraft_timestamp(int64 unix_ms)
 {
-	return (TimestampTz) ((unix_ms -
-						   (int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) *
-						   SECS_PER_DAY * 1000) * 1000);
+	return (TimestampTz) ((unix_ms - (int64) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * SECS_PER_DAY * 1000) * 1000);
 }

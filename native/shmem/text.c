@@ -26,14 +26,11 @@ conversion_context(void *what)
 
 /* Calls pg_server_to_any() or pg_any_to_server(). */
 static char *
-convert(char *(*conversion) (const char *, int, int), const char *data, int len, const char *what)
+convert(char *(*conversion)(const char *, int, int), const char *data, int len, const char *what)
 {
 	ErrorContextCallback callback = {
-		.callback = conversion_context,
-		.arg = unconstify(char *, what),
-		.previous = error_context_stack
-	};
-	char	   *converted;
+		.callback = conversion_context, .arg = unconstify(char *, what), .previous = error_context_stack};
+	char *converted;
 
 	error_context_stack = &callback;
 	converted = conversion(data, len, PG_UTF8);
@@ -52,8 +49,7 @@ pgraft_utf8(const char *data, int len, const char *what)
 
 /* Returns the bytes of a text or bytea value, in the current memory context. */
 PgraftBytes
-pgraft_from_varlena(const struct varlena *value, PgraftKind kind,
-					const char *what)
+pgraft_from_varlena(const struct varlena *value, PgraftKind kind, const char *what)
 {
 	PgraftBytes bytes;
 
@@ -67,24 +63,17 @@ void
 pgraft_not_null(FunctionCallInfo fcinfo, int number, const char *name)
 {
 	if (number >= PG_NARGS() || PG_ARGISNULL(number))
-		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				 errmsg("%s must not be null", name)));
+		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("%s must not be null", name)));
 }
 
 void
 pgraft_check_key(PgraftBytes key)
 {
 	if (key.len == 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("key must not be empty")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("key must not be empty")));
 	if (key.len > PGRAFT_KEY_MAX)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("key is too long"),
-				 errdetail("The key has %d bytes in UTF-8; the maximum is %d bytes.",
-						   key.len, PGRAFT_KEY_MAX)));
+		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("key is too long"),
+						errdetail("The key has %d bytes in UTF-8; the maximum is %d bytes.", key.len, PGRAFT_KEY_MAX)));
 }
 
 void
@@ -92,10 +81,8 @@ pgraft_check_value(PgraftBytes value)
 {
 	if (value.len > PGRAFT_VALUE_MAX)
 		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("value is too long"),
-				 errdetail("The value has %d bytes in UTF-8; the maximum is %d bytes.",
-						   value.len, PGRAFT_VALUE_MAX)));
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("value is too long"),
+				 errdetail("The value has %d bytes in UTF-8; the maximum is %d bytes.", value.len, PGRAFT_VALUE_MAX)));
 }
 
 PgraftBytes
@@ -123,8 +110,7 @@ pgraft_prefix_argument(FunctionCallInfo fcinfo, int number, PgraftKind kind)
 }
 
 PgraftBytes
-pgraft_value_argument(FunctionCallInfo fcinfo, int number, PgraftKind kind,
-					  const char *name)
+pgraft_value_argument(FunctionCallInfo fcinfo, int number, PgraftKind kind, const char *name)
 {
 	PgraftBytes value;
 
@@ -143,8 +129,8 @@ PgraftBytes
 pgraft_prefix_end(PgraftBytes prefix)
 {
 	static const PgraftBytes end_of_keys = {"\0", 1};
-	PgraftBytes end;
-	char	   *bytes;
+	PgraftBytes				 end;
+	char					*bytes;
 
 	end.len = prefix.len;
 	while (end.len > 0 && (unsigned char) prefix.data[end.len - 1] == 0xff)
@@ -172,11 +158,11 @@ pgraft_is_text(PgraftBytes bytes)
 char *
 pgraft_text_or_null(PgraftBytes bytes)
 {
-	int			encoding = GetDatabaseEncoding();
-	char	   *copy;
-	char	   *converted;
-	int			size;
-	Oid			procedure;
+	int	  encoding = GetDatabaseEncoding();
+	char *copy;
+	char *converted;
+	int	  size;
+	Oid	  procedure;
 
 	if (!pgraft_is_text(bytes))
 		return NULL;
@@ -188,10 +174,8 @@ pgraft_text_or_null(PgraftBytes bytes)
 		return NULL;
 	size = bytes.len * MAX_CONVERSION_GROWTH + 1;
 	converted = palloc(size);
-	if (pg_do_encoding_conversion_buf(procedure, PG_UTF8, encoding,
-									  (unsigned char *) copy, bytes.len,
-									  (unsigned char *) converted, size,
-									  true) != bytes.len)
+	if (pg_do_encoding_conversion_buf(procedure, PG_UTF8, encoding, (unsigned char *) copy, bytes.len,
+									  (unsigned char *) converted, size, true) != bytes.len)
 		return NULL;
 	return converted;
 }
@@ -203,8 +187,8 @@ pgraft_text_or_null(PgraftBytes bytes)
 char *
 pgraft_printable(PgraftBytes bytes)
 {
-	char	   *text = pgraft_text_or_null(bytes);
-	char	   *hex;
+	char *text = pgraft_text_or_null(bytes);
+	char *hex;
 
 	if (text != NULL)
 		return text;
@@ -223,10 +207,9 @@ pgraft_printable(PgraftBytes bytes)
 char *
 pgraft_lossy_text(const char *text, int size)
 {
-	char	   *copy = pnstrdup(text, size);
+	char *copy = pnstrdup(text, size);
 
-	if (GetDatabaseEncoding() != PG_UTF8 ||
-		!pg_verify_mbstr(PG_UTF8, copy, strlen(copy), true))
+	if (GetDatabaseEncoding() != PG_UTF8 || !pg_verify_mbstr(PG_UTF8, copy, strlen(copy), true))
 	{
 		for (char *c = copy; *c != '\0'; c++)
 		{
@@ -245,10 +228,8 @@ char *
 pgraft_cstring(PgraftBytes bytes, const char *what)
 {
 	if (!pgraft_is_text(bytes))
-		ereport(ERROR,
-				(errcode(ERRCODE_CHARACTER_NOT_IN_REPERTOIRE),
-				 errmsg("%s is not valid text", what),
-				 errhint("It was written as bytea. Read it with the bytea variant of the function.")));
+		ereport(ERROR, (errcode(ERRCODE_CHARACTER_NOT_IN_REPERTOIRE), errmsg("%s is not valid text", what),
+						errhint("It was written as bytea. Read it with the bytea variant of the function.")));
 	return convert(pg_any_to_server, pnstrdup(bytes.data, bytes.len), bytes.len, what);
 }
 

@@ -31,27 +31,25 @@
 void
 pgraft_watchers_add(pg_atomic_uint64 *watchers)
 {
-	uint32		me = (uint32) PGRAFT_MY_PROCNO;
+	uint32 me = (uint32) PGRAFT_MY_PROCNO;
 
 	if (me / 64 < pgraft_shared->nwatch)
-		pg_atomic_fetch_or_u64(watchers + me / 64,
-							   UINT64CONST(1) << (me % 64));
+		pg_atomic_fetch_or_u64(watchers + me / 64, UINT64CONST(1) << (me % 64));
 }
 
 /* Clears this process's bit. */
 void
 pgraft_watchers_remove(pg_atomic_uint64 *watchers)
 {
-	uint32		me = (uint32) PGRAFT_MY_PROCNO;
+	uint32 me = (uint32) PGRAFT_MY_PROCNO;
 
 	if (me / 64 < pgraft_shared->nwatch)
-		pg_atomic_fetch_and_u64(watchers + me / 64,
-								~(UINT64CONST(1) << (me % 64)));
+		pg_atomic_fetch_and_u64(watchers + me / 64, ~(UINT64CONST(1) << (me % 64)));
 }
 
 /* Calls callback() for each set bit.  "first" is the procno of the lowest bit. */
 static void
-for_each_bit(uint64 bits, int32 first, void (*callback) (int32 procno))
+for_each_bit(uint64 bits, int32 first, void (*callback)(int32 procno))
 {
 	for (; bits != 0; bits &= bits - 1)
 		callback(first + pg_rightmost_one_pos64(bits));
@@ -62,13 +60,12 @@ void
 pgraft_watchers_wake(pg_atomic_uint64 *watchers)
 {
 	for (uint32 i = 0; i < pgraft_shared->nwatch; i++)
-		for_each_bit(pg_atomic_exchange_u64(watchers + i, 0), (int32) (i * 64),
-					 pgraft_set_latch_of);
+		for_each_bit(pg_atomic_exchange_u64(watchers + i, 0), (int32) (i * 64), pgraft_set_latch_of);
 }
 
 /* Calls callback() for each process in the bitmap, without clearing it. */
 void
-pgraft_watchers_foreach(pg_atomic_uint64 *watchers, void (*callback) (int32 procno))
+pgraft_watchers_foreach(pg_atomic_uint64 *watchers, void (*callback)(int32 procno))
 {
 	for (uint32 i = 0; i < pgraft_shared->nwatch; i++)
 		for_each_bit(pg_atomic_read_u64(watchers + i), (int32) (i * 64), callback);

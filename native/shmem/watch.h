@@ -7,10 +7,9 @@
 extern void pgraft_watchers_add(pg_atomic_uint64 *watchers);
 extern void pgraft_watchers_remove(pg_atomic_uint64 *watchers);
 extern void pgraft_watchers_wake(pg_atomic_uint64 *watchers);
-extern void pgraft_watchers_foreach(pg_atomic_uint64 *watchers,
-									void (*callback) (int32 procno));
+extern void pgraft_watchers_foreach(pg_atomic_uint64 *watchers, void (*callback)(int32 procno));
 
 extern void pgraft_watch_arm(void);
 extern void pgraft_watch_wake(void);
 
-#endif							/* PGRAFT_WATCH_H */
+#endif /* PGRAFT_WATCH_H */

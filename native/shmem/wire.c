@@ -17,8 +17,8 @@
 #include "shmem/wire.h"
 
 /* Status byte of a response. */
-#define RESPONSE_OK			0
-#define RESPONSE_ERROR		1
+#define RESPONSE_OK	   0
+#define RESPONSE_ERROR 1
 
 /* ---------- requests ---------- */
 
@@ -47,18 +47,16 @@ pgraft_wire_put_bool(StringInfo request, bool value)
 
 /* Adds the body of a put, which is the same inside a transaction. */
 void
-pgraft_wire_put_put(StringInfo request, PgraftBytes key, PgraftBytes value,
-					int64 lease)
+pgraft_wire_put_put(StringInfo request, PgraftBytes key, PgraftBytes value, int64 lease)
 {
 	pgraft_wire_put_bytes(request, key);
 	pgraft_wire_put_bytes(request, value);
 	pq_sendint64(request, (uint64) lease);
-	pq_sendbyte(request, 0);	/* flags */
+	pq_sendbyte(request, 0); /* flags */
 }
 
 void
-pgraft_wire_put_range(StringInfo request, PgraftBytes key,
-					  PgraftBytes range_end, int64 limit, int64 revision,
+pgraft_wire_put_range(StringInfo request, PgraftBytes key, PgraftBytes range_end, int64 limit, int64 revision,
 					  uint8 flags)
 {
 	pgraft_wire_put_bytes(request, key);
@@ -69,19 +67,17 @@ pgraft_wire_put_range(StringInfo request, PgraftBytes key,
 }
 
 void
-pgraft_wire_put_delete(StringInfo request, PgraftBytes key,
-					   PgraftBytes range_end)
+pgraft_wire_put_delete(StringInfo request, PgraftBytes key, PgraftBytes range_end)
 {
 	pgraft_wire_put_bytes(request, key);
 	pgraft_wire_put_bytes(request, range_end);
-	pq_sendbyte(request, 0);	/* flags */
+	pq_sendbyte(request, 0); /* flags */
 }
 
 /* A comparison of values uses "value"; all others use "number". */
 void
-pgraft_wire_put_compare(StringInfo request, PgraftCompareTarget target,
-						PgraftCompareOp op, PgraftBytes key, int64 number,
-						PgraftBytes value)
+pgraft_wire_put_compare(StringInfo request, PgraftCompareTarget target, PgraftCompareOp op, PgraftBytes key,
+						int64 number, PgraftBytes value)
 {
 	pq_sendbyte(request, (uint8) target);
 	pq_sendbyte(request, (uint8) op);
@@ -95,8 +91,7 @@ pgraft_wire_put_compare(StringInfo request, PgraftCompareTarget target,
 
 /* Wraps a request in an AUTHORIZED request. */
 void
-pgraft_wire_authorize(StringInfo authorized, StringInfo request,
-					  int64 grants_version)
+pgraft_wire_authorize(StringInfo authorized, StringInfo request, int64 grants_version)
 {
 	pgraft_wire_begin(authorized, PGRAFT_OP_AUTHORIZED);
 	pq_sendint64(authorized, (uint64) grants_version);
@@ -118,7 +113,9 @@ pgraft_wire_op(const char *request, int len)
 const char *
 pgraft_op_name(int op)
 {
-#define PGRAFT_OP_NAME(name, text, code) case PGRAFT_OP_##name: return text;
+#define PGRAFT_OP_NAME(name, text, code) \
+	case PGRAFT_OP_##name: \
+		return text;
 	switch ((PgraftOp) op)
 	{
 		PGRAFT_OPS(PGRAFT_OP_NAME)
@@ -152,7 +149,8 @@ pgraft_outcome_hint(PgraftOp op)
 		case PGRAFT_OP_LOG_APPEND:
 			return "SELECT * FROM pgraft_log_list() shows whether the entry is in the log.";
 		case PGRAFT_OP_FAILOVER_ORDER:
-			return "SELECT pgraft_primary() shows which server is the primary, and pgraft.failover_status what the servers do.";
+			return "SELECT pgraft_primary() shows which server is the primary, and pgraft.failover_status what the "
+				   "servers do.";
 		case PGRAFT_OP_ADD_NODE:
 		case PGRAFT_OP_REMOVE_NODE:
 		case PGRAFT_OP_REPLACE_NODE:
@@ -174,10 +172,9 @@ pgraft_outcome_hint(PgraftOp op)
 PGRAFT_NORETURN static void
 malformed(void)
 {
-	ereport(ERROR,
-			(errcode(ERRCODE_PROTOCOL_VIOLATION),
-			 errmsg("invalid response from pgraft engine"),
-			 errhint("The library and the jar of pgraft may have different versions. Reinstall pgraft and restart the server.")));
+	ereport(ERROR, (errcode(ERRCODE_PROTOCOL_VIOLATION), errmsg("invalid response from pgraft engine"),
+					errhint("The library and the jar of pgraft may have different versions. Reinstall pgraft and "
+							"restart the server.")));
 }
 
 static const unsigned char *
@@ -201,7 +198,7 @@ pgraft_wire_get_u8(PgraftResponse *response)
 uint16
 pgraft_wire_get_u16(PgraftResponse *response)
 {
-	uint16		value;
+	uint16 value;
 
 	memcpy(&value, take(response, sizeof(value)), sizeof(value));
 	return pg_ntoh16(value);
@@ -210,7 +207,7 @@ pgraft_wire_get_u16(PgraftResponse *response)
 int32
 pgraft_wire_get_i32(PgraftResponse *response)
 {
-	uint32		value;
+	uint32 value;
 
 	memcpy(&value, take(response, sizeof(value)), sizeof(value));
 	return (int32) pg_ntoh32(value);
@@ -219,7 +216,7 @@ pgraft_wire_get_i32(PgraftResponse *response)
 int64
 pgraft_wire_get_i64(PgraftResponse *response)
 {
-	uint64		value;
+	uint64 value;
 
 	memcpy(&value, take(response, sizeof(value)), sizeof(value));
 	return (int64) pg_ntoh64(value);
@@ -281,8 +278,7 @@ message_sqlstate(const unsigned char *state)
 {
 	for (int i = 0; i < 5; i++)
 	{
-		if (!(state[i] >= '0' && state[i] <= '9') &&
-			!(state[i] >= 'A' && state[i] <= 'Z'))
+		if (!(state[i] >= '0' && state[i] <= '9') && !(state[i] >= 'A' && state[i] <= 'Z'))
 			return ERRCODE_INTERNAL_ERROR;
 	}
 	/* Class 00 means success, which an error must not report. */
@@ -302,9 +298,8 @@ pgraft_wire_is_error(const char *data, int len)
 bool
 pgraft_wire_failed(const PgraftResponse *response, int sqlstate)
 {
-	return response->len >= 7 && response->data[0] == PGRAFT_WIRE_VERSION &&
-		response->data[1] == RESPONSE_ERROR &&
-		message_sqlstate((const unsigned char *) response->data + 2) == sqlstate;
+	return response->len >= 7 && response->data[0] == PGRAFT_WIRE_VERSION && response->data[1] == RESPONSE_ERROR &&
+		   message_sqlstate((const unsigned char *) response->data + 2) == sqlstate;
 }
 
 /* Reads the header of a response and raises the error that it contains, if any. */
@@ -335,8 +330,6 @@ pgraft_wire_open(PgraftResponse *response)
 	if (sqlstate == PGRAFT_ERRCODE_UNKNOWN && hint[0] == '\0')
 		hint = pgraft_outcome_hint(response->op);
 	ereport(ERROR,
-			(errcode(sqlstate),
-			 errmsg_internal("%s", message),
-			 detail[0] != '\0' ? errdetail_internal("%s", detail) : 0,
-			 hint[0] != '\0' ? errhint("%s", hint) : 0));
+			(errcode(sqlstate), errmsg_internal("%s", message),
+			 detail[0] != '\0' ? errdetail_internal("%s", detail) : 0, hint[0] != '\0' ? errhint("%s", hint) : 0));
 }

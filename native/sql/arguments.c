@@ -9,26 +9,23 @@
 
 #include "sql/arguments.h"
 
-#define US_PER_MS	INT64CONST(1000)
-#define MS_PER_DAY	(USECS_PER_DAY / US_PER_MS)
+#define US_PER_MS  INT64CONST(1000)
+#define MS_PER_DAY (USECS_PER_DAY / US_PER_MS)
 
 /*
  * Returns a bigint argument that must be neither null nor negative: a revision, a
  * log index or an event id.  "hint" says what 0 means, or is NULL.
  */
 int64
-pgraft_position_argument(FunctionCallInfo fcinfo, int number, const char *name,
-						 const char *hint)
+pgraft_position_argument(FunctionCallInfo fcinfo, int number, const char *name, const char *hint)
 {
-	int64		value;
+	int64 value;
 
 	pgraft_not_null(fcinfo, number, name);
 	value = PG_GETARG_INT64(number);
 	if (value < 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must not be negative", name),
-				 hint != NULL ? errhint("%s", hint) : 0));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s must not be negative", name),
+						hint != NULL ? errhint("%s", hint) : 0));
 	return value;
 }
 
@@ -36,24 +33,21 @@ pgraft_position_argument(FunctionCallInfo fcinfo, int number, const char *name,
 int64
 pgraft_ttl_argument(FunctionCallInfo fcinfo, int number)
 {
-	Interval   *ttl;
-	int64		ms;
+	Interval *ttl;
+	int64	  ms;
 
 	pgraft_not_null(fcinfo, number, "ttl");
 	ttl = PG_GETARG_INTERVAL_P(number);
 
 	/* An infinite interval has months, too. */
 	if (ttl->month != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("ttl must not contain months or years"),
-				 errhint("Use days or smaller units, for example '30 seconds'.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("ttl must not contain months or years"),
+						errhint("Use days or smaller units, for example '30 seconds'.")));
 	ms = ttl->time / US_PER_MS + ttl->day * MS_PER_DAY;
 	if (ms < PGRAFT_LEASE_MS_MIN || ms > PGRAFT_LEASE_DAYS_MAX * MS_PER_DAY)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("ttl must be between %d second and %d days",
-						PGRAFT_LEASE_MS_MIN / 1000, PGRAFT_LEASE_DAYS_MAX)));
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("ttl must be between %d second and %d days",
+																  PGRAFT_LEASE_MS_MIN / 1000, PGRAFT_LEASE_DAYS_MAX)));
 	return ms;
 }
 
@@ -61,7 +55,7 @@ pgraft_ttl_argument(FunctionCallInfo fcinfo, int number)
 PgraftReadConsistency
 pgraft_consistency_argument(FunctionCallInfo fcinfo, int number)
 {
-	char	   *name;
+	char *name;
 
 	if (PG_ARGISNULL(number))
 		return pgraft_read_consistency;
@@ -70,8 +64,6 @@ pgraft_consistency_argument(FunctionCallInfo fcinfo, int number)
 		return PGRAFT_READ_LINEARIZABLE;
 	if (pg_strcasecmp(name, "local") == 0)
 		return PGRAFT_READ_LOCAL;
-	ereport(ERROR,
-			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("unrecognized read consistency: \"%s\"", name),
-			 errhint("Use \"linearizable\" or \"local\".")));
+	ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("unrecognized read consistency: \"%s\"", name),
+					errhint("Use \"linearizable\" or \"local\".")));
 }

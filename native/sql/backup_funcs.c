@@ -24,14 +24,10 @@ PG_FUNCTION_INFO_V1(pgraft_init_from);
 static void
 check_file_privilege(bool write, const char *function)
 {
-	if (!has_privs_of_role(GetUserId(), write ? ROLE_PG_WRITE_SERVER_FILES :
-						   ROLE_PG_READ_SERVER_FILES))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied for function %s", function),
-				 errdetail("Only roles with privileges of the \"%s\" role may %s files on the server.",
-						   write ? "pg_write_server_files" : "pg_read_server_files",
-						   write ? "write" : "read")));
+	if (!has_privs_of_role(GetUserId(), write ? ROLE_PG_WRITE_SERVER_FILES : ROLE_PG_READ_SERVER_FILES))
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("permission denied for function %s", function),
+						errdetail("Only roles with privileges of the \"%s\" role may %s files on the server.",
+								  write ? "pg_write_server_files" : "pg_read_server_files", write ? "write" : "read")));
 }
 
 /* The engine checks the directory and the type of the file. */
@@ -42,27 +38,23 @@ path_argument(FunctionCallInfo fcinfo, const char *name)
 
 	path = pgraft_value_argument(fcinfo, 0, PGRAFT_TEXT, name);
 	if (path.len == 0 || path.len >= MAXPGPATH)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must be between 1 and %d bytes long", name, MAXPGPATH - 1),
-				 errdetail("The path is %d bytes long.", path.len)));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("%s must be between 1 and %d bytes long", name, MAXPGPATH - 1),
+						errdetail("The path is %d bytes long.", path.len)));
 	if (path.data[0] != '/')
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must be an absolute path", name),
-				 errhint("Specify the full path of a file on the server.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s must be an absolute path", name),
+						errhint("Specify the full path of a file on the server.")));
 	return path;
 }
 
 /* Sends the request and returns the row that describes the backup. */
 static Datum
-call_returning_backup(FunctionCallInfo fcinfo, StringInfo request, int flags,
-					  PgraftBytes path, int64 *log_tail)
+call_returning_backup(FunctionCallInfo fcinfo, StringInfo request, int flags, PgraftBytes path, int64 *log_tail)
 {
 	PgraftResponse response = pgraft_call(request, flags);
-	PgraftRow	row = {.columns = 0};
-	PgraftBytes cluster = pgraft_wire_get_bytes(&response);
-	PgraftBytes sha256;
+	PgraftRow	   row = {.columns = 0};
+	PgraftBytes	   cluster = pgraft_wire_get_bytes(&response);
+	PgraftBytes	   sha256;
 
 	pgraft_row_add(&row, pgraft_datum(path, PGRAFT_TEXT, "path"), true);
 	pgraft_row_add(&row, pgraft_datum(cluster, PGRAFT_TEXT, "cluster_id"), true);
@@ -90,38 +82,36 @@ begin_backup(StringInfo request, PgraftBackupSource source, PgraftBytes path)
 Datum
 pgraft_backup(PG_FUNCTION_ARGS)
 {
-	StringInfoData request;
-	PgraftBytes path = path_argument(fcinfo, "path");
+	StringInfoData	   request;
+	PgraftBytes		   path = path_argument(fcinfo, "path");
 	PgraftBackupSource source;
-	int64		log_tail;
+	int64			   log_tail;
 
 	pgraft_not_null(fcinfo, 1, "consistency");
-	source = pgraft_consistency_argument(fcinfo, 1) == PGRAFT_READ_LOCAL ?
-		PGRAFT_BACKUP_LOCAL : PGRAFT_BACKUP_LINEARIZABLE;
+	source =
+		pgraft_consistency_argument(fcinfo, 1) == PGRAFT_READ_LOCAL ? PGRAFT_BACKUP_LOCAL : PGRAFT_BACKUP_LINEARIZABLE;
 	check_file_privilege(true, "pgraft_backup");
 	begin_backup(&request, source, path);
-	return call_returning_backup(fcinfo, &request, PGRAFT_CALL_FILE, path,
-								 &log_tail);
+	return call_returning_backup(fcinfo, &request, PGRAFT_CALL_FILE, path, &log_tail);
 }
 
 Datum
 pgraft_rescue(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftBytes path = path_argument(fcinfo, "path");
-	int64		log_tail;
-	Datum		row;
+	PgraftBytes	   path = path_argument(fcinfo, "path");
+	int64		   log_tail;
+	Datum		   row;
 
 	check_file_privilege(true, "pgraft_rescue");
 	begin_backup(&request, PGRAFT_BACKUP_LOG_TAIL, path);
-	row = call_returning_backup(fcinfo, &request, PGRAFT_CALL_FILE, path,
-								&log_tail);
-	ereport(WARNING,
-			(errmsg("file may lack acknowledged writes and contain uncommitted writes"),
-			 errdetail_plural("It contains %lld log entry that is not known to be committed.",
-							  "It contains %lld log entries that are not known to be committed.",
-							  (unsigned long) log_tail, (long long) log_tail),
-			 errhint("Call pgraft_rescue() on every remaining member. Restore the file with the highest term and, among these, the highest index.")));
+	row = call_returning_backup(fcinfo, &request, PGRAFT_CALL_FILE, path, &log_tail);
+	ereport(WARNING, (errmsg("file may lack acknowledged writes and contain uncommitted writes"),
+					  errdetail_plural("It contains %lld log entry that is not known to be committed.",
+									   "It contains %lld log entries that are not known to be committed.",
+									   (unsigned long) log_tail, (long long) log_tail),
+					  errhint("Call pgraft_rescue() on every remaining member. Restore the file with the highest term "
+							  "and, among these, the highest index.")));
 	return row;
 }
 
@@ -129,8 +119,8 @@ Datum
 pgraft_backup_verify(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftBytes path = path_argument(fcinfo, "path");
-	int64		log_tail;
+	PgraftBytes	   path = path_argument(fcinfo, "path");
+	int64		   log_tail;
 
 	check_file_privilege(false, "pgraft_backup_verify");
 	pgraft_wire_begin(&request, PGRAFT_OP_BACKUP_VERIFY);
@@ -143,7 +133,7 @@ Datum
 pgraft_init_from(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftBytes path = path_argument(fcinfo, "restore_from");
+	PgraftBytes	   path = path_argument(fcinfo, "restore_from");
 
 	check_file_privilege(false, "pgraft_init");
 	pgraft_prevent_write("pgraft_init()");

@@ -24,9 +24,10 @@ PG_FUNCTION_INFO_V1(pgraft_check_libraries);
 static bool
 is_missing(int sqlstate)
 {
-	int			category = ERRCODE_TO_CATEGORY(sqlstate);
+	int category = ERRCODE_TO_CATEGORY(sqlstate);
 
-	return category == ERRCODE_TO_CATEGORY(ERRCODE_UNDEFINED_FILE) || category == ERRCODE_TO_CATEGORY(ERRCODE_INTERNAL_ERROR);
+	return category == ERRCODE_TO_CATEGORY(ERRCODE_UNDEFINED_FILE) ||
+		   category == ERRCODE_TO_CATEGORY(ERRCODE_INTERNAL_ERROR);
 }
 
 /* Returns the error, or NULL. */
@@ -34,7 +35,7 @@ static char *
 try_to_load(const char *library)
 {
 	MemoryContext context = CurrentMemoryContext;
-	char	   *volatile error = NULL;
+	char *volatile error = NULL;
 
 	PG_TRY();
 	{
@@ -42,7 +43,7 @@ try_to_load(const char *library)
 	}
 	PG_CATCH();
 	{
-		ErrorData  *data;
+		ErrorData *data;
 
 		MemoryContextSwitchTo(context);
 		data = CopyErrorData();
@@ -59,7 +60,7 @@ try_to_load(const char *library)
 static void
 emit(FunctionCallInfo fcinfo, const char *member, const char *library, const char *error)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_row_add_text(&row, member, true);
 	pgraft_row_add_text(&row, library, true);
@@ -70,11 +71,11 @@ emit(FunctionCallInfo fcinfo, const char *member, const char *library, const cha
 Datum
 pgraft_check_libraries(PG_FUNCTION_ARGS)
 {
-	Datum	   *values;
-	int			count;
-	List	   *libraries = NIL;
-	List	   *statements = NIL;
-	ListCell   *cell;
+	Datum	 *values;
+	int		  count;
+	List	 *libraries = NIL;
+	List	 *statements = NIL;
+	ListCell *cell;
 
 	pgraft_require_preload();
 	InitMaterializedSRF(fcinfo, 0);
@@ -83,13 +84,13 @@ pgraft_check_libraries(PG_FUNCTION_ARGS)
 	deconstruct_array(PG_GETARG_ARRAYTYPE_P(0), TEXTOID, -1, false, TYPALIGN_INT, &values, NULL, &count);
 	for (int i = 0; i < count; i++)
 	{
-		char	   *library = TextDatumGetCString(values[i]);
+		char *library = TextDatumGetCString(values[i]);
 
 		libraries = lappend(libraries, library);
 		statements = lappend(statements, psprintf("LOAD %s", quote_literal_cstr(library)));
 		if (RecoveryInProgress())
 		{
-			char	   *error = try_to_load(library);
+			char *error = try_to_load(library);
 
 			if (error != NULL)
 				emit(fcinfo, pgraft_own_name(), library, error);
@@ -97,7 +98,7 @@ pgraft_check_libraries(PG_FUNCTION_ARGS)
 	}
 	foreach(cell, pgraft_other_servers())
 	{
-		PgraftOtherServer *server = lfirst(cell);
+		PgraftOtherServer	  *server = lfirst(cell);
 		PgraftStatementResult *results;
 
 		/* Standbys that do not stream are reported elsewhere. */

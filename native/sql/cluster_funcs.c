@@ -20,21 +20,18 @@ PG_FUNCTION_INFO_V1(pgraft_test);
 PG_FUNCTION_INFO_V1(pgraft_set_debug);
 
 /* Maximum length of a host name, in bytes (RFC 1035). */
-#define HOST_MAX	255
+#define HOST_MAX 255
 
 static int32
-node_argument(FunctionCallInfo fcinfo, int number, const char *name,
-			  int32 min)
+node_argument(FunctionCallInfo fcinfo, int number, const char *name, int32 min)
 {
-	int32		node;
+	int32 node;
 
 	pgraft_not_null(fcinfo, number, name);
 	node = PG_GETARG_INT32(number);
 	if (node < min)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must be at least %d", name, min),
-				 errhint("pgraft_node_status() shows the id of a node.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s must be at least %d", name, min),
+						errhint("pgraft_node_status() shows the id of a node.")));
 	return node;
 }
 
@@ -52,21 +49,17 @@ pgraft_init(PG_FUNCTION_ARGS)
 static PgraftBytes
 address_argument(FunctionCallInfo fcinfo, int number, int32 *port)
 {
-	PgraftBytes address = pgraft_value_argument(fcinfo, number, PGRAFT_TEXT,
-												"address");
+	PgraftBytes address = pgraft_value_argument(fcinfo, number, PGRAFT_TEXT, "address");
 
 	if (address.len == 0 || address.len > HOST_MAX)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("address must be between 1 and %d bytes long", HOST_MAX),
-				 errhint("Use the host name or IP address at which the other members reach the node.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("address must be between 1 and %d bytes long", HOST_MAX),
+						errhint("Use the host name or IP address at which the other members reach the node.")));
 	pgraft_not_null(fcinfo, number + 1, "port");
 	*port = PG_GETARG_INT32(number + 1);
 	if (*port < 1 || *port > 65535)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("port must be between 1 and 65535"),
-				 errhint("Use the node's \"pgraft.port\", not its PostgreSQL port.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("port must be between 1 and 65535"),
+						errhint("Use the node's \"pgraft.port\", not its PostgreSQL port.")));
 	return address;
 }
 
@@ -74,9 +67,9 @@ Datum
 pgraft_add_node(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		node = node_argument(fcinfo, 0, "node_id", 1);
-	int32		port;
-	PgraftBytes address = address_argument(fcinfo, 1, &port);
+	int32		   node = node_argument(fcinfo, 0, "node_id", 1);
+	int32		   port;
+	PgraftBytes	   address = address_argument(fcinfo, 1, &port);
 
 	pgraft_prevent_write("pgraft_add_node()");
 	pgraft_wire_begin(&request, PGRAFT_OP_ADD_NODE);
@@ -90,10 +83,10 @@ Datum
 pgraft_replace_node(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		old_node = node_argument(fcinfo, 0, "old_id", 1);
-	int32		new_node = node_argument(fcinfo, 1, "new_id", 1);
-	int32		port;
-	PgraftBytes address = address_argument(fcinfo, 2, &port);
+	int32		   old_node = node_argument(fcinfo, 0, "old_id", 1);
+	int32		   new_node = node_argument(fcinfo, 1, "new_id", 1);
+	int32		   port;
+	PgraftBytes	   address = address_argument(fcinfo, 2, &port);
 
 	pgraft_prevent_write("pgraft_replace_node()");
 	pgraft_wire_begin(&request, PGRAFT_OP_REPLACE_NODE);
@@ -108,7 +101,7 @@ Datum
 pgraft_remove_node(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		node = node_argument(fcinfo, 0, "node_id", 1);
+	int32		   node = node_argument(fcinfo, 0, "node_id", 1);
 
 	pgraft_not_null(fcinfo, 1, "force");
 	pgraft_prevent_write("pgraft_remove_node()");
@@ -122,7 +115,7 @@ Datum
 pgraft_transfer_leadership(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		node = node_argument(fcinfo, 0, "node_id", 0);
+	int32		   node = node_argument(fcinfo, 0, "node_id", 0);
 
 	pgraft_prevent_write("pgraft_transfer_leadership()");
 	pgraft_wire_begin(&request, PGRAFT_OP_TRANSFER);
@@ -145,9 +138,9 @@ pgraft_test(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	bool		passed;
-	char	   *lines;
-	char	   *line;
+	bool		   passed;
+	char		  *lines;
+	char		  *line;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_TEST);
 	response = pgraft_call(&request, PGRAFT_CALL_LARGE);
@@ -155,8 +148,7 @@ pgraft_test(PG_FUNCTION_ARGS)
 	lines = pgraft_wire_get_text(&response);
 	pgraft_wire_close(&response);
 	for (line = strtok(lines, "\n"); line != NULL; line = strtok(NULL, "\n"))
-		ereport(passed ? NOTICE : WARNING,
-				(errmsg_internal("%s", line)));
+		ereport(passed ? NOTICE : WARNING, (errmsg_internal("%s", line)));
 	PG_RETURN_BOOL(passed);
 }
 

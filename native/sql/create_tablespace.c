@@ -30,7 +30,7 @@
 #include "sql/failover_funcs.h"
 
 /* The rest of the name is the id of the node. */
-#define MARK				"pgraft_node_"
+#define MARK "pgraft_node_"
 
 static ProcessUtility_hook_type previous_process_utility = NULL;
 
@@ -48,9 +48,9 @@ own_node(void)
 static bool
 is_shared(const char *directory)
 {
-	DIR		   *entries = AllocateDir(directory);
+	DIR			  *entries = AllocateDir(directory);
 	struct dirent *entry;
-	bool		found = false;
+	bool		   found = false;
 
 	while ((entry = ReadDir(entries, directory)) != NULL)
 		if (strncmp(entry->d_name, MARK, strlen(MARK)) == 0 && atoi(entry->d_name + strlen(MARK)) != own_node())
@@ -68,25 +68,18 @@ check_directory(const char *location)
 	struct stat status;
 
 	if (stat(directory, &status) != 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not open directory \"%s\": %m", directory)));
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not open directory \"%s\": %m", directory)));
 	if (!S_ISDIR(status.st_mode))
-		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is not a directory", directory)));
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE), errmsg("\"%s\" is not a directory", directory)));
 	if (status.st_uid != geteuid())
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("directory \"%s\" does not belong to the user of the server", directory)));
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("directory \"%s\" does not belong to the user of the server", directory)));
 	if (is_shared(directory))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("directory \"%s\" is also the directory of the primary", directory)));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_IN_USE),
+						errmsg("directory \"%s\" is also the directory of the primary", directory)));
 	if (access(used, F_OK) == 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("directory \"%s\" already in use as a tablespace", used)));
+				(errcode(ERRCODE_OBJECT_IN_USE), errmsg("directory \"%s\" already in use as a tablespace", used)));
 }
 
 /* ---------- on the primary ---------- */
@@ -107,14 +100,14 @@ static void
 check_standbys(const char *location)
 {
 	/* The server may have become the primary. */
-	char	   *statement = psprintf("SET TRANSACTION READ ONLY; CREATE TABLESPACE pgraft_check LOCATION %s",
-									 quote_literal_cstr(location));
-	ListCell   *cell;
+	char *statement =
+		psprintf("SET TRANSACTION READ ONLY; CREATE TABLESPACE pgraft_check LOCATION %s", quote_literal_cstr(location));
+	ListCell *cell;
 
 	foreach(cell, pgraft_other_servers())
 	{
 		PgraftOtherServer *server = lfirst(cell);
-		char	   *error;
+		char			  *error;
 
 		if (!server->streams)
 		{
@@ -130,7 +123,8 @@ check_standbys(const char *location)
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("standby \"%s\" cannot create a tablespace in directory \"%s\"", server->name, location),
 					 errdetail("The standby reports: %s", error),
-					 errhint("Each member needs an empty directory of its own that belongs to the user of the server. If the paths differ, set pgraft.tablespace_mapping.")));
+					 errhint("Each member needs an empty directory of its own that belongs to the user of the server. "
+							 "If the paths differ, set pgraft.tablespace_mapping.")));
 	}
 }
 
@@ -138,15 +132,14 @@ check_standbys(const char *location)
 static void
 check_members(const char *location)
 {
-	char	   *mapped = pgraft_tablespace_map(location);
-	char	   *mark = psprintf("%s/%s%d", location, MARK, own_node());
-	int			file;
+	char *mapped = pgraft_tablespace_map(location);
+	char *mark = psprintf("%s/%s%d", location, MARK, own_node());
+	int	  file;
 
 	if (strcmp(mapped, location) != 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("directory \"%s\" belongs to another member", location),
-				 errdetail("According to pgraft.tablespace_mapping, this server uses \"%s\".", mapped)));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("directory \"%s\" belongs to another member", location),
+						errdetail("According to pgraft.tablespace_mapping, this server uses \"%s\".", mapped)));
 	file = OpenTransientFile(mark, O_CREAT | O_WRONLY);
 	if (file < 0)
 		return;
@@ -163,17 +156,15 @@ check_members(const char *location)
 }
 
 static void
-process_utility(PlannedStmt *statement, const char *text, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo parameters,
-				QueryEnvironment *environment, DestReceiver *receiver,
+process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, ProcessUtilityContext context,
+				ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver,
 				QueryCompletion *completion)
 {
-	ProcessUtility_hook_type next = previous_process_utility ?
-		previous_process_utility : standard_ProcessUtility;
+	ProcessUtility_hook_type next = previous_process_utility ? previous_process_utility : standard_ProcessUtility;
 
 	if (IsA(statement->utilityStmt, CreateTableSpaceStmt))
 	{
-		char	   *location = pstrdup(((CreateTableSpaceStmt *) statement->utilityStmt)->location);
+		char *location = pstrdup(((CreateTableSpaceStmt *) statement->utilityStmt)->location);
 
 		canonicalize_path(location);
 		/* PostgreSQL refuses other users and other locations. */

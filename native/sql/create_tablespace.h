@@ -4,4 +4,4 @@
 
 extern void pgraft_create_tablespace_install(void);
 
-#endif							/* PGRAFT_CREATE_TABLESPACE_H */
+#endif /* PGRAFT_CREATE_TABLESPACE_H */

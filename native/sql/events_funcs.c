@@ -21,23 +21,21 @@
 PG_FUNCTION_INFO_V1(pgraft_events);
 PG_FUNCTION_INFO_V1(pgraft_wait_event);
 
-#define NS_PER_US			INT64CONST(1000)
+#define NS_PER_US INT64CONST(1000)
 
 /* Returns the id of the last event that the caller has seen. */
 static int64
 since_argument(FunctionCallInfo fcinfo, int number)
 {
-	int64		last = pgraft_events_last();
-	int64		since = pgraft_position_argument(fcinfo, number, "since",
-												 "Use 0 to get all stored events.");
+	int64 last = pgraft_events_last();
+	int64 since = pgraft_position_argument(fcinfo, number, "since", "Use 0 to get all stored events.");
 
 	if (since > last)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("event %lld does not exist yet", (long long) since),
-				 errdetail("The last event is %lld. Event ids restart at 1 when the server restarts.",
-						   (long long) last),
-				 errhint("Use 0 to get all stored events.")));
+		ereport(
+			ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("event %lld does not exist yet", (long long) since),
+			 errdetail("The last event is %lld. Event ids restart at 1 when the server restarts.", (long long) last),
+			 errhint("Use 0 to get all stored events.")));
 	return since;
 }
 
@@ -45,30 +43,26 @@ since_argument(FunctionCallInfo fcinfo, int number)
 static int64
 timeout_argument(FunctionCallInfo fcinfo, int number)
 {
-	Interval   *timeout;
+	Interval *timeout;
 
 	if (PG_ARGISNULL(number))
 		return pgraft_command_timeout * PGRAFT_NS_PER_MS;
 	timeout = PG_GETARG_INTERVAL_P(number);
-	if (timeout->month != 0 || timeout->day != 0 ||
-		timeout->time < 0 || timeout->time > USECS_PER_HOUR)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("timeout must be between 0 and 1 hour"),
-				 errhint("To wait longer, call the function again.")));
+	if (timeout->month != 0 || timeout->day != 0 || timeout->time < 0 || timeout->time > USECS_PER_HOUR)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("timeout must be between 0 and 1 hour"),
+						errhint("To wait longer, call the function again.")));
 	return timeout->time * NS_PER_US;
 }
 
 static void
 add_row(FunctionCallInfo fcinfo, const PgraftEventCopy *event)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_row_add(&row, Int64GetDatum(event->id), true);
 	pgraft_row_add_time(&row, event->time_ms, true);
 	pgraft_row_add_text(&row, pgraft_event_kind_name(event->kind), true);
-	pgraft_row_add_text(&row, pgraft_lossy_text(event->detail,
-												sizeof(event->detail)), true);
+	pgraft_row_add_text(&row, pgraft_lossy_text(event->detail, sizeof(event->detail)), true);
 	pgraft_row_add(&row, TimestampTzGetDatum(pgraft_shared->created_at), true);
 	pgraft_row_emit(fcinfo, &row);
 }
@@ -78,7 +72,7 @@ static bool
 add_rows(FunctionCallInfo fcinfo, int64 since, int64 last)
 {
 	PgraftEventCopy event;
-	bool		found = false;
+	bool			found = false;
 
 	while ((since = pgraft_events_next(since, last, &event)) != 0)
 	{
@@ -91,7 +85,7 @@ add_rows(FunctionCallInfo fcinfo, int64 since, int64 last)
 Datum
 pgraft_events(PG_FUNCTION_ARGS)
 {
-	int64		since;
+	int64 since;
 
 	pgraft_require_preload();
 	since = since_argument(fcinfo, 0);
@@ -103,8 +97,8 @@ pgraft_events(PG_FUNCTION_ARGS)
 Datum
 pgraft_wait_event(PG_FUNCTION_ARGS)
 {
-	int64		deadline_ns;
-	int64		since;
+	int64 deadline_ns;
+	int64 since;
 
 	pgraft_require_preload();
 	since = since_argument(fcinfo, 0);
@@ -112,7 +106,7 @@ pgraft_wait_event(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	for (;;)
 	{
-		int64		last;
+		int64 last;
 
 		pgraft_events_arm();
 		last = pgraft_events_last();

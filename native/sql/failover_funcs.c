@@ -50,10 +50,8 @@ server_argument(FunctionCallInfo fcinfo, int number, const char *name)
 	PgraftBytes server = pgraft_value_argument(fcinfo, number, PGRAFT_TEXT, name);
 
 	if (server.len == 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must not be empty", name),
-				 errhint("The view pgraft.failover_status shows the names of the servers.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s must not be empty", name),
+						errhint("The view pgraft.failover_status shows the names of the servers.")));
 	return server;
 }
 
@@ -62,13 +60,12 @@ server_argument(FunctionCallInfo fcinfo, int number, const char *name)
  * concerned, and returns whether something was changed.
  */
 static bool
-order(const char *function, PgraftFailoverOrder kind, PgraftBytes target,
-	  bool accept_loss, text **server)
+order(const char *function, PgraftFailoverOrder kind, PgraftBytes target, bool accept_loss, text **server)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	char	   *name;
-	bool		changed;
+	char		  *name;
+	bool		   changed;
 
 	pgraft_prevent_write(function);
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_ORDER);
@@ -150,17 +147,17 @@ typedef struct Server
 {
 	int32		node_id;
 	char	   *name;
-	char	   *address;		/* host:port, empty if unknown */
+	char	   *address; /* host:port, empty if unknown */
 	Role		role;
-	const char *state;			/* one word, empty if unknown */
-	const char *detail;			/* the explanation, empty if nothing */
-	const char *hint;			/* what an operator can do, empty if nothing */
-	int64		since_ms;		/* -1: unknown */
-	int64		timeline;		/* 0: unknown */
+	const char *state;	  /* one word, empty if unknown */
+	const char *detail;	  /* the explanation, empty if nothing */
+	const char *hint;	  /* what an operator can do, empty if nothing */
+	int64		since_ms; /* -1: unknown */
+	int64		timeline; /* 0: unknown */
 	int64		wal_end;
-	int64		lag;			/* -1: unknown */
-	uint8		synchronous;	/* 2: null */
-	int32		priority;		/* -1: unknown */
+	int64		lag;		 /* -1: unknown */
+	uint8		synchronous; /* 2: null */
+	int32		priority;	 /* -1: unknown */
 } Server;
 
 /* Asks the leader.  Returns a list of Server. */
@@ -169,14 +166,14 @@ read_servers(int flags)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	List	   *servers = NIL;
+	List		  *servers = NIL;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_STATUS);
 	response = pgraft_call(&request, PGRAFT_CALL_LARGE | flags);
 	for (int left = pgraft_wire_get_u16(&response); left > 0; left--)
 	{
-		Server	   *server = palloc(sizeof(Server));
-		uint8		role;
+		Server *server = palloc(sizeof(Server));
+		uint8	role;
 
 		server->node_id = pgraft_wire_get_i32(&response);
 		server->name = pgraft_wire_get_text(&response);
@@ -202,7 +199,7 @@ read_servers(int flags)
 static Server *
 unknown_server(int32 node_id, const char *name)
 {
-	Server	   *server = palloc0(sizeof(Server));
+	Server *server = palloc0(sizeof(Server));
 
 	server->node_id = node_id;
 	server->name = name[0] != '\0' ? pstrdup(name) : psprintf("%d", node_id);
@@ -216,7 +213,7 @@ unknown_server(int32 node_id, const char *name)
 static void
 describe_own(Server *server, const char *detail, const char *hint)
 {
-	TimeLineID	timeline;
+	TimeLineID timeline;
 
 	server->state = PGRAFT_STATE_WAITING;
 	server->detail = detail;
@@ -256,14 +253,14 @@ static List *
 known_servers(const char *detail, const char *hint)
 {
 	PgraftStatusCopy status;
-	Server	   *own = NULL;
-	List	   *servers = NIL;
+	Server			*own = NULL;
+	List			*servers = NIL;
 
 	(void) pgraft_status_read(&status);
 	for (int i = 0; i < status.nmembers; i++)
 	{
 		const PgraftMember *member = &status.members[i];
-		Server	   *server = unknown_server(member->node_id, pgraft_lossy_text(member->name, sizeof(member->name)));
+		Server *server = unknown_server(member->node_id, pgraft_lossy_text(member->name, sizeof(member->name)));
 
 		if (member->node_id == status.page.node_id)
 			own = server;
@@ -282,8 +279,8 @@ known_servers(const char *detail, const char *hint)
 static char *
 clause_of_error(const ErrorData *error)
 {
-	char	   *clause = pstrdup(error->detail != NULL ? error->detail : error->message);
-	size_t		length = strlen(clause);
+	char  *clause = pstrdup(error->detail != NULL ? error->detail : error->message);
+	size_t length = strlen(clause);
 
 	clause[0] = pg_tolower((unsigned char) clause[0]);
 	if (length > 0 && clause[length - 1] == '.')
@@ -294,11 +291,11 @@ clause_of_error(const ErrorData *error)
 Datum
 pgraft_primary(PG_FUNCTION_ARGS)
 {
-	ListCell   *cell;
+	ListCell *cell;
 
 	foreach(cell, read_servers(0))
 	{
-		Server	   *server = lfirst(cell);
+		Server *server = lfirst(cell);
 
 		if (server->role == ROLE_PRIMARY)
 			PG_RETURN_TEXT_P(cstring_to_text(server->name));
@@ -310,9 +307,9 @@ Datum
 pgraft_failover_status(PG_FUNCTION_ARGS)
 {
 	MemoryContext context = CurrentMemoryContext;
-	List	   *volatile servers = NIL;
-	PgraftRow	row = {.columns = 0};
-	ListCell   *cell;
+	List *volatile servers = NIL;
+	PgraftRow row = {.columns = 0};
+	ListCell *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
 	PG_TRY();
@@ -321,7 +318,7 @@ pgraft_failover_status(PG_FUNCTION_ARGS)
 	}
 	PG_CATCH();
 	{
-		ErrorData  *error;
+		ErrorData *error;
 
 		MemoryContextSwitchTo(context);
 		error = CopyErrorData();
@@ -333,7 +330,7 @@ pgraft_failover_status(PG_FUNCTION_ARGS)
 	PG_END_TRY();
 	foreach(cell, servers)
 	{
-		Server	   *server = lfirst(cell);
+		Server *server = lfirst(cell);
 
 		pgraft_row_add_text(&row, server->name, true);
 		pgraft_row_add_text(&row, role_names[server->role], server->role != ROLE_UNKNOWN);
@@ -356,21 +353,21 @@ pgraft_failover_history(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftRow	row = {.columns = 0};
+	PgraftRow	   row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_HISTORY);
 	response = pgraft_call(&request, PGRAFT_CALL_LARGE);
 	for (int left = pgraft_wire_get_u16(&response); left > 0; left--)
 	{
-		int64		epoch = pgraft_wire_get_i64(&response);
-		int64		time_ms = pgraft_wire_get_i64(&response);
-		char	   *old_primary = pgraft_wire_get_text(&response);
-		char	   *new_primary = pgraft_wire_get_text(&response);
-		char	   *reason = pgraft_wire_get_text(&response);
-		XLogRecPtr	fork = (XLogRecPtr) pgraft_wire_get_i64(&response);
-		int64		outage_ms = pgraft_wire_get_i64(&response);
-		int64		lost_commits = pgraft_wire_get_i64(&response);
+		int64	   epoch = pgraft_wire_get_i64(&response);
+		int64	   time_ms = pgraft_wire_get_i64(&response);
+		char	  *old_primary = pgraft_wire_get_text(&response);
+		char	  *new_primary = pgraft_wire_get_text(&response);
+		char	  *reason = pgraft_wire_get_text(&response);
+		XLogRecPtr fork = (XLogRecPtr) pgraft_wire_get_i64(&response);
+		int64	   outage_ms = pgraft_wire_get_i64(&response);
+		int64	   lost_commits = pgraft_wire_get_i64(&response);
 
 		pgraft_row_add_bigint(&row, epoch, true);
 		pgraft_row_add_time(&row, time_ms, true);
@@ -402,9 +399,8 @@ pgraft_free_disk_space(PG_FUNCTION_ARGS)
 	struct statvfs space;
 
 	if (statvfs(DataDir, &space) != 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not read the free disk space of directory \"%s\": %m", DataDir)));
+		ereport(ERROR, (errcode_for_file_access(),
+						errmsg("could not read the free disk space of directory \"%s\": %m", DataDir)));
 	PG_RETURN_INT64((int64) space.f_bavail * (int64) space.f_frsize);
 }
 
@@ -412,7 +408,7 @@ pgraft_free_disk_space(PG_FUNCTION_ARGS)
 static char *
 try_connection(const PgraftOtherServer *server, bool logical)
 {
-	char	   *error = NULL;
+	char			*error = NULL;
 	WalReceiverConn *connection = pgraft_other_server_connect(server, logical, &error);
 
 	if (connection == NULL)
@@ -425,9 +421,9 @@ try_connection(const PgraftOtherServer *server, bool logical)
 static char *
 connection_string(const char *address)
 {
-	char	   *host = pstrdup(address);
-	char	   *port = strrchr(host, ':');
-	char	   *database = pgraft_database_parameter();
+	char *host = pstrdup(address);
+	char *port = strrchr(host, ':');
+	char *database = pgraft_database_parameter();
 
 	if (port == NULL)
 		elog(ERROR, "invalid address: \"%s\"", address);
@@ -445,14 +441,14 @@ List *
 pgraft_other_servers(void)
 {
 	PgraftStatusCopy status;
-	List	   *others = NIL;
-	ListCell   *cell;
+	List			*others = NIL;
+	ListCell		*cell;
 
 	if (!pgraft_status_read(&status))
 		return NIL;
 	foreach(cell, read_servers(0))
 	{
-		Server	   *server = lfirst(cell);
+		Server			  *server = lfirst(cell);
 		PgraftOtherServer *other = palloc(sizeof(PgraftOtherServer));
 
 		if (server->node_id == status.page.node_id || server->role == ROLE_WITNESS)
@@ -460,8 +456,8 @@ pgraft_other_servers(void)
 		other->name = server->name;
 		other->conninfo = server->address[0] == '\0' ? NULL : connection_string(server->address);
 		/* A standby that streams can have another state, for example if its disk is nearly full. */
-		other->streams = other->conninfo != NULL &&
-			(strcmp(server->state, PGRAFT_STATE_STREAMING) == 0 || pgraft_slots_is_connected(server->node_id));
+		other->streams = other->conninfo != NULL && (strcmp(server->state, PGRAFT_STATE_STREAMING) == 0 ||
+													 pgraft_slots_is_connected(server->node_id));
 		others = lappend(others, other);
 	}
 	return others;
@@ -470,8 +466,8 @@ pgraft_other_servers(void)
 Datum
 pgraft_check_replication(PG_FUNCTION_ARGS)
 {
-	PgraftRow	row = {.columns = 0};
-	ListCell   *cell;
+	PgraftRow row = {.columns = 0};
+	ListCell *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_require_preload();
@@ -480,7 +476,7 @@ pgraft_check_replication(PG_FUNCTION_ARGS)
 	foreach(cell, pgraft_other_servers())
 	{
 		PgraftOtherServer *server = lfirst(cell);
-		char	   *error;
+		char			  *error;
 
 		if (server->conninfo == NULL)
 			continue;

@@ -30,15 +30,15 @@ PG_FUNCTION_INFO_V1(pgraft_kv_has_privilege);
 static uint32
 rights_argument(FunctionCallInfo fcinfo, int number, const char *name)
 {
-	char	   *list;
-	char	   *word;
-	uint32		rights = 0;
+	char  *list;
+	char  *word;
+	uint32 rights = 0;
 
 	pgraft_not_null(fcinfo, number, name);
 	list = text_to_cstring(PG_GETARG_TEXT_PP(number));
 	while ((word = strsep(&list, ",")) != NULL)
 	{
-		char	   *end;
+		char *end;
 
 		while (isspace((unsigned char) *word))
 			word++;
@@ -51,8 +51,7 @@ rights_argument(FunctionCallInfo fcinfo, int number, const char *name)
 			rights |= PGRAFT_RIGHT_WRITE;
 		else
 			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("unrecognized right on keys: \"%s\"", word),
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("unrecognized right on keys: \"%s\"", word),
 					 errhint("Use \"read\", \"write\" or \"read, write\".")));
 	}
 	return rights;
@@ -70,9 +69,9 @@ static bool
 change_grant(FunctionCallInfo fcinfo, PgraftOp op, const char *function)
 {
 	StringInfoData request;
-	PgraftBytes role;
-	PgraftBytes prefix;
-	uint32		rights;
+	PgraftBytes	   role;
+	PgraftBytes	   prefix;
+	uint32		   rights;
 
 	role.data = role_argument(fcinfo, 0);
 	role.len = (int) strlen(role.data);
@@ -94,15 +93,13 @@ change_grant(FunctionCallInfo fcinfo, PgraftOp op, const char *function)
 Datum
 pgraft_kv_grant(PG_FUNCTION_ARGS)
 {
-	PG_RETURN_BOOL(change_grant(fcinfo, PGRAFT_OP_KEY_GRANT,
-								"pgraft_kv_grant()"));
+	PG_RETURN_BOOL(change_grant(fcinfo, PGRAFT_OP_KEY_GRANT, "pgraft_kv_grant()"));
 }
 
 Datum
 pgraft_kv_revoke(PG_FUNCTION_ARGS)
 {
-	PG_RETURN_BOOL(change_grant(fcinfo, PGRAFT_OP_KEY_REVOKE,
-								"pgraft_kv_revoke()"));
+	PG_RETURN_BOOL(change_grant(fcinfo, PGRAFT_OP_KEY_REVOKE, "pgraft_kv_revoke()"));
 }
 
 Datum
@@ -120,10 +117,10 @@ pgraft_kv_enforce_grants(PG_FUNCTION_ARGS)
 Datum
 pgraft_kv_grants(PG_FUNCTION_ARGS)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow		   row = {.columns = 0};
 	const PgraftGrant *grants;
-	int			count;
-	bool		enforced;
+	int				   count;
+	bool			   enforced;
 
 	InitMaterializedSRF(fcinfo, 0);
 	grants = pgraft_access_grants(&count, &enforced);
@@ -131,10 +128,8 @@ pgraft_kv_grants(PG_FUNCTION_ARGS)
 	{
 		pgraft_row_add(&row, NameGetDatum(&grants[i].role), true);
 		pgraft_row_add_text(&row, pgraft_printable(grants[i].prefix), true);
-		pgraft_row_add(&row, BoolGetDatum((grants[i].rights & PGRAFT_RIGHT_READ) != 0),
-					   true);
-		pgraft_row_add(&row, BoolGetDatum((grants[i].rights & PGRAFT_RIGHT_WRITE) != 0),
-					   true);
+		pgraft_row_add(&row, BoolGetDatum((grants[i].rights & PGRAFT_RIGHT_READ) != 0), true);
+		pgraft_row_add(&row, BoolGetDatum((grants[i].rights & PGRAFT_RIGHT_WRITE) != 0), true);
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;
@@ -143,8 +138,8 @@ pgraft_kv_grants(PG_FUNCTION_ARGS)
 Datum
 pgraft_kv_grants_enforced(PG_FUNCTION_ARGS)
 {
-	int			count;
-	bool		enforced;
+	int	 count;
+	bool enforced;
 
 	(void) pgraft_access_grants(&count, &enforced);
 	PG_RETURN_BOOL(enforced);

@@ -21,12 +21,12 @@
 #include "sql/kv_lease.h"
 #include "sql/single_value.h"
 
-#define INITIAL_CAPACITY	8
+#define INITIAL_CAPACITY 8
 
 /* The leases that are bound to this session, allocated in TopMemoryContext. */
 static int64 *bound = NULL;
-static int	bound_count = 0;
-static int	bound_capacity = 0;
+static int	  bound_count = 0;
+static int	  bound_capacity = 0;
 
 static ProcessUtility_hook_type previous_process_utility = NULL;
 
@@ -64,15 +64,14 @@ pgraft_kv_lease_revoke(int64 lease)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	int64		deleted;
+	int64		   deleted;
 
 	build_request(&request, PGRAFT_OP_LEASE_REVOKE, lease);
 	response = pgraft_call_raw(&request, PGRAFT_CALL_WRITE);
-	if (!pgraft_wire_is_error(response.data, response.len) ||
-		pgraft_wire_failed(&response, ERRCODE_UNDEFINED_OBJECT))
+	if (!pgraft_wire_is_error(response.data, response.len) || pgraft_wire_failed(&response, ERRCODE_UNDEFINED_OBJECT))
 		pgraft_kv_lease_unbind(lease);
 	pgraft_wire_open(&response);
-	(void) pgraft_wire_get_i64(&response);	/* revision */
+	(void) pgraft_wire_get_i64(&response); /* revision */
 	deleted = pgraft_wire_get_i64(&response);
 	pgraft_wire_close(&response);
 	return deleted;
@@ -85,15 +84,14 @@ static bool
 send_revocation(int64 lease)
 {
 	StringInfoData request;
-	bool		sent;
+	bool		   sent;
 
 	build_request(&request, PGRAFT_OP_LEASE_REVOKE, lease);
 	sent = pgraft_send(&request);
 	pfree(request.data);
 	if (!sent)
 		ereport(WARNING,
-				(errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
-				 errmsg("could not revoke lease %lld", (long long) lease),
+				(errcode(PGRAFT_ERRCODE_NOT_ACCEPTED), errmsg("could not revoke lease %lld", (long long) lease),
 				 errdetail("The pgraft worker does not accept requests. The lease expires after its time to live.")));
 	return sent;
 }
@@ -109,18 +107,16 @@ revoke_bound(int code, Datum argument)
 }
 
 static void
-process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
-			ProcessUtilityContext context, ParamListInfo parameters,
-			QueryEnvironment *environment, DestReceiver *receiver,
-			QueryCompletion *completion)
+process_utility(PlannedStmt *statement, const char *query, bool read_only_tree, ProcessUtilityContext context,
+				ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver,
+				QueryCompletion *completion)
 {
 	/* Check first, because the statement can be freed while it runs. */
-	bool		discard_all = IsA(statement->utilityStmt, DiscardStmt) &&
-		((DiscardStmt *) statement->utilityStmt)->target == DISCARD_ALL;
+	bool discard_all =
+		IsA(statement->utilityStmt, DiscardStmt) && ((DiscardStmt *) statement->utilityStmt)->target == DISCARD_ALL;
 
-	(previous_process_utility != NULL ? previous_process_utility : standard_ProcessUtility)
-		(statement, query, read_only_tree, context, parameters, environment,
-		 receiver, completion);
+	(previous_process_utility != NULL ? previous_process_utility : standard_ProcessUtility)(
+		statement, query, read_only_tree, context, parameters, environment, receiver, completion);
 	if (discard_all)
 		revoke_bound(0, (Datum) 0);
 }
@@ -139,8 +135,7 @@ pgraft_kv_lease_bind(int64 lease)
 {
 	if (bound == NULL)
 	{
-		bound = MemoryContextAlloc(TopMemoryContext,
-								   INITIAL_CAPACITY * sizeof(int64));
+		bound = MemoryContextAlloc(TopMemoryContext, INITIAL_CAPACITY * sizeof(int64));
 		bound_capacity = INITIAL_CAPACITY;
 		before_shmem_exit(revoke_bound, (Datum) 0);
 	}

@@ -11,4 +11,4 @@ extern void pgraft_kv_lease_bind(int64 lease);
 extern void pgraft_kv_lease_unbind(int64 lease);
 extern void pgraft_kv_lease_abandon(int64 lease);
 
-#endif							/* PGRAFT_KV_LEASE_H */
+#endif /* PGRAFT_KV_LEASE_H */

@@ -24,12 +24,12 @@ PG_FUNCTION_INFO_V1(pgraft_lease_revoke);
 PG_FUNCTION_INFO_V1(pgraft_leases);
 PG_FUNCTION_INFO_V1(pgraft_lease_keys);
 
-#define US_PER_MS	INT64CONST(1000)
+#define US_PER_MS INT64CONST(1000)
 
 static Datum
 interval_datum(int64 ms)
 {
-	Interval   *interval = palloc0(sizeof(*interval));
+	Interval *interval = palloc0(sizeof(*interval));
 
 	interval->time = ms * US_PER_MS;
 	return IntervalPGetDatum(interval);
@@ -45,7 +45,7 @@ lease_argument(FunctionCallInfo fcinfo, int number)
 Datum
 pgraft_lease_grant(PG_FUNCTION_ARGS)
 {
-	int64		ttl_ms = pgraft_ttl_argument(fcinfo, 0);
+	int64 ttl_ms = pgraft_ttl_argument(fcinfo, 0);
 
 	pgraft_prevent_write("pgraft_lease_grant()");
 	PG_RETURN_INT64(pgraft_kv_lease_grant(ttl_ms));
@@ -60,7 +60,7 @@ pgraft_lease_keep_alive(PG_FUNCTION_ARGS)
 Datum
 pgraft_lease_revoke(PG_FUNCTION_ARGS)
 {
-	int64		lease = lease_argument(fcinfo, 0);
+	int64 lease = lease_argument(fcinfo, 0);
 
 	pgraft_prevent_write("pgraft_lease_revoke()");
 	PG_RETURN_INT64(pgraft_kv_lease_revoke(lease));
@@ -71,8 +71,8 @@ pgraft_leases(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftRow	row = {.columns = 0};
-	int32		count;
+	PgraftRow	   row = {.columns = 0};
+	int32		   count;
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_wire_begin(&request, PGRAFT_OP_LEASE_LIST);
@@ -96,9 +96,9 @@ pgraft_lease_keys(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftRow	row = {.columns = 0};
-	int64		lease = lease_argument(fcinfo, 0);
-	int32		count;
+	PgraftRow	   row = {.columns = 0};
+	int64		   lease = lease_argument(fcinfo, 0);
+	int32		   count;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	pgraft_wire_begin(&request, PGRAFT_OP_LEASE_KEYS);
@@ -107,8 +107,7 @@ pgraft_lease_keys(PG_FUNCTION_ARGS)
 	count = pgraft_wire_get_i32(&response);
 	for (int32 i = 0; i < count; i++)
 	{
-		pgraft_row_add_text(&row, pgraft_printable(pgraft_wire_get_bytes(&response)),
-							true);
+		pgraft_row_add_text(&row, pgraft_printable(pgraft_wire_get_bytes(&response)), true);
 		pgraft_row_emit(fcinfo, &row);
 	}
 	pgraft_wire_close(&response);

@@ -27,8 +27,7 @@ get(FunctionCallInfo fcinfo, PgraftKind kind)
 	PgraftBytes value;
 
 	if (PG_ARGISNULL(0) ||
-		!pgraft_read_value(pgraft_consistency_argument(fcinfo, 1),
-						   pgraft_key_argument(fcinfo, 0, kind), &value))
+		!pgraft_read_value(pgraft_consistency_argument(fcinfo, 1), pgraft_key_argument(fcinfo, 0, kind), &value))
 		PG_RETURN_NULL();
 	return pgraft_datum(value, kind, "value");
 }
@@ -40,8 +39,8 @@ exists(FunctionCallInfo fcinfo, PgraftKind kind)
 {
 	if (PG_ARGISNULL(0))
 		PG_RETURN_NULL();
-	PG_RETURN_BOOL(pgraft_read_value(pgraft_consistency_argument(fcinfo, 1),
-									 pgraft_key_argument(fcinfo, 0, kind), NULL));
+	PG_RETURN_BOOL(
+		pgraft_read_value(pgraft_consistency_argument(fcinfo, 1), pgraft_key_argument(fcinfo, 0, kind), NULL));
 }
 
 PGRAFT_TEXT_AND_BYTEA(pgraft_kv_exists, exists);
@@ -50,26 +49,25 @@ PGRAFT_TEXT_AND_BYTEA(pgraft_kv_exists, exists);
 typedef struct RowTarget
 {
 	FunctionCallInfo fcinfo;
-	PgraftKind	kind;
-	bool		only_keys;		/* the row of pgraft_kv_list_keys() */
-	MemoryContext per_row;
+	PgraftKind		 kind;
+	bool			 only_keys; /* the row of pgraft_kv_list_keys() */
+	MemoryContext	 per_row;
 } RowTarget;
 
 static RowTarget
 row_target(FunctionCallInfo fcinfo, PgraftKind kind, bool only_keys)
 {
 	return (RowTarget) {fcinfo, kind, only_keys,
-		AllocSetContextCreate(CurrentMemoryContext, "pgraft rows", ALLOCSET_DEFAULT_SIZES)};
+						AllocSetContextCreate(CurrentMemoryContext, "pgraft rows", ALLOCSET_DEFAULT_SIZES)};
 }
 
 /* Adds a row of pgraft_kv_get_entry(), pgraft_kv_list() or pgraft_kv_list_keys(). */
 static void
-add_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key,
-		  PgraftBytes value)
+add_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key, PgraftBytes value)
 {
-	RowTarget  *target = argument;
+	RowTarget	 *target = argument;
 	MemoryContext caller = MemoryContextSwitchTo(target->per_row);
-	PgraftRow	row = {.columns = 0};
+	PgraftRow	  row = {.columns = 0};
 
 	pgraft_row_add(&row, pgraft_datum(key, target->kind, "key"), true);
 	if (!target->only_keys)
@@ -90,25 +88,24 @@ add_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key,
 static int64
 revision_argument(FunctionCallInfo fcinfo, int number, const char *name)
 {
-	return pgraft_position_argument(fcinfo, number, name,
-									"Use 0 for the current revision.");
+	return pgraft_position_argument(fcinfo, number, name, "Use 0 for the current revision.");
 }
 
 static Datum
 get_entry(FunctionCallInfo fcinfo, PgraftKind kind)
 {
-	PgraftBytes key;
-	PgraftBytes value;
+	PgraftBytes		 key;
+	PgraftBytes		 value;
 	PgraftStoreEntry entry;
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
 		return (Datum) 0;
 	key = pgraft_key_argument(fcinfo, 0, kind);
-	if (pgraft_read_entry(pgraft_consistency_argument(fcinfo, 2), key,
-						  revision_argument(fcinfo, 1, "at_revision"), &entry, &value))
+	if (pgraft_read_entry(pgraft_consistency_argument(fcinfo, 2), key, revision_argument(fcinfo, 1, "at_revision"),
+						  &entry, &value))
 	{
-		RowTarget	target = row_target(fcinfo, kind, false);
+		RowTarget target = row_target(fcinfo, kind, false);
 
 		add_entry(&target, &entry, key, value);
 	}
@@ -132,22 +129,19 @@ pgraft_kv_list_keys(PG_FUNCTION_ARGS)
 static Datum
 list(FunctionCallInfo fcinfo, PgraftKind kind)
 {
-	PgraftRange range = {PGRAFT_NO_BYTES, PGRAFT_NO_BYTES, PG_INT64_MAX, 0, true};
+	PgraftRange			  range = {PGRAFT_NO_BYTES, PGRAFT_NO_BYTES, PG_INT64_MAX, 0, true};
 	PgraftReadConsistency consistency = pgraft_consistency_argument(fcinfo, 4);
-	RowTarget	target;
+	RowTarget			  target;
 
 	range.prefix = pgraft_prefix_argument(fcinfo, 0, kind);
 	if (!PG_ARGISNULL(1))
 		range.max_rows = PG_GETARG_INT64(1);
 	if (range.max_rows < 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("max_rows must not be negative"),
-				 errhint("Use null to get all rows.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("max_rows must not be negative"),
+						errhint("Use null to get all rows.")));
 	if (!PG_ARGISNULL(2))
 	{
-		range.start_after = pgraft_from_varlena(PG_GETARG_VARLENA_PP(2), kind,
-												"start_after");
+		range.start_after = pgraft_from_varlena(PG_GETARG_VARLENA_PP(2), kind, "start_after");
 		if (range.start_after.len > 0)
 			pgraft_check_key(range.start_after);
 	}
@@ -178,11 +172,11 @@ Datum
 pgraft_kv_get_stats(PG_FUNCTION_ARGS)
 {
 	PgraftStoreTotals totals;
-	PgraftStatusCopy status;
-	PgraftRow	row = {.columns = 0};
-	int64		gets;
-	bool		known;
-	int			rc;
+	PgraftStatusCopy  status;
+	PgraftRow		  row = {.columns = 0};
+	int64			  gets;
+	bool			  known;
+	int				  rc;
 
 	InitMaterializedSRF(fcinfo, 0);
 	rc = pgraft_store_run(NULL, pgraft_store_totals, &totals);
@@ -213,10 +207,10 @@ pgraft_kv_hash(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess access;
-	PgraftRow	row = {.columns = 0};
-	int64		revision = revision_argument(fcinfo, 0, "revision");
-	int64		hash;
+	PgraftAccess   access;
+	PgraftRow	   row = {.columns = 0};
+	int64		   revision = revision_argument(fcinfo, 0, "revision");
+	int64		   hash;
 
 	pgraft_access_begin(&access, true);
 	pgraft_access_require(&access, PGRAFT_RIGHT_READ, PGRAFT_NO_BYTES, true);

@@ -23,22 +23,21 @@
 #include "sql/session_wait.h"
 #include "store/acl.h"
 
-
-#define PAGE_BYTES		(256 * 1024)
-#define TIMEOUT_MS_MAX	3600000
+#define PAGE_BYTES	   (256 * 1024)
+#define TIMEOUT_MS_MAX 3600000
 
 /* The state of a call. */
 typedef struct Watch
 {
-	FunctionCallInfo fcinfo;
-	PgraftAccess access;
+	FunctionCallInfo   fcinfo;
+	PgraftAccess	   access;
 	PgraftStoreChanges page;
-	int64		deadline_ns;	/* CLOCK_BOOTTIME */
-	int64		rows;			/* in all pages */
-	int64		max_rows;
-	int64		revision;		/* of the current row */
-	PgraftKind	kind;
-	MemoryContext per_row;
+	int64			   deadline_ns; /* CLOCK_BOOTTIME */
+	int64			   rows;		/* in all pages */
+	int64			   max_rows;
+	int64			   revision; /* of the current row */
+	PgraftKind		   kind;
+	MemoryContext	   per_row;
 } Watch;
 
 /* Reads the next page.  If the store is not available, waits until the deadline. */
@@ -50,7 +49,7 @@ read_page(Watch *watch)
 	page->max_rows = watch->max_rows - watch->rows;
 	for (;;)
 	{
-		int			rc;
+		int rc;
 
 		pgraft_watch_arm();
 		rc = pgraft_access_run(&watch->access, pgraft_store_changes, page);
@@ -73,16 +72,15 @@ static void
 add_change(Watch *watch, const PgraftStoreEntry *entry)
 {
 	MemoryContext caller = MemoryContextSwitchTo(watch->per_row);
-	bool		is_put = !PGRAFT_STORE_IS_DELETION(entry);
-	PgraftBytes key = {(const char *) (entry + 1), (int) entry->key_len};
-	PgraftBytes value = {key.data + key.len, (int) entry->value_len};
-	PgraftRow	row = {.columns = 0};
+	bool		  is_put = !PGRAFT_STORE_IS_DELETION(entry);
+	PgraftBytes	  key = {(const char *) (entry + 1), (int) entry->key_len};
+	PgraftBytes	  value = {key.data + key.len, (int) entry->value_len};
+	PgraftRow	  row = {.columns = 0};
 
 	pgraft_row_add_bigint(&row, entry->mod_revision, true);
 	pgraft_row_add_text(&row, is_put ? "put" : "delete", true);
 	pgraft_row_add(&row, pgraft_datum(key, watch->kind, "key"), true);
-	pgraft_row_add(&row, is_put ? pgraft_datum(value, watch->kind, "value") : 0,
-				   is_put);
+	pgraft_row_add(&row, is_put ? pgraft_datum(value, watch->kind, "value") : 0, is_put);
 	pgraft_row_add_bigint(&row, entry->version, is_put);
 	pgraft_row_add_bigint(&row, entry->create_revision, is_put);
 	pgraft_row_add_time(&row, entry->time_ms, true);
@@ -95,7 +93,7 @@ add_change(Watch *watch, const PgraftStoreEntry *entry)
 static void
 add_progress(const Watch *watch)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_row_add_bigint(&row, watch->page.from.revision - 1, true);
 	pgraft_row_add_text(&row, "progress", true);
@@ -107,12 +105,11 @@ add_progress(const Watch *watch)
 static void
 add_page(Watch *watch)
 {
-	Size		at = 0;
+	Size at = 0;
 
 	while (at < watch->page.used)
 	{
-		const PgraftStoreEntry *entry =
-			(const PgraftStoreEntry *) (watch->page.buffer + at);
+		const PgraftStoreEntry *entry = (const PgraftStoreEntry *) (watch->page.buffer + at);
 
 		watch->revision = entry->mod_revision;
 		add_change(watch, entry);
@@ -124,24 +121,22 @@ add_page(Watch *watch)
 static void
 add_error_context(void *argument)
 {
-	errcontext("change of a key at revision %lld",
-			   (long long) ((Watch *) argument)->revision);
+	errcontext("change of a key at revision %lld", (long long) ((Watch *) argument)->revision);
 }
 
 /* Returns the timeout in milliseconds; null means pgraft.command_timeout. */
 static int
 timeout_argument(FunctionCallInfo fcinfo, int number)
 {
-	int			timeout;
+	int timeout;
 
 	if (PG_ARGISNULL(number))
 		return pgraft_command_timeout;
 	timeout = PG_GETARG_INT32(number);
 	if (timeout < 0 || timeout > TIMEOUT_MS_MAX)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("timeout_ms must be between 0 and %d", TIMEOUT_MS_MAX),
-				 errhint("To wait longer, call the function again.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+						errmsg("timeout_ms must be between 0 and %d", TIMEOUT_MS_MAX),
+						errhint("To wait longer, call the function again.")));
 	return timeout;
 }
 
@@ -153,20 +148,15 @@ begin_watch(Watch *watch, FunctionCallInfo fcinfo)
 	pgraft_access_begin(&watch->access, true);
 	pgraft_access_require(&watch->access, PGRAFT_RIGHT_READ, watch->page.prefix, true);
 	watch->page.from.revision =
-		pgraft_position_argument(fcinfo, 1, "from_revision",
-								 "Use 0 to start with the next change.");
-	watch->deadline_ns = pgraft_boottime() +
-		timeout_argument(fcinfo, 2) * PGRAFT_NS_PER_MS;
+		pgraft_position_argument(fcinfo, 1, "from_revision", "Use 0 to start with the next change.");
+	watch->deadline_ns = pgraft_boottime() + timeout_argument(fcinfo, 2) * PGRAFT_NS_PER_MS;
 	pgraft_not_null(fcinfo, 3, "max_events");
 	watch->max_rows = PG_GETARG_INT32(3);
 	if (watch->max_rows <= 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("max_events must be at least 1")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("max_events must be at least 1")));
 
 	InitMaterializedSRF(fcinfo, 0);
-	watch->per_row = AllocSetContextCreate(CurrentMemoryContext, "pgraft changes",
-										   ALLOCSET_DEFAULT_SIZES);
+	watch->per_row = AllocSetContextCreate(CurrentMemoryContext, "pgraft changes", ALLOCSET_DEFAULT_SIZES);
 	watch->page.capacity = PAGE_BYTES;
 	watch->page.buffer = palloc(watch->page.capacity);
 }
@@ -174,10 +164,8 @@ begin_watch(Watch *watch, FunctionCallInfo fcinfo)
 static Datum
 kv_watch(FunctionCallInfo fcinfo, PgraftKind kind)
 {
-	Watch		watch = {.fcinfo = fcinfo, .kind = kind};
-	ErrorContextCallback context = {.previous = error_context_stack,
-		.callback = add_error_context,
-	.arg = &watch};
+	Watch				 watch = {.fcinfo = fcinfo, .kind = kind};
+	ErrorContextCallback context = {.previous = error_context_stack, .callback = add_error_context, .arg = &watch};
 
 	pgraft_require_preload();
 	begin_watch(&watch, fcinfo);

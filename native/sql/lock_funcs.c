@@ -38,41 +38,41 @@ PG_FUNCTION_INFO_V1(pgraft_lock);
 PG_FUNCTION_INFO_V1(pgraft_campaign);
 
 /* Limits in bytes of UTF-8; the name is counted after escaping. */
-#define NAME_BYTES_MAX		400
-#define OWNER_BYTES_MAX		1024
+#define NAME_BYTES_MAX	400
+#define OWNER_BYTES_MAX 1024
 
 /* A key is the prefix of the queue, followed by the lease in hexadecimal digits. */
-#define LEASE_DIGITS		16
+#define LEASE_DIGITS 16
 
 /* A waiting session renews its lease this many times per TTL. */
-#define KEEP_ALIVES_PER_TTL	4
+#define KEEP_ALIVES_PER_TTL 4
 #define KEEP_ALIVE_MS_MAX	60000
 
 /* Pause between attempts while the leader or the store is not available. */
-#define RETRY_NS			(100 * PGRAFT_NS_PER_MS)
+#define RETRY_NS (100 * PGRAFT_NS_PER_MS)
 
 /* A session's key in the queue. */
 typedef struct QueueEntry
 {
-	char		key[PGRAFT_KEY_MAX];
-	int			key_len;
-	int64		token;			/* create revision, or 0 if there is no entry */
+	char  key[PGRAFT_KEY_MAX];
+	int	  key_len;
+	int64 token; /* create revision, or 0 if there is no entry */
 } QueueEntry;
 
 /* A session that waits for its turn.  Times are in CLOCK_BOOTTIME. */
 typedef struct Waiter
 {
 	FunctionCallInfo fcinfo;
-	PgraftBytes prefix;
-	PgraftBytes owner;			/* the value of its key */
-	int64		ttl_ns;
-	int64		deadline_ns;
-	int64		lease;
-	int64		keep_alive_ns;	/* when the lease must be renewed */
-	int64		failing_since_ns;	/* 0 if the last attempt succeeded */
-	QueueEntry	own;
-	QueueEntry	previous;		/* the entry directly before this one */
-	bool		own_found;		/* by the current scan */
+	PgraftBytes		 prefix;
+	PgraftBytes		 owner; /* the value of its key */
+	int64			 ttl_ns;
+	int64			 deadline_ns;
+	int64			 lease;
+	int64			 keep_alive_ns;	   /* when the lease must be renewed */
+	int64			 failing_since_ns; /* 0 if the last attempt succeeded */
+	QueueEntry		 own;
+	QueueEntry		 previous;	/* the entry directly before this one */
+	bool			 own_found; /* by the current scan */
 } Waiter;
 
 /* ---------- arguments ---------- */
@@ -81,16 +81,14 @@ typedef struct Waiter
 static PgraftBytes
 queue_prefix(FunctionCallInfo fcinfo, const char *kind, int number)
 {
-	PgraftBytes text = PGRAFT_NO_BYTES;
+	PgraftBytes	   text = PGRAFT_NO_BYTES;
 	StringInfoData prefix;
-	int			name_len;
+	int			   name_len;
 
 	if (!PG_ARGISNULL(number))
 		text = pgraft_from_varlena(PG_GETARG_VARLENA_PP(number), PGRAFT_TEXT, "name");
 	if (text.len == 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s name must not be empty", kind)));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s name must not be empty", kind)));
 	initStringInfo(&prefix);
 	appendStringInfo(&prefix, "/pgraft/%s/", kind);
 	name_len = -prefix.len;
@@ -106,8 +104,7 @@ queue_prefix(FunctionCallInfo fcinfo, const char *kind, int number)
 	name_len += prefix.len;
 	if (name_len > NAME_BYTES_MAX)
 		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("%s name is too long", kind),
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("%s name is too long", kind),
 				 errdetail("The name needs %d bytes; the maximum is %d. The characters %% and / need three bytes each.",
 						   name_len, NAME_BYTES_MAX)));
 	appendStringInfoChar(&prefix, '/');
@@ -125,8 +122,8 @@ pgraft_queue_prefix(PG_FUNCTION_ARGS)
 static int64
 deadline_argument(FunctionCallInfo fcinfo, int number)
 {
-	Interval   *wait;
-	double		ns;
+	Interval *wait;
+	double	  ns;
 
 	if (PG_ARGISNULL(number))
 		return PGRAFT_FOREVER;
@@ -134,10 +131,8 @@ deadline_argument(FunctionCallInfo fcinfo, int number)
 	ns = 1000.0 * ((double) wait->time + (double) wait->day * USECS_PER_DAY +
 				   (double) wait->month * DAYS_PER_MONTH * USECS_PER_DAY);
 	if (ns < 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("wait must not be negative"),
-				 errhint("Use null to wait without limit.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("wait must not be negative"),
+						errhint("Use null to wait without limit.")));
 	/* Prevents an overflow of the sum below. */
 	if (ns > (double) (PGRAFT_FOREVER / 2))
 		return PGRAFT_FOREVER;
@@ -149,25 +144,23 @@ deadline_argument(FunctionCallInfo fcinfo, int number)
 static void
 keep_alive(Waiter *waiter)
 {
-	int64		now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 
 	(void) pgraft_kv_lease_keep_alive(waiter->lease);
-	waiter->keep_alive_ns = now + Min(waiter->ttl_ns / KEEP_ALIVES_PER_TTL,
-									  KEEP_ALIVE_MS_MAX * PGRAFT_NS_PER_MS);
+	waiter->keep_alive_ns = now + Min(waiter->ttl_ns / KEEP_ALIVES_PER_TTL, KEEP_ALIVE_MS_MAX * PGRAFT_NS_PER_MS);
 }
 
 /* Creates the waiter's key, which is the last one in the queue. */
 static void
 enter_queue(Waiter *waiter)
 {
-	QueueEntry *own = &waiter->own;
-	PgraftBytes key = {own->key, 0};
-	PgraftAccess access;
+	QueueEntry	  *own = &waiter->own;
+	PgraftBytes	   key = {own->key, 0};
+	PgraftAccess   access;
 	StringInfoData request;
 	PgraftResponse response;
 
-	own->key_len = snprintf(own->key, sizeof(own->key), "%.*s%0*llx",
-							waiter->prefix.len, waiter->prefix.data,
+	own->key_len = snprintf(own->key, sizeof(own->key), "%.*s%0*llx", waiter->prefix.len, waiter->prefix.data,
 							LEASE_DIGITS, (long long) waiter->lease);
 	key.len = own->key_len;
 	pgraft_access_begin(&access, false);
@@ -184,8 +177,7 @@ enter_queue(Waiter *waiter)
 
 /* Receives each key of the queue and remembers the one directly before the waiter's. */
 static void
-visit_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key,
-		  PgraftBytes value)
+visit_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key, PgraftBytes value)
 {
 	Waiter	   *waiter = argument;
 	const char *digits = key.data + waiter->prefix.len;
@@ -195,8 +187,7 @@ visit_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key,
 		return;
 	if (entry->create_revision == waiter->own.token)
 		waiter->own_found = true;
-	else if (entry->create_revision < waiter->own.token &&
-			 entry->create_revision > waiter->previous.token)
+	else if (entry->create_revision < waiter->own.token && entry->create_revision > waiter->previous.token)
 	{
 		waiter->previous.token = entry->create_revision;
 		waiter->previous.key_len = key.len;
@@ -209,7 +200,7 @@ static bool
 entry_exists(const QueueEntry *entry)
 {
 	PgraftStoreGet get = {.key = {entry->key, entry->key_len}};
-	int			rc = pgraft_store_run(NULL, pgraft_store_get, &get);
+	int			   rc = pgraft_store_run(NULL, pgraft_store_get, &get);
 
 	if (rc == PGRAFT_STORE_ABSENT)
 		return false;
@@ -236,13 +227,11 @@ is_first(Waiter *waiter)
 	caught_up = pgraft_read_revision(PGRAFT_READ_LOCAL) >= waiter->own.token;
 	pgraft_read_range(PGRAFT_READ_LOCAL, &range, visit_entry, waiter);
 	if (!waiter->own_found && caught_up)
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_OBJECT),
-				 errmsg("position in the wait queue was lost"),
-				 errdetail("Lease %lld expired or was revoked, or the key \"%s\" was deleted.",
-						   (long long) waiter->lease,
-						   pgraft_printable((PgraftBytes) {waiter->own.key, waiter->own.key_len})),
-				 errhint("Call the function again.")));
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("position in the wait queue was lost"),
+						errdetail("Lease %lld expired or was revoked, or the key \"%s\" was deleted.",
+								  (long long) waiter->lease,
+								  pgraft_printable((PgraftBytes) {waiter->own.key, waiter->own.key_len})),
+						errhint("Call the function again.")));
 	if (!waiter->own_found || waiter->previous.token != 0)
 		return false;
 	/* Fails if the lease has expired.  Otherwise the holder gets the full TTL. */
@@ -269,13 +258,12 @@ try_is_first(Waiter *waiter)
 	}
 	PG_CATCH();
 	{
-		int			code = geterrcode();
-		int64		now = pgraft_boottime();
+		int	  code = geterrcode();
+		int64 now = pgraft_boottime();
 
 		if (waiter->failing_since_ns == 0)
 			waiter->failing_since_ns = now;
-		if ((code != PGRAFT_ERRCODE_NOT_ACCEPTED &&
-			 code != PGRAFT_ERRCODE_UNKNOWN &&
+		if ((code != PGRAFT_ERRCODE_NOT_ACCEPTED && code != PGRAFT_ERRCODE_UNKNOWN &&
 			 code != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE) ||
 			now - waiter->failing_since_ns > waiter->ttl_ns)
 			PG_RE_THROW();
@@ -291,13 +279,12 @@ static bool
 wait_for_turn(Waiter *waiter)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	MemoryContext per_attempt = AllocSetContextCreate(caller, "pgraft queue",
-													  ALLOCSET_DEFAULT_SIZES);
-	bool		first;
+	MemoryContext per_attempt = AllocSetContextCreate(caller, "pgraft queue", ALLOCSET_DEFAULT_SIZES);
+	bool		  first;
 
 	for (;;)
 	{
-		int64		until = waiter->keep_alive_ns;
+		int64 until = waiter->keep_alive_ns;
 
 		MemoryContextSwitchTo(per_attempt);
 		first = try_is_first(waiter);
@@ -307,8 +294,7 @@ wait_for_turn(Waiter *waiter)
 			break;
 		if (waiter->failing_since_ns != 0)
 			until = pgraft_boottime() + RETRY_NS;
-		(void) pgraft_session_wait(waiter->fcinfo,
-								   Min(until, waiter->deadline_ns));
+		(void) pgraft_session_wait(waiter->fcinfo, Min(until, waiter->deadline_ns));
 	}
 	MemoryContextDelete(per_attempt);
 	return first;
@@ -322,12 +308,12 @@ wait_for_turn(Waiter *waiter)
  * "ttl" and "session_bound" are argument numbers; "wait" follows "ttl".
  */
 static Datum
-acquire(FunctionCallInfo fcinfo, const char *function, PgraftBytes prefix,
-		PgraftBytes owner, const char *owner_kind, int ttl, int session_bound)
+acquire(FunctionCallInfo fcinfo, const char *function, PgraftBytes prefix, PgraftBytes owner, const char *owner_kind,
+		int ttl, int session_bound)
 {
-	Waiter		waiter = {.fcinfo = fcinfo, .prefix = prefix, .owner = owner};
-	PgraftRow	row = {.columns = 0};
-	int64		ttl_ms = pgraft_ttl_argument(fcinfo, ttl);
+	Waiter		  waiter = {.fcinfo = fcinfo, .prefix = prefix, .owner = owner};
+	PgraftRow	  row = {.columns = 0};
+	int64		  ttl_ms = pgraft_ttl_argument(fcinfo, ttl);
 	volatile bool first = false;
 
 	waiter.ttl_ns = ttl_ms * PGRAFT_NS_PER_MS;
@@ -335,10 +321,8 @@ acquire(FunctionCallInfo fcinfo, const char *function, PgraftBytes prefix,
 	pgraft_not_null(fcinfo, session_bound, "session_bound");
 	if (owner.len > OWNER_BYTES_MAX)
 		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("%s name is too long", owner_kind),
-				 errdetail("The name is %d bytes long in UTF-8; the maximum is %d.",
-						   owner.len, OWNER_BYTES_MAX)));
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("%s name is too long", owner_kind),
+				 errdetail("The name is %d bytes long in UTF-8; the maximum is %d.", owner.len, OWNER_BYTES_MAX)));
 	pgraft_prevent_write(function);
 	InitMaterializedSRF(fcinfo, 0);
 
@@ -383,9 +367,7 @@ pgraft_lock(PG_FUNCTION_ARGS)
 		owner = pgraft_from_varlena(PG_GETARG_VARLENA_PP(3), PGRAFT_TEXT, "owner");
 	else
 	{
-		char	   *session = psprintf("%s %d",
-									   GetUserNameFromId(GetSessionUserId(), false),
-									   MyProcPid);
+		char *session = psprintf("%s %d", GetUserNameFromId(GetSessionUserId(), false), MyProcPid);
 
 		owner = pgraft_utf8(session, (int) strlen(session), "owner");
 	}
@@ -400,7 +382,6 @@ pgraft_campaign(PG_FUNCTION_ARGS)
 	PgraftBytes candidate = PGRAFT_NO_BYTES;
 
 	if (!PG_ARGISNULL(1))
-		candidate = pgraft_from_varlena(PG_GETARG_VARLENA_PP(1), PGRAFT_TEXT,
-										"candidate");
+		candidate = pgraft_from_varlena(PG_GETARG_VARLENA_PP(1), PGRAFT_TEXT, "candidate");
 	return acquire(fcinfo, "pgraft_campaign()", prefix, candidate, "candidate", 2, 4);
 }

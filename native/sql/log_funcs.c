@@ -26,7 +26,7 @@ PG_FUNCTION_INFO_V1(pgraft_log_get_entry);
 PG_FUNCTION_INFO_V1(pgraft_log_list);
 
 /* Entries per request, so that the response fits into a large buffer. */
-#define ENTRIES_PER_PAGE	256
+#define ENTRIES_PER_PAGE 256
 
 /* Appends an entry and returns its index.  Term 0 means any term. */
 static int64
@@ -49,10 +49,8 @@ pgraft_log_append(PG_FUNCTION_ARGS)
 	pgraft_not_null(fcinfo, 0, "term");
 	term = PG_GETARG_INT64(0);
 	if (term < 1)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("term must be at least 1"),
-				 errhint("pgraft_get_term() returns the current term.")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("term must be at least 1"),
+						errhint("pgraft_get_term() returns the current term.")));
 	data = pgraft_value_argument(fcinfo, 1, PGRAFT_TEXT, "data");
 	pgraft_prevent_write("pgraft_log_append()");
 	PG_RETURN_INT64(append(term, data));
@@ -61,8 +59,7 @@ pgraft_log_append(PG_FUNCTION_ARGS)
 Datum
 pgraft_replicate_entry(PG_FUNCTION_ARGS)
 {
-	PgraftBytes data = pgraft_value_argument(fcinfo, 0, PGRAFT_TEXT,
-											 "entry_data");
+	PgraftBytes data = pgraft_value_argument(fcinfo, 0, PGRAFT_TEXT, "entry_data");
 
 	pgraft_prevent_write("pgraft_replicate_entry()");
 	(void) append(0, data);
@@ -72,7 +69,7 @@ pgraft_replicate_entry(PG_FUNCTION_ARGS)
 static bool
 wait_for_index(FunctionCallInfo fcinfo, uint8 mode)
 {
-	int64		index = pgraft_position_argument(fcinfo, 0, "index", NULL);
+	int64		   index = pgraft_position_argument(fcinfo, 0, "index", NULL);
 	StringInfoData request;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_WAIT);
@@ -112,12 +109,12 @@ kind_name(int kind)
 Datum
 pgraft_log_get_entry(PG_FUNCTION_ARGS)
 {
-	StringInfoData request;
-	PgraftResponse response;
+	StringInfoData	   request;
+	PgraftResponse	   response;
 	PgraftWireLogEntry entry;
-	StringInfoData json;
-	char	   *data;
-	int64		index = pgraft_position_argument(fcinfo, 0, "index", NULL);
+	StringInfoData	   json;
+	char			  *data;
+	int64			   index = pgraft_position_argument(fcinfo, 0, "index", NULL);
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_GET);
 	pq_sendint64(&request, (uint64) index);
@@ -126,10 +123,8 @@ pgraft_log_get_entry(PG_FUNCTION_ARGS)
 	pgraft_wire_close(&response);
 
 	initStringInfo(&json);
-	appendStringInfo(&json,
-					 "{\"index\": %lld, \"term\": %lld, \"kind\": \"%s\", \"type\": ",
-					 (long long) entry.index, (long long) entry.term,
-					 kind_name(entry.kind));
+	appendStringInfo(&json, "{\"index\": %lld, \"term\": %lld, \"kind\": \"%s\", \"type\": ", (long long) entry.index,
+					 (long long) entry.term, kind_name(entry.kind));
 	escape_json(&json, pgraft_cstring(entry.type, "log entry"));
 	appendStringInfoString(&json, ", \"data\": ");
 	data = pgraft_text_or_null(entry.data);
@@ -138,10 +133,8 @@ pgraft_log_get_entry(PG_FUNCTION_ARGS)
 	else
 		appendStringInfoString(&json, "null");
 	if (entry.time_ms > 0)
-		appendStringInfo(&json, ", \"timestamp\": \"%s\"",
-						 timestamptz_to_str(pgraft_timestamp(entry.time_ms)));
-	appendStringInfo(&json, ", \"committed\": %s, \"applied\": %s}",
-					 entry.committed ? "true" : "false",
+		appendStringInfo(&json, ", \"timestamp\": \"%s\"", timestamptz_to_str(pgraft_timestamp(entry.time_ms)));
+	appendStringInfo(&json, ", \"committed\": %s, \"applied\": %s}", entry.committed ? "true" : "false",
 					 entry.applied ? "true" : "false");
 	PG_RETURN_TEXT_P(cstring_to_text_with_len(json.data, json.len));
 }
@@ -150,10 +143,10 @@ pgraft_log_get_entry(PG_FUNCTION_ARGS)
 static int
 list_page(FunctionCallInfo fcinfo, int64 from, int limit, int64 *last)
 {
-	StringInfoData request;
-	PgraftResponse response;
+	StringInfoData	   request;
+	PgraftResponse	   response;
 	PgraftWireLogEntry entry;
-	int			count;
+	int				   count;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_LIST);
 	pq_sendint64(&request, (uint64) from);
@@ -162,8 +155,8 @@ list_page(FunctionCallInfo fcinfo, int64 from, int limit, int64 *last)
 	count = pgraft_wire_get_u16(&response);
 	for (int i = 0; i < count; i++)
 	{
-		PgraftRow	row = {.columns = 0};
-		char	   *data;
+		PgraftRow row = {.columns = 0};
+		char	 *data;
 
 		pgraft_wire_get_log_entry(&response, &entry);
 		data = pgraft_text_or_null(entry.data);
@@ -187,22 +180,19 @@ pgraft_log_list(PG_FUNCTION_ARGS)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext per_page;
-	int64		from = pgraft_position_argument(fcinfo, 0, "from_index",
-												"Use 0 to start with the first entry.");
-	int32		left;
+	int64		  from = pgraft_position_argument(fcinfo, 0, "from_index", "Use 0 to start with the first entry.");
+	int32		  left;
 
 	pgraft_not_null(fcinfo, 1, "max_rows");
 	left = PG_GETARG_INT32(1);
 	if (left < 0)
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("max_rows must not be negative")));
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("max_rows must not be negative")));
 	InitMaterializedSRF(fcinfo, 0);
 	per_page = AllocSetContextCreate(caller, "pgraft log", ALLOCSET_DEFAULT_SIZES);
 	while (left > 0)
 	{
-		int64		last = from;
-		int			count;
+		int64 last = from;
+		int	  count;
 
 		MemoryContextSwitchTo(per_page);
 		count = list_page(fcinfo, from, Min(left, ENTRIES_PER_PAGE), &last);

@@ -23,7 +23,7 @@ PG_FUNCTION_INFO_V1(pgraft_get_nodes_from_raft);
 PG_FUNCTION_INFO_V1(pgraft_log_get_replication_status);
 
 /* Older measurements do not show whether a member can be reached now. */
-#define RECENT_MS	10000
+#define RECENT_MS 10000
 
 static char *
 host_of(const PgraftMember *member)
@@ -44,7 +44,7 @@ measurement_age_ms(const PgraftStatusCopy *status)
 static int64
 last_contact_ms(const PgraftStatusCopy *status, const PgraftMember *member)
 {
-	int64		age = measurement_age_ms(status);
+	int64 age = measurement_age_ms(status);
 
 	return age < 0 || member->age_ms < 0 ? -1 : member->age_ms + age;
 }
@@ -52,24 +52,22 @@ last_contact_ms(const PgraftStatusCopy *status, const PgraftMember *member)
 static bool
 measured_recently(const PgraftStatusCopy *status)
 {
-	int64		age = measurement_age_ms(status);
+	int64 age = measurement_age_ms(status);
 
 	return age >= 0 && age < RECENT_MS;
 }
 
 static void
-add_reachable(PgraftRow *row, const PgraftStatusCopy *status,
-			  const PgraftMember *member)
+add_reachable(PgraftRow *row, const PgraftStatusCopy *status, const PgraftMember *member)
 {
-	pgraft_row_add(row, BoolGetDatum(member->reachable > 0),
-				   member->reachable >= 0 && measured_recently(status));
+	pgraft_row_add(row, BoolGetDatum(member->reachable > 0), member->reachable >= 0 && measured_recently(status));
 }
 
 Datum
 pgraft_members(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow	row = {.columns = 0};
+	PgraftRow		 row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -77,15 +75,14 @@ pgraft_members(PG_FUNCTION_ARGS)
 	for (int i = 0; i < status.nmembers; i++)
 	{
 		const PgraftMember *member = &status.members[i];
-		char	   *name = pgraft_lossy_text(member->name, sizeof(member->name));
+		char			   *name = pgraft_lossy_text(member->name, sizeof(member->name));
 
 		pgraft_row_add_int(&row, member->node_id, true);
 		pgraft_row_add_text(&row, name, name[0] != '\0');
 		pgraft_row_add_text(&row, host_of(member), true);
 		pgraft_row_add_int(&row, member->port, true);
 		pgraft_row_add(&row, BoolGetDatum(member->voter != 0), true);
-		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)),
-					   true);
+		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)), true);
 		add_reachable(&row, &status, member);
 		pgraft_row_add_bigint(&row, member->term, true);
 		pgraft_row_add_bigint(&row, member->match_index, true);
@@ -113,7 +110,7 @@ Datum
 pgraft_member_health(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow	row = {.columns = 0};
+	PgraftRow		 row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -123,11 +120,9 @@ pgraft_member_health(PG_FUNCTION_ARGS)
 		const PgraftMember *member = &status.members[i];
 
 		pgraft_row_add_int(&row, member->node_id, true);
-		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)),
-					   true);
+		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)), true);
 		pgraft_row_add(&row, BoolGetDatum(member->voter != 0), true);
-		pgraft_row_add_text(&row, measured_recently(&status) ?
-							health_name(member->health) : "unknown", true);
+		pgraft_row_add_text(&row, measured_recently(&status) ? health_name(member->health) : "unknown", true);
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;
@@ -137,7 +132,7 @@ Datum
 pgraft_get_nodes(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow	row = {.columns = 0};
+	PgraftRow		 row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -151,8 +146,7 @@ pgraft_get_nodes(PG_FUNCTION_ARGS)
 		pgraft_row_add_int(&row, member->node_id, true);
 		pgraft_row_add_text(&row, host_of(member), true);
 		pgraft_row_add_int(&row, member->port, true);
-		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)),
-					   true);
+		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)), true);
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;
@@ -162,7 +156,7 @@ Datum
 pgraft_get_nodes_from_raft(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	StringInfoData json;
+	StringInfoData	 json;
 
 	if (!pgraft_status_read(&status))
 		PG_RETURN_NULL();
@@ -172,15 +166,12 @@ pgraft_get_nodes_from_raft(PG_FUNCTION_ARGS)
 	{
 		const PgraftMember *member = &status.members[i];
 
-		appendStringInfo(&json, "%s{\"id\": %d, \"name\": ", i > 0 ? ", " : "",
-						 member->node_id);
-		escape_json(&json, pgraft_lossy_text(member->name,
-											 sizeof(member->name)));
+		appendStringInfo(&json, "%s{\"id\": %d, \"name\": ", i > 0 ? ", " : "", member->node_id);
+		escape_json(&json, pgraft_lossy_text(member->name, sizeof(member->name)));
 		appendStringInfoString(&json, ", \"address\": ");
 		escape_json(&json, host_of(member));
-		appendStringInfo(&json, ", \"port\": %d, \"voter\": %s, \"leader\": %s}",
-						 member->port, member->voter ? "true" : "false",
-						 pgraft_member_leads(&status, member) ? "true" : "false");
+		appendStringInfo(&json, ", \"port\": %d, \"voter\": %s, \"leader\": %s}", member->port,
+						 member->voter ? "true" : "false", pgraft_member_leads(&status, member) ? "true" : "false");
 	}
 	appendStringInfoChar(&json, ']');
 	PG_RETURN_TEXT_P(cstring_to_text_with_len(json.data, json.len));
@@ -204,8 +195,8 @@ Datum
 pgraft_log_get_replication_status(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow	row = {.columns = 0};
-	int64		last;
+	PgraftRow		 row = {.columns = 0};
+	int64			 last;
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -218,13 +209,11 @@ pgraft_log_get_replication_status(PG_FUNCTION_ARGS)
 		pgraft_row_add_int(&row, member->node_id, true);
 		pgraft_row_add_bigint(&row, member->match_index, true);
 		pgraft_row_add_bigint(&row, member->next_index, true);
-		pgraft_row_add_bigint(&row, Max(last - member->match_index, 0),
-							  last >= 0 && member->match_index >= 0);
+		pgraft_row_add_bigint(&row, Max(last - member->match_index, 0), last >= 0 && member->match_index >= 0);
 		pgraft_row_add_bigint(&row, last_contact_ms(&status, member), true);
 		add_reachable(&row, &status, member);
-		pgraft_row_add(&row, BoolGetDatum(member->reachable > 0 &&
-										  member->match_index >= 0 &&
-										  measured_recently(&status)),
+		pgraft_row_add(&row,
+					   BoolGetDatum(member->reachable > 0 && member->match_index >= 0 && measured_recently(&status)),
 					   measurement_age_ms(&status) >= 0);
 		pgraft_row_emit(fcinfo, &row);
 	}

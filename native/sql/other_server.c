@@ -10,7 +10,7 @@
 #include "sql/other_server.h"
 
 /* For all statements together. */
-#define TIMEOUT_MS			10000
+#define TIMEOUT_MS 10000
 
 static volatile sig_atomic_t timed_out = false;
 
@@ -55,7 +55,7 @@ run(const PgraftOtherServer *server, List *statements, PgraftStatementResult *re
 	enable_timeout_after(timeout(), TIMEOUT_MS);
 	PG_TRY();
 	{
-		char	   *failure = NULL;
+		char *failure = NULL;
 
 		connection = pgraft_other_server_connect(server, true, &failure);
 		for (int i = 0; i < list_length(statements); i++)
@@ -93,7 +93,7 @@ run(const PgraftOtherServer *server, List *statements, PgraftStatementResult *re
 PgraftStatementResult *
 pgraft_other_server_run(const PgraftOtherServer *server, List *statements)
 {
-	MemoryContext context = CurrentMemoryContext;
+	MemoryContext		   context = CurrentMemoryContext;
 	PgraftStatementResult *results = palloc0(sizeof(PgraftStatementResult) * list_length(statements));
 
 	for (int i = 0; i < list_length(statements); i++)

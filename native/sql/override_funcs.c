@@ -35,7 +35,7 @@ static void
 emit(FunctionCallInfo fcinfo, const char *name, const char *configured, const char *used, const char *reason,
 	 const char *hint)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_row_add_text(&row, name, true);
 	pgraft_row_add_text(&row, configured, true);
@@ -105,10 +105,10 @@ emit_override(FunctionCallInfo fcinfo, const PgraftOverride *override, const cha
 static bool
 is_below_on(const char *level)
 {
-	bool		enabled;
+	bool enabled;
 
 	return pg_strcasecmp(level, "local") == 0 || pg_strcasecmp(level, "remote_write") == 0 ||
-		(parse_bool(level, &enabled) && !enabled);
+		   (parse_bool(level, &enabled) && !enabled);
 }
 
 static bool
@@ -119,7 +119,7 @@ is_serializable(const char *level)
 
 /* Returns a value of ALTER ROLE or ALTER DATABASE that matches, or NULL. */
 static const char *
-find_in_catalog(const char *name, bool (*matches) (const char *))
+find_in_catalog(const char *name, bool (*matches)(const char *))
 {
 	Relation	catalog = table_open(DbRoleSettingRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
@@ -129,11 +129,11 @@ find_in_catalog(const char *name, bool (*matches) (const char *))
 
 	while (found == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		bool		missing;
-		Datum		array = heap_getattr(tuple, Anum_pg_db_role_setting_setconfig, RelationGetDescr(catalog), &missing);
-		Datum	   *items;
-		bool	   *nulls;
-		int			count = 0;
+		bool   missing;
+		Datum  array = heap_getattr(tuple, Anum_pg_db_role_setting_setconfig, RelationGetDescr(catalog), &missing);
+		Datum *items;
+		bool  *nulls;
+		int	   count = 0;
 
 		if (!missing)
 			deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &items, &nulls, &count);
@@ -153,7 +153,7 @@ find_in_catalog(const char *name, bool (*matches) (const char *))
 /* For a setting that roles and databases can have, too. */
 static void
 emit_default(FunctionCallInfo fcinfo, const ConfigVariable *settings, const char *name,
-			 bool (*is_overridden) (const char *), const char *used, const char *reason)
+			 bool (*is_overridden)(const char *), const char *used, const char *reason)
 {
 	const char *configured = configured_value(settings, name);
 
@@ -173,8 +173,8 @@ emit_subscriptions(FunctionCallInfo fcinfo)
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		bool		missing;
-		Datum		level = heap_getattr(tuple, Anum_pg_subscription_subsynccommit, RelationGetDescr(catalog), &missing);
+		bool  missing;
+		Datum level = heap_getattr(tuple, Anum_pg_subscription_subsynccommit, RelationGetDescr(catalog), &missing);
 
 		if (!missing && is_below_on(TextDatumGetCString(level)))
 		{
@@ -192,8 +192,8 @@ static void
 emit_heartbeat(FunctionCallInfo fcinfo)
 {
 	static const char *const name = "pgraft.heartbeat_interval";
-	int			election = atoi(GetConfigOption("pgraft.election_timeout", false, false));
-	int			limit = Min(Max((3 * election + 5) / 10, 300) / 3, election / 4);
+	int						 election = atoi(GetConfigOption("pgraft.election_timeout", false, false));
+	int						 limit = Min(Max((3 * election + 5) / 10, 300) / 3, election / 4);
 
 	if (pgraft_setting(name)->source != PGC_S_DEFAULT && atoi(GetConfigOption(name, false, false)) > limit)
 		emit(fcinfo, name, GetConfigOptionByName(name, NULL, false), psprintf("%dms", limit),
@@ -203,10 +203,10 @@ emit_heartbeat(FunctionCallInfo fcinfo)
 Datum
 pgraft_overridden_settings(PG_FUNCTION_ARGS)
 {
-	ConfigVariable *settings;
+	ConfigVariable		 *settings;
 	const PgraftOverride *override;
-	const char *configured;
-	int			timeout;
+	const char			 *configured;
+	int					  timeout;
 
 	pgraft_require_preload();
 	InitMaterializedSRF(fcinfo, 0);
@@ -214,10 +214,8 @@ pgraft_overridden_settings(PG_FUNCTION_ARGS)
 	if (!pgraft_failover_enabled)
 		return (Datum) 0;
 	if (!pgraft_config_read(&settings))
-		ereport(ERROR,
-				(errcode(ERRCODE_CONFIG_FILE_ERROR),
-				 errmsg("the configuration files contain errors"),
-				 errhint("The view pg_file_settings shows the errors.")));
+		ereport(ERROR, (errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("the configuration files contain errors"),
+						errhint("The view pg_file_settings shows the errors.")));
 	for (int i = 0; (override = pgraft_override_at(i)) != NULL; i++)
 	{
 		configured = configured_value(settings, override->name);

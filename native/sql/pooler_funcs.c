@@ -53,13 +53,12 @@ leave(int code, Datum argument)
 static void
 copy_argument(char *field, FunctionCallInfo fcinfo, int number, const char *name)
 {
-	PgraftBytes value = PG_ARGISNULL(number) ? PGRAFT_NO_BYTES : pgraft_value_argument(fcinfo, number, PGRAFT_TEXT, name);
+	PgraftBytes value =
+		PG_ARGISNULL(number) ? PGRAFT_NO_BYTES : pgraft_value_argument(fcinfo, number, PGRAFT_TEXT, name);
 
 	if (value.len >= PGRAFT_POOLER_TEXT_SIZE)
-		ereport(ERROR,
-				(errcode(ERRCODE_NAME_TOO_LONG),
-				 errmsg("%s of the pooler is too long", name),
-				 errdetail("The limit is %d bytes.", PGRAFT_POOLER_TEXT_SIZE - 1)));
+		ereport(ERROR, (errcode(ERRCODE_NAME_TOO_LONG), errmsg("%s of the pooler is too long", name),
+						errdetail("The limit is %d bytes.", PGRAFT_POOLER_TEXT_SIZE - 1)));
 	if (value.len > 0)
 		memcpy(field, value.data, value.len);
 }
@@ -73,10 +72,9 @@ record_report(FunctionCallInfo fcinfo)
 	copy_argument(report.name, fcinfo, 0, "name");
 	copy_argument(report.version, fcinfo, 3, "version");
 	if (!pgraft_failover_enabled || MyProcPort == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("a pooler needs a client session on a server with failover"),
-				 errhint("Set pgraft.failover to on.")));
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("a pooler needs a client session on a server with failover"),
+						errhint("Set pgraft.failover to on.")));
 	strlcpy(report.address, MyProcPort->remote_host, sizeof(report.address));
 	report.reported_ms = (GetCurrentTimestamp() - pgraft_timestamp(0)) / 1000;
 	report.drained_for = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2) ? known_closing_ns : 0;
@@ -91,12 +89,12 @@ record_report(FunctionCallInfo fcinfo)
 static PgraftPoolerState
 await_change(FunctionCallInfo fcinfo, const char *known)
 {
-	int64		deadline_ns = pgraft_boottime() + PGRAFT_NS_PER_S;
+	int64 deadline_ns = pgraft_boottime() + PGRAFT_NS_PER_S;
 
 	for (;;)
 	{
 		PgraftPoolerState state;
-		int64		closing_ns;
+		int64			  closing_ns;
 
 		pgraft_events_arm();
 		state = pgraft_poolers_state();
@@ -113,10 +111,10 @@ await_change(FunctionCallInfo fcinfo, const char *known)
 Datum
 pgraft_pooler_poll(PG_FUNCTION_ARGS)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow		  row = {.columns = 0};
 	PgraftPoolerState state;
-	TimeLineID	timeline;
-	XLogRecPtr	position;
+	TimeLineID		  timeline;
+	XLogRecPtr		  position;
 
 	pgraft_require_preload();
 	record_report(fcinfo);
@@ -124,9 +122,8 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 	state = await_change(fcinfo, PG_ARGISNULL(1) ? "" : text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	/* A smart shutdown would never end while this session is open. */
 	if (!pgraft_server_accepts_connections())
-		ereport(FATAL,
-				(errcode(ERRCODE_ADMIN_SHUTDOWN),
-				 errmsg("terminating connection because the server is being stopped")));
+		ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
+						errmsg("terminating connection because the server is being stopped")));
 	position = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
 	pgraft_row_add_text(&row, state_names[state], true);
 	pgraft_row_add_bigint(&row, timeline, true);
@@ -138,7 +135,7 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 Datum
 pgraft_poolers(PG_FUNCTION_ARGS)
 {
-	PgraftRow	row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_require_preload();
 	InitMaterializedSRF(fcinfo, 0);

@@ -56,10 +56,8 @@ pgraft_row_emit(FunctionCallInfo fcinfo, PgraftRow *row)
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 
 	if (row->columns != result->setDesc->natts)
-		elog(ERROR, "a row has %d columns instead of %d", row->columns,
-			 result->setDesc->natts);
-	tuplestore_putvalues(result->setResult, result->setDesc, row->values,
-						 row->nulls);
+		elog(ERROR, "a row has %d columns instead of %d", row->columns, result->setDesc->natts);
+	tuplestore_putvalues(result->setResult, result->setDesc, row->values, row->nulls);
 	row->columns = 0;
 }
 
@@ -67,13 +65,11 @@ pgraft_row_emit(FunctionCallInfo fcinfo, PgraftRow *row)
 Datum
 pgraft_row_return(FunctionCallInfo fcinfo, PgraftRow *row)
 {
-	TupleDesc	descriptor;
+	TupleDesc descriptor;
 
 	if (get_call_result_type(fcinfo, NULL, &descriptor) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
 	if (row->columns != descriptor->natts)
-		elog(ERROR, "a row has %d columns instead of %d", row->columns,
-			 descriptor->natts);
-	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(descriptor),
-											 row->values, row->nulls));
+		elog(ERROR, "a row has %d columns instead of %d", row->columns, descriptor->natts);
+	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(descriptor), row->values, row->nulls));
 }

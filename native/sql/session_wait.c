@@ -30,7 +30,7 @@
 #include "store/store_reader.h"
 
 /* How often a waiting session checks its client connection and its condition. */
-#define CHECK_INTERVAL_MS	1000
+#define CHECK_INTERVAL_MS 1000
 
 /* libpq/libpq.h declares it, but requires the GSSAPI headers. */
 extern bool pq_check_connection(void);
@@ -40,21 +40,19 @@ static QueryDesc *
 releasable_query(FunctionCallInfo fcinfo)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	QueryDesc  *query = ActivePortal != NULL ? ActivePortal->queryDesc : NULL;
-	Snapshot	snapshot;
+	QueryDesc	  *query = ActivePortal != NULL ? ActivePortal->queryDesc : NULL;
+	Snapshot	   snapshot;
 
 	if (query == NULL || result == NULL || !IsA(result, ReturnSetInfo) ||
 		result->econtext->ecxt_estate != query->estate)
 		return NULL;
-	if (query->operation != CMD_SELECT ||
-		query->plannedstmt->relationOids != NIL ||
-		IsolationUsesXactSnapshot() || IsInParallelMode())
+	if (query->operation != CMD_SELECT || query->plannedstmt->relationOids != NIL || IsolationUsesXactSnapshot() ||
+		IsInParallelMode())
 		return NULL;
 
 	/* The portal and the executor have registered it once each, and it is active. */
 	snapshot = query->snapshot;
-	if (!ActiveSnapshotSet() || GetActiveSnapshot() != snapshot ||
-		query->estate->es_snapshot != snapshot ||
+	if (!ActiveSnapshotSet() || GetActiveSnapshot() != snapshot || query->estate->es_snapshot != snapshot ||
 		snapshot->active_count != 1 || snapshot->regd_count != 2)
 		return NULL;
 	return query;
@@ -63,7 +61,7 @@ releasable_query(FunctionCallInfo fcinfo)
 static void
 release_snapshot(QueryDesc *query)
 {
-	Snapshot	snapshot = query->snapshot;
+	Snapshot snapshot = query->snapshot;
 
 	query->snapshot = InvalidSnapshot;
 	query->estate->es_snapshot = InvalidSnapshot;
@@ -75,13 +73,12 @@ release_snapshot(QueryDesc *query)
 static void
 take_snapshot(QueryDesc *query)
 {
-	Snapshot	snapshot;
+	Snapshot snapshot;
 
 	PushActiveSnapshot(GetTransactionSnapshot());
 	snapshot = GetActiveSnapshot();
 	query->snapshot = RegisterSnapshotOnOwner(snapshot, ActivePortal->resowner);
-	query->estate->es_snapshot =
-		RegisterSnapshotOnOwner(snapshot, ActivePortal->resowner);
+	query->estate->es_snapshot = RegisterSnapshotOnOwner(snapshot, ActivePortal->resowner);
 }
 
 /*
@@ -91,8 +88,7 @@ take_snapshot(QueryDesc *query)
 static void
 check_client(void)
 {
-	if (MyProcPort == NULL || !WaitEventSetCanReportClosed() ||
-		pq_check_connection())
+	if (MyProcPort == NULL || !WaitEventSetCanReportClosed() || pq_check_connection())
 		return;
 	ClientConnectionLost = true;
 	InterruptPending = true;
@@ -106,8 +102,8 @@ check_client(void)
 bool
 pgraft_session_wait(FunctionCallInfo fcinfo, int64 deadline_ns)
 {
-	int64		now = pgraft_boottime();
-	QueryDesc  *query;
+	int64	   now = pgraft_boottime();
+	QueryDesc *query;
 
 	if (now >= deadline_ns)
 		return false;
@@ -115,8 +111,7 @@ pgraft_session_wait(FunctionCallInfo fcinfo, int64 deadline_ns)
 	if (query != NULL)
 		release_snapshot(query);
 	InvalidateCatalogSnapshot();
-	pgraft_wait_latch((long) Min((deadline_ns - now - 1) / PGRAFT_NS_PER_MS + 1,
-								 CHECK_INTERVAL_MS));
+	pgraft_wait_latch((long) Min((deadline_ns - now - 1) / PGRAFT_NS_PER_MS + 1, CHECK_INTERVAL_MS));
 	if (query != NULL)
 		take_snapshot(query);
 	/* Otherwise this transaction would keep a replaced store open for hours. */

@@ -80,7 +80,7 @@ pgraft_get_applied_index(PG_FUNCTION_ARGS)
 static int
 count_voters(const PgraftStatusCopy *status)
 {
-	int			count = 0;
+	int count = 0;
 
 	for (int i = 0; i < status->nmembers; i++)
 		count += status->members[i].voter != 0;
@@ -91,16 +91,16 @@ Datum
 pgraft_node_status(PG_FUNCTION_ARGS)
 {
 	static const char *const metrics_states[] = {"off", "serving", "failed"};
-	PgraftStatusCopy status;
-	PgraftStatus *page = &status.page;
-	PgraftRow	row = {.columns = 0};
-	bool		known = pgraft_status_read(&status);
-	bool		stored;
-	bool		snapshot;
-	int64		lease = pgraft_leader_lease_remaining();
-	char	   *cluster_id;
-	char	   *message;
-	char	   *metrics;
+	PgraftStatusCopy		 status;
+	PgraftStatus			*page = &status.page;
+	PgraftRow				 row = {.columns = 0};
+	bool					 known = pgraft_status_read(&status);
+	bool					 stored;
+	bool					 snapshot;
+	int64					 lease = pgraft_leader_lease_remaining();
+	char					*cluster_id;
+	char					*message;
+	char					*metrics;
 
 	/* An outdated page still identifies the node and the worker. */
 	if (!known)
@@ -110,18 +110,15 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	snapshot = known && page->snapshot_time_ms > 0;
 	cluster_id = pgraft_lossy_text(page->cluster_id, sizeof(page->cluster_id));
 	message = pgraft_lossy_text(page->message, sizeof(page->message));
-	metrics = pgraft_lossy_text(page->metrics_message,
-								sizeof(page->metrics_message));
+	metrics = pgraft_lossy_text(page->metrics_message, sizeof(page->metrics_message));
 
 	pgraft_row_add_int(&row, (int32) page->node_id, page->node_id > 0);
 	pgraft_row_add_text(&row, cluster_id, cluster_id[0] != '\0');
 	pgraft_row_add_text(&row, pgraft_worker_state_name(), true);
 	pgraft_row_add_text(&row, message, message[0] != '\0');
 	pgraft_row_add_int(&row, (int32) page->worker_pid, page->worker_pid > 0);
-	pgraft_row_add_bigint(&row, Max((pgraft_boottime() - page->heartbeat_ns) / 1000000, 0),
-						  page->heartbeat_ns > 0);
-	pgraft_row_add_text(&row, known ? pgraft_role_name(page->role) : "unknown",
-						true);
+	pgraft_row_add_bigint(&row, Max((pgraft_boottime() - page->heartbeat_ns) / 1000000, 0), page->heartbeat_ns > 0);
+	pgraft_row_add_text(&row, known ? pgraft_role_name(page->role) : "unknown", true);
 	pgraft_row_add_bigint(&row, page->term, known);
 	pgraft_row_add_bigint(&row, page->leader_id, known);
 	pgraft_row_add(&row, BoolGetDatum(lease > 0), true);
@@ -129,20 +126,17 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	pgraft_row_add_int(&row, known ? count_voters(&status) : 0, known);
 	pgraft_row_add_bigint(&row, page->first_log_index, known);
 	pgraft_row_add_bigint(&row, page->last_log_index, known);
-	pgraft_row_add_bigint(&row, page->last_log_term,
-						  known && page->last_log_index >= 0);
+	pgraft_row_add_bigint(&row, page->last_log_term, known && page->last_log_index >= 0);
 	pgraft_row_add_bigint(&row, page->commit_index, known);
 	pgraft_row_add_bigint(&row, page->applied_index, known);
-	pgraft_row_add_bigint(&row, page->applied_term,
-						  known && page->applied_index >= 0);
+	pgraft_row_add_bigint(&row, page->applied_term, known && page->applied_index >= 0);
 	pgraft_row_add_bigint(&row, page->revision, stored);
 	pgraft_row_add_bigint(&row, page->compacted_revision, stored);
 	pgraft_row_add_bigint(&row, page->keys, stored);
 	pgraft_row_add_bigint(&row, page->key_bytes, stored);
 	pgraft_row_add_bigint(&row, page->store_generation, stored);
 	pgraft_row_add_bigint(&row, page->store_size_bytes, stored);
-	pgraft_row_add_bigint(&row, page->quota_bytes,
-						  stored && page->quota_bytes > 0);
+	pgraft_row_add_bigint(&row, page->quota_bytes, stored && page->quota_bytes > 0);
 	pgraft_row_add_bigint(&row, page->snapshot_index, snapshot);
 	pgraft_row_add_bigint(&row, page->snapshot_term, snapshot);
 	pgraft_row_add_time(&row, page->snapshot_time_ms, snapshot);
@@ -151,8 +145,7 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	pgraft_row_add_bigint(&row, page->requests_ok, known);
 	pgraft_row_add_bigint(&row, page->requests_failed, known);
 	pgraft_row_add_bigint(&row, page->requests_unknown, known);
-	pgraft_row_add_text(&row, metrics_states[Max(0, Min(page->metrics_state, 2))],
-						known);
+	pgraft_row_add_text(&row, metrics_states[Max(0, Min(page->metrics_state, 2))], known);
 	pgraft_row_add_text(&row, metrics, known && metrics[0] != '\0');
 	pgraft_row_add_bigint(&row, page->jvm_heap_used, known);
 	pgraft_row_add_bigint(&row, page->jvm_heap_max, known);
@@ -163,20 +156,17 @@ Datum
 pgraft_get_cluster_status(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftStatus *page = &status.page;
-	PgraftRow	row = {.columns = 0};
-	bool		known = pgraft_status_read(&status);
+	PgraftStatus	*page = &status.page;
+	PgraftRow		 row = {.columns = 0};
+	bool			 known = pgraft_status_read(&status);
 
 	InitMaterializedSRF(fcinfo, 0);
-	pgraft_row_add_int(&row, known ? (int32) page->node_id : 0,
-					   known && page->node_id > 0);
+	pgraft_row_add_int(&row, known ? (int32) page->node_id : 0, known && page->node_id > 0);
 	pgraft_row_add_bigint(&row, page->term, known);
 	pgraft_row_add_bigint(&row, page->leader_id, known);
-	pgraft_row_add_text(&row, known ? pgraft_role_name(page->role) : "unknown",
-						true);
+	pgraft_row_add_text(&row, known ? pgraft_role_name(page->role) : "unknown", true);
 	pgraft_row_add_int(&row, known ? count_voters(&status) : 0, known);
-	pgraft_row_add_bigint(&row, page->requests_ok + page->requests_failed +
-						  page->requests_unknown, known);
+	pgraft_row_add_bigint(&row, page->requests_ok + page->requests_failed + page->requests_unknown, known);
 	pgraft_row_add_bigint(&row, page->lease_rounds, known);
 	pgraft_row_add_bigint(&row, page->elections, known);
 	pgraft_row_emit(fcinfo, &row);
@@ -187,7 +177,7 @@ pgraft_get_cluster_status(PG_FUNCTION_ARGS)
 static int64
 replicated_index(const PgraftStatusCopy *status)
 {
-	int64		lowest = -1;
+	int64 lowest = -1;
 
 	for (int i = 0; i < status->nmembers; i++)
 	{
@@ -216,45 +206,39 @@ Datum
 pgraft_log_get_stats(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftStatus *page = &status.page;
-	PgraftRow	row = {.columns = 0};
+	PgraftStatus	*page = &status.page;
+	PgraftRow		 row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (pgraft_status_read(&status))
 	{
-		pgraft_row_add_bigint(&row, count_entries(page, page->last_log_index),
-							  true);
+		pgraft_row_add_bigint(&row, count_entries(page, page->last_log_index), true);
 		pgraft_row_add_bigint(&row, page->last_log_index, true);
 		pgraft_row_add_bigint(&row, page->commit_index, true);
 		pgraft_row_add_bigint(&row, page->applied_index, true);
 		pgraft_row_add_bigint(&row, replicated_index(&status), true);
-		pgraft_row_add_bigint(&row, count_entries(page, page->commit_index),
-							  true);
-		pgraft_row_add_bigint(&row, count_entries(page, page->applied_index),
-							  true);
-		pgraft_row_add_bigint(&row, page->requests_failed +
-							  page->requests_unknown, true);
+		pgraft_row_add_bigint(&row, count_entries(page, page->commit_index), true);
+		pgraft_row_add_bigint(&row, count_entries(page, page->applied_index), true);
+		pgraft_row_add_bigint(&row, page->requests_failed + page->requests_unknown, true);
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;
 }
 
 /* The store is reported as full if less than 1/FREE_PART of the quota is left. */
-#define FREE_PART		100
+#define FREE_PART 100
 
 Datum
 pgraft_store_usage(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftStatus *page = &status.page;
-	PgraftRow	row = {.columns = 0};
-	bool		known = pgraft_status_read(&status) &&
-		page->store_generation != 0 && page->revision >= 0;
+	PgraftStatus	*page = &status.page;
+	PgraftRow		 row = {.columns = 0};
+	bool			 known = pgraft_status_read(&status) && page->store_generation != 0 && page->revision >= 0;
 
 	pgraft_row_add_bigint(&row, page->used_bytes, known);
 	pgraft_row_add_bigint(&row, page->quota_bytes, known);
-	pgraft_row_add(&row, BoolGetDatum(page->quota_bytes - page->used_bytes <
-									  page->quota_bytes / FREE_PART), known);
+	pgraft_row_add(&row, BoolGetDatum(page->quota_bytes - page->used_bytes < page->quota_bytes / FREE_PART), known);
 	PG_RETURN_DATUM(pgraft_row_return(fcinfo, &row));
 }
 
@@ -280,10 +264,10 @@ lease_state(const PgraftLeaseInterval *lease, int64 now)
 Datum
 pgraft_lease_history(PG_FUNCTION_ARGS)
 {
-	PgraftRow	row = {.columns = 0};
-	const PgraftStatus *status;
+	PgraftRow				  row = {.columns = 0};
+	const PgraftStatus		 *status;
 	const PgraftLeaseHistory *history;
-	int64		next;
+	int64					  next;
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_require_preload();

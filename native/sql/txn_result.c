@@ -19,17 +19,16 @@
 typedef struct JsonbInState
 {
 	JsonbParseState *parseState;
-	JsonbValue *result;
+	JsonbValue		*result;
 } JsonbInState;
 
-#define pushJsonbValue(state, token, value) \
-	((state)->result = pushJsonbValue(&(state)->parseState, token, value))
+#define pushJsonbValue(state, token, value) ((state)->result = pushJsonbValue(&(state)->parseState, token, value))
 #endif
 
 static void
 add_key(JsonbInState *state, const char *name)
 {
-	JsonbValue	value;
+	JsonbValue value;
 
 	value.type = jbvString;
 	value.val.string.val = unconstify(char *, name);
@@ -89,12 +88,11 @@ add_entry_fields(JsonbInState *state, const PgraftWireEntry *entry)
 
 /* Adds the result of a get or get_prefix. */
 static void
-decode_range(JsonbInState *state, PgraftResponse *response,
-			 PgraftJsonOp op)
+decode_range(JsonbInState *state, PgraftResponse *response, PgraftJsonOp op)
 {
-	int64		count = pgraft_wire_get_i64(response);
-	bool		more = pgraft_wire_get_u8(response) != 0;
-	int32		rows = pgraft_wire_get_i32(response);
+	int64			count = pgraft_wire_get_i64(response);
+	bool			more = pgraft_wire_get_u8(response) != 0;
+	int32			rows = pgraft_wire_get_i32(response);
 	PgraftWireEntry entry;
 
 	if (op == PGRAFT_JSON_GET && rows == 0)
@@ -128,10 +126,10 @@ decode_range(JsonbInState *state, PgraftResponse *response,
 Jsonb *
 pgraft_txn_decode(PgraftResponse *response, const PgraftTxnShape *shape)
 {
-	JsonbInState state = {0};
+	JsonbInState		   state = {0};
 	const PgraftTxnBranch *branch;
-	bool		succeeded;
-	int			count;
+	bool				   succeeded;
+	int					   count;
 
 	succeeded = pgraft_wire_get_u8(response) != 0;
 	branch = succeeded ? &shape->success : &shape->failure;
@@ -143,7 +141,7 @@ pgraft_txn_decode(PgraftResponse *response, const PgraftTxnShape *shape)
 	count = pgraft_wire_get_u16(response);
 	for (int i = 0; i < count && i < branch->count; i++)
 	{
-		uint8		kind = pgraft_wire_get_u8(response);
+		uint8 kind = pgraft_wire_get_u8(response);
 
 		pushJsonbValue(&state, WJB_BEGIN_OBJECT, NULL);
 		add_string(&state, "op", pgraft_txn_op_names[branch->ops[i]]);

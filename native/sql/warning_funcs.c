@@ -18,7 +18,7 @@ PG_FUNCTION_INFO_V1(pgraft_unused_slot);
 Datum
 pgraft_certificate_expiry(PG_FUNCTION_ARGS)
 {
-	int64		seconds;
+	int64 seconds;
 
 	pgraft_require_preload();
 	seconds = PGRAFT_READ(pgraft_failover()->certificate_expiry);
@@ -30,7 +30,7 @@ pgraft_certificate_expiry(PG_FUNCTION_ARGS)
 Datum
 pgraft_unused_slot(PG_FUNCTION_ARGS)
 {
-	char		name[PGRAFT_SLOT_NAME_SIZE];
+	char name[PGRAFT_SLOT_NAME_SIZE];
 
 	pgraft_require_preload();
 	strlcpy(name, pgraft_failover()->unused_slot, sizeof(name));

@@ -29,20 +29,20 @@
 #include "store/barrier.h"
 
 /* Checks of one request, if the grants change each time. */
-#define TRIES_MAX			10
+#define TRIES_MAX 10
 
-#define FIRST_BUFFER		8192
+#define FIRST_BUFFER 8192
 
 /* Cached grants, allocated in "context". */
 static struct
 {
-	MemoryContext context;		/* NULL: nothing cached yet */
-	PgraftGrant *grants;
-	int			count;
-	uint64		opening;		/* of the store; 0: cache is invalid */
-	int64		version;
-	bool		enforced;
-}			cache;
+	MemoryContext context; /* NULL: nothing cached yet */
+	PgraftGrant	 *grants;
+	int			  count;
+	uint64		  opening; /* of the store; 0: cache is invalid */
+	int64		  version;
+	bool		  enforced;
+} cache;
 
 /* Whether a superuser's requests must state that they are exempt from grants. */
 static bool send_exempt = false;
@@ -59,24 +59,21 @@ pgraft_is_public(const char *role)
 static void
 cache_grants(const PgraftStoreGrants *query, MemoryContext context)
 {
-	Size		at = 0;
-	int			count = 0;
+	Size		 at = 0;
+	int			 count = 0;
 	PgraftGrant *grants;
 
 	for (; at < query->used; count++)
 		at += PGRAFT_STORE_GRANT_SIZE((PgraftStoreGrant *) (query->buffer + at));
-	grants = MemoryContextAllocZero(context,
-									Max(count, 1) * sizeof(PgraftGrant));
+	grants = MemoryContextAllocZero(context, Max(count, 1) * sizeof(PgraftGrant));
 	at = 0;
 	for (int i = 0; i < count; i++)
 	{
-		const PgraftStoreGrant *row =
-			(const PgraftStoreGrant *) (query->buffer + at);
-		const char *role = (const char *) (row + 1);
+		const PgraftStoreGrant *row = (const PgraftStoreGrant *) (query->buffer + at);
+		const char			   *role = (const char *) (row + 1);
 
 		grants[i].rights = row->rights;
-		memcpy(NameStr(grants[i].role), role,
-			   Min(row->role_len, NAMEDATALEN - 1));
+		memcpy(NameStr(grants[i].role), role, Min(row->role_len, NAMEDATALEN - 1));
 		grants[i].prefix.data = role + row->role_len;
 		grants[i].prefix.len = (int) row->prefix_len;
 		at += PGRAFT_STORE_GRANT_SIZE(row);
@@ -97,16 +94,14 @@ cache_grants(const PgraftStoreGrants *query, MemoryContext context)
 static bool
 update_cache(void)
 {
-	PgraftStoreGrants query = {.known_opening = cache.opening,
-	.known_version = cache.version};
-	MemoryContext context = NULL;
-	int			rc;
+	PgraftStoreGrants query = {.known_opening = cache.opening, .known_version = cache.version};
+	MemoryContext	  context = NULL;
+	int				  rc;
 
 	while ((rc = pgraft_store_run(NULL, pgraft_store_grants, &query)) == PGRAFT_STORE_TOO_SMALL)
 	{
 		if (context == NULL)
-			context = AllocSetContextCreate(CurrentMemoryContext, "pgraft grants",
-											ALLOCSET_SMALL_SIZES);
+			context = AllocSetContextCreate(CurrentMemoryContext, "pgraft grants", ALLOCSET_SMALL_SIZES);
 		if (query.buffer != NULL)
 			pfree(query.buffer);
 		query.capacity = Max(query.needed, FIRST_BUFFER);
@@ -119,8 +114,7 @@ update_cache(void)
 	if (!query.unchanged)
 	{
 		if (context == NULL)
-			context = AllocSetContextCreate(CurrentMemoryContext, "pgraft grants",
-											ALLOCSET_SMALL_SIZES);
+			context = AllocSetContextCreate(CurrentMemoryContext, "pgraft grants", ALLOCSET_SMALL_SIZES);
 		cache_grants(&query, context);
 	}
 	return true;
@@ -160,8 +154,7 @@ pgraft_access_begin(PgraftAccess *access, bool local)
 
 /* Adds a required right. The key must live as long as "access". */
 void
-pgraft_access_require(PgraftAccess *access, uint32 rights, PgraftBytes key,
-					  bool is_prefix)
+pgraft_access_require(PgraftAccess *access, uint32 rights, PgraftBytes key, bool is_prefix)
 {
 	PgraftRequiredRight *need;
 
@@ -176,7 +169,7 @@ pgraft_access_require(PgraftAccess *access, uint32 rights, PgraftBytes key,
 static bool
 has_role(Oid user, const PgraftGrant *grant)
 {
-	Oid			role;
+	Oid role;
 
 	if (pgraft_is_public(NameStr(grant->role)))
 		return true;
@@ -191,22 +184,21 @@ static const PgraftRequiredRight *
 first_missing(const PgraftAccess *access)
 {
 	/* For each grant: 0 not checked, 1 user has the role, 2 user does not. */
-	char	   *roles = palloc0(cache.count + 1);
+	char					  *roles = palloc0(cache.count + 1);
 	const PgraftRequiredRight *missing_right = NULL;
-	ListCell   *cell;
+	ListCell				  *cell;
 
 	foreach(cell, access->needs)
 	{
 		const PgraftRequiredRight *need = lfirst(cell);
-		uint32		missing = need->rights;
+		uint32					   missing = need->rights;
 
 		CHECK_FOR_INTERRUPTS();
 		for (int j = 0; j < cache.count && missing != 0; j++)
 		{
 			const PgraftGrant *grant = &cache.grants[j];
 
-			if ((grant->rights & missing) == 0 ||
-				grant->prefix.len > need->key.len ||
+			if ((grant->rights & missing) == 0 || grant->prefix.len > need->key.len ||
 				memcmp(grant->prefix.data, need->key.data, grant->prefix.len) != 0)
 				continue;
 			if (roles[j] == 0)
@@ -247,22 +239,19 @@ PGRAFT_NORETURN static void
 deny(const PgraftRequiredRight *need)
 {
 	const char *needed = need->rights == PGRAFT_RIGHTS_ALL ? "read and write" :
-		need->rights == PGRAFT_RIGHT_READ ? "read" : "write";
+						 need->rights == PGRAFT_RIGHT_READ ? "read" :
+															 "write";
 	const char *message;
 
 	if (!need->is_prefix)
-		message = psprintf("permission denied for key \"%s\"",
-						   pgraft_printable(need->key));
+		message = psprintf("permission denied for key \"%s\"", pgraft_printable(need->key));
 	else if (need->key.len > 0)
-		message = psprintf("permission denied for keys with prefix \"%s\"",
-						   pgraft_printable(need->key));
+		message = psprintf("permission denied for keys with prefix \"%s\"", pgraft_printable(need->key));
 	else
 		message = "permission denied for all keys";
 	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg_internal("%s", message),
-			 errdetail("The right to %s %s is required.", needed,
-					   need->is_prefix ? "all of these keys" : "this key"),
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg_internal("%s", message),
+			 errdetail("The right to %s %s is required.", needed, need->is_prefix ? "all of these keys" : "this key"),
 			 errhint("Ask a superuser to grant the right with pgraft_kv_grant().")));
 }
 
@@ -287,11 +276,10 @@ require_rights(PgraftAccess *access)
 PGRAFT_NORETURN static void
 raise_grants_changing(void)
 {
-	ereport(ERROR,
-			(errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
-			 errmsg("pgraft request was not accepted: grants on keys changed repeatedly"),
-			 errdetail("Nothing was changed. The grants were checked %d times.", TRIES_MAX),
-			 errhint("Retry the request.")));
+	ereport(ERROR, (errcode(PGRAFT_ERRCODE_NOT_ACCEPTED),
+					errmsg("pgraft request was not accepted: grants on keys changed repeatedly"),
+					errdetail("Nothing was changed. The grants were checked %d times.", TRIES_MAX),
+					errhint("Retry the request.")));
 }
 
 /* ---------- authorized reads and requests ---------- */
@@ -307,12 +295,11 @@ pgraft_access_run(PgraftAccess *access, PgraftStoreQuery query, void *request)
 		return pgraft_store_run(NULL, query, request);
 
 	/* Usually the cached grants are still current. */
-	if (access->authorization.opening == 0 && cache.opening != 0 &&
-		cache.enforced && first_missing(access) == NULL)
+	if (access->authorization.opening == 0 && cache.opening != 0 && cache.enforced && first_missing(access) == NULL)
 		accept_cached(access);
 	for (int i = 0; i < TRIES_MAX; i++)
 	{
-		int			rc = pgraft_store_run(&access->authorization, query, request);
+		int rc = pgraft_store_run(&access->authorization, query, request);
 
 		if (rc != PGRAFT_STORE_GRANTS_CHANGED)
 		{
@@ -381,7 +368,7 @@ pgraft_access_call_raw(PgraftAccess *access, StringInfo request, int flags)
 	{
 		StringInfoData authorized;
 		PgraftResponse response;
-		int64		version;
+		int64		   version;
 
 		if (choose_version(access, &version))
 		{

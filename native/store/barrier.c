@@ -16,12 +16,12 @@ pgraft_barrier(void)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	int64		revision;
+	int64		   revision;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_BARRIER);
 	response = pgraft_call(&request, 0);
 	revision = pgraft_wire_get_i64(&response);
-	(void) pgraft_wire_get_i64(&response);	/* index */
+	(void) pgraft_wire_get_i64(&response); /* index */
 	pgraft_wire_close(&response);
 	pfree(request.data);
 	return revision;

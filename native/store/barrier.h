@@ -4,4 +4,4 @@
 
 extern int64 pgraft_barrier(void);
 
-#endif							/* PGRAFT_BARRIER_H */
+#endif /* PGRAFT_BARRIER_H */

@@ -28,16 +28,15 @@
 #include "store/store_reader.h"
 
 /* Size of a page of a scan, and of the first buffer for a value. */
-#define PAGE_BYTES			(256 * 1024)
-#define VALUE_BYTES			8192
+#define PAGE_BYTES	(256 * 1024)
+#define VALUE_BYTES 8192
 
 /* Maximum number of retries if compaction removes the revision during a read. */
-#define COMPACTION_RETRIES	5
+#define COMPACTION_RETRIES 5
 
 /* Returns true if the query ran on the leader, under its lease. */
 static bool
-run_under_lease(PgraftAccess *access, PgraftStoreQuery query, void *request,
-				int *result)
+run_under_lease(PgraftAccess *access, PgraftStoreQuery query, void *request, int *result)
 {
 	PgraftLeaderRead start;
 
@@ -45,8 +44,7 @@ run_under_lease(PgraftAccess *access, PgraftStoreQuery query, void *request,
 	if (!pgraft_leader_read_begin(&start))
 		return false;
 	*result = pgraft_access_run(access, query, request);
-	return *result != PGRAFT_STORE_UNAVAILABLE &&
-		pgraft_leader_read_end(&start, pgraft_store_opened());
+	return *result != PGRAFT_STORE_UNAVAILABLE && pgraft_leader_read_end(&start, pgraft_store_opened());
 }
 
 /*
@@ -54,46 +52,39 @@ run_under_lease(PgraftAccess *access, PgraftStoreQuery query, void *request,
  * of the request; 0 means the current revision and may be replaced here.
  */
 static int
-run_consistently(PgraftReadConsistency consistency, PgraftAccess *access,
-				 PgraftStoreQuery query, void *request, int64 *at_revision)
+run_consistently(PgraftReadConsistency consistency, PgraftAccess *access, PgraftStoreQuery query, void *request,
+				 int64 *at_revision)
 {
-	int64		wanted = *at_revision;
-	int			result;
+	int64 wanted = *at_revision;
+	int	  result;
 
 	if (wanted != 0 || consistency == PGRAFT_READ_LOCAL)
 	{
 		result = pgraft_access_run(access, query, request);
-		if (result == PGRAFT_STORE_UNAVAILABLE ||
-			(result == PGRAFT_STORE_FUTURE &&
-			 consistency == PGRAFT_READ_LOCAL))
+		if (result == PGRAFT_STORE_UNAVAILABLE || (result == PGRAFT_STORE_FUTURE && consistency == PGRAFT_READ_LOCAL))
 			pgraft_store_error(result, wanted);
-		if (result != PGRAFT_STORE_FUTURE &&
-			(consistency == PGRAFT_READ_LOCAL ||
-			 !pgraft_access_is_checked(access)))
+		if (result != PGRAFT_STORE_FUTURE && (consistency == PGRAFT_READ_LOCAL || !pgraft_access_is_checked(access)))
 			return result;
 	}
-	if (consistency != PGRAFT_READ_LOCAL &&
-		run_under_lease(access, query, request, &result) &&
+	if (consistency != PGRAFT_READ_LOCAL && run_under_lease(access, query, request, &result) &&
 		result != PGRAFT_STORE_FUTURE)
 		return result;
 
 	for (int retry = 0;; retry++)
 	{
-		int64		revision = pgraft_barrier();
+		int64 revision = pgraft_barrier();
 
 		*at_revision = wanted != 0 ? wanted : revision;
 		result = pgraft_access_run(access, query, request);
 		if (result == PGRAFT_STORE_UNAVAILABLE)
 			pgraft_store_error(result, *at_revision);
-		if (wanted != 0 || result != PGRAFT_STORE_COMPACTED ||
-			retry >= COMPACTION_RETRIES)
+		if (wanted != 0 || result != PGRAFT_STORE_COMPACTED || retry >= COMPACTION_RETRIES)
 			return result;
 	}
 }
 
 static void
-begin_reading(PgraftAccess *access, PgraftReadConsistency consistency,
-			  PgraftBytes key, bool is_prefix)
+begin_reading(PgraftAccess *access, PgraftReadConsistency consistency, PgraftBytes key, bool is_prefix)
 {
 	pgraft_access_begin(access, consistency == PGRAFT_READ_LOCAL);
 	pgraft_access_require(access, PGRAFT_RIGHT_READ, key, is_prefix);
@@ -103,24 +94,23 @@ begin_reading(PgraftAccess *access, PgraftReadConsistency consistency,
 static bool
 fetch_value(PgraftAccess *access, PgraftBytes key, PgraftBytes *value)
 {
-	StringInfoData request;
-	PgraftResponse response;
+	StringInfoData	request;
+	PgraftResponse	response;
 	PgraftWireEntry entry;
-	int64		count;
-	int32		rows;
+	int64			count;
+	int32			rows;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_RANGE);
-	pgraft_wire_put_range(&request, key, PGRAFT_NO_BYTES, 1, 0,
-						  value == NULL ? PGRAFT_RANGE_COUNT_ONLY : 0);
+	pgraft_wire_put_range(&request, key, PGRAFT_NO_BYTES, 1, 0, value == NULL ? PGRAFT_RANGE_COUNT_ONLY : 0);
 	response = pgraft_access_call_raw(access, &request, 0);
 	if (pgraft_wire_failed(&response, ERRCODE_PROGRAM_LIMIT_EXCEEDED))
 		response = pgraft_access_call_raw(access, &request, PGRAFT_CALL_LARGE);
 	pfree(request.data);
 
 	pgraft_wire_open(&response);
-	(void) pgraft_wire_get_i64(&response);	/* the leader's revision */
+	(void) pgraft_wire_get_i64(&response); /* the leader's revision */
 	count = pgraft_wire_get_i64(&response);
-	(void) pgraft_wire_get_u8(&response);	/* more */
+	(void) pgraft_wire_get_u8(&response); /* more */
 	rows = pgraft_wire_get_i32(&response);
 	if (value == NULL || rows == 0)
 		return count > 0;
@@ -134,12 +124,11 @@ fetch_value(PgraftAccess *access, PgraftBytes key, PgraftBytes *value)
  * false if the key does not exist.
  */
 bool
-pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key,
-				  PgraftBytes *value)
+pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftBytes *value)
 {
 	PgraftStoreGet get = {.key = key};
-	PgraftAccess access;
-	int			result;
+	PgraftAccess   access;
+	int			   result;
 
 	begin_reading(&access, consistency, key, false);
 	if (value != NULL)
@@ -178,13 +167,12 @@ pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key,
 
 /* Reads a key with its revisions and times. Returns false if it did not exist. */
 bool
-pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key,
-				  int64 at_revision, PgraftStoreEntry *entry,
+pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision, PgraftStoreEntry *entry,
 				  PgraftBytes *value)
 {
 	PgraftStoreGet get = {.key = key, .at_revision = at_revision};
-	PgraftAccess access;
-	int			result;
+	PgraftAccess   access;
+	int			   result;
 
 	begin_reading(&access, consistency, key, false);
 	get.capacity = VALUE_BYTES;
@@ -192,8 +180,7 @@ pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key,
 	for (;;)
 	{
 		get.at_revision = at_revision;
-		result = run_consistently(consistency, &access, pgraft_store_get,
-								  &get, &get.at_revision);
+		result = run_consistently(consistency, &access, pgraft_store_get, &get, &get.at_revision);
 		if (result != PGRAFT_STORE_TOO_SMALL)
 			break;
 		get.capacity = get.needed;
@@ -213,14 +200,13 @@ pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key,
 static void
 emit_page(const PgraftStoreScan *scan, PgraftRowSink sink, void *argument)
 {
-	Size		at = 0;
+	Size at = 0;
 
 	while (at < scan->used)
 	{
-		const PgraftStoreEntry *entry =
-			(const PgraftStoreEntry *) (scan->buffer + at);
-		PgraftBytes key;
-		PgraftBytes value;
+		const PgraftStoreEntry *entry = (const PgraftStoreEntry *) (scan->buffer + at);
+		PgraftBytes				key;
+		PgraftBytes				value;
 
 		key.data = scan->buffer + at + sizeof(*entry);
 		key.len = entry->key_len;
@@ -236,15 +222,13 @@ emit_page(const PgraftStoreScan *scan, PgraftRowSink sink, void *argument)
  * even if there are several pages.
  */
 void
-pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range,
-				  PgraftRowSink sink, void *argument)
+pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range, PgraftRowSink sink, void *argument)
 {
-	PgraftStoreScan scan = {.prefix = range->prefix,
-		.at_revision = range->at_revision,
-	.with_values = range->with_values};
-	char		after[PGRAFT_KEY_MAX];
-	int64		left = range->max_rows;
-	bool		first = true;
+	PgraftStoreScan scan = {
+		.prefix = range->prefix, .at_revision = range->at_revision, .with_values = range->with_values};
+	char		 after[PGRAFT_KEY_MAX];
+	int64		 left = range->max_rows;
+	bool		 first = true;
 	PgraftAccess access;
 
 	begin_reading(&access, consistency, range->prefix, true);
@@ -254,12 +238,11 @@ pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range,
 
 	while (left > 0 && !scan.done)
 	{
-		int			result;
+		int result;
 
 		scan.max_rows = left;
 		if (first)
-			result = run_consistently(consistency, &access, pgraft_store_scan,
-									  &scan, &scan.at_revision);
+			result = run_consistently(consistency, &access, pgraft_store_scan, &scan, &scan.at_revision);
 		else
 			result = pgraft_access_run(&access, pgraft_store_scan, &scan);
 		if (result == PGRAFT_STORE_TOO_SMALL)
@@ -293,7 +276,7 @@ int64
 pgraft_read_revision(PgraftReadConsistency consistency)
 {
 	PgraftStoreTotals totals;
-	int			result;
+	int				  result;
 
 	if (consistency == PGRAFT_READ_LOCAL)
 		result = pgraft_store_run(NULL, pgraft_store_totals, &totals);

@@ -32,15 +32,15 @@
 #include "shmem/shared.h"
 #include "store/sigbus_guard.h"
 
-#define CHECK_INTERVAL_NS	(100 * PGRAFT_NS_PER_MS)
+#define CHECK_INTERVAL_NS (100 * PGRAFT_NS_PER_MS)
 
-static sigjmp_buf guard_jump;
-static pthread_t guard_thread;
+static sigjmp_buf			 guard_jump;
+static pthread_t			 guard_thread;
 static volatile sig_atomic_t guard_armed = 0;
-static PgraftFault *guard_fault = NULL;
+static PgraftFault			*guard_fault = NULL;
 
 /* Whether another library has a handler for one of the signals. */
-static bool shared = false;
+static bool	 shared = false;
 static int64 checked_ns = 0;
 
 /* Its handlers, during a call. */
@@ -51,14 +51,12 @@ static struct sigaction previous_segv;
 static void
 leave_guarded_call(int signal_number, const siginfo_t *info, const void *context)
 {
-	if (!guard_armed || info->si_code <= 0 ||
-		!pthread_equal(pthread_self(), guard_thread))
+	if (!guard_armed || info->si_code <= 0 || !pthread_equal(pthread_self(), guard_thread))
 		return;
 	guard_armed = 0;
 	guard_fault->address = info->si_addr;
 	strlcpy(guard_fault->text,
-			signal_number == SIGBUS ? "could not read a page (SIGBUS)" :
-			"invalid address in the file (SIGSEGV)",
+			signal_number == SIGBUS ? "could not read a page (SIGBUS)" : "invalid address in the file (SIGSEGV)",
 			sizeof(guard_fault->text));
 	/* A handler runs with blocked signals, and siglongjmp does not unblock them. */
 	pthread_sigmask(SIG_SETMASK, &((const ucontext_t *) context)->uc_sigmask, NULL);
@@ -93,8 +91,7 @@ only_handler(int signal_number, siginfo_t *info, void *context)
 static void
 top_handler(int signal_number, siginfo_t *info, void *context)
 {
-	const struct sigaction *previous =
-		signal_number == SIGBUS ? &previous_bus : &previous_segv;
+	const struct sigaction *previous = signal_number == SIGBUS ? &previous_bus : &previous_segv;
 
 	leave_guarded_call(signal_number, info, context);
 	if (previous->sa_flags & SA_SIGINFO)
@@ -106,7 +103,7 @@ top_handler(int signal_number, siginfo_t *info, void *context)
 }
 
 static void
-install(void (*handler) (int, siginfo_t *, void *))
+install(void (*handler)(int, siginfo_t *, void *))
 {
 	struct sigaction action;
 
@@ -145,10 +142,9 @@ pgraft_guard_assertion(const char *message)
  * and sets *fault if it was interrupted.
  */
 bool
-pgraft_guarded(PgraftGuarded body, void *argument, int *result,
-			   PgraftFault *fault)
+pgraft_guarded(PgraftGuarded body, void *argument, int *result, PgraftFault *fault)
 {
-	int64		now = pgraft_boottime();
+	int64		  now = pgraft_boottime();
 	volatile bool finished = false;
 
 	/* There is only one place to jump to. */

@@ -4,14 +4,13 @@
 
 typedef struct PgraftFault
 {
-	const void *address;		/* NULL: unknown */
+	const void *address; /* NULL: unknown */
 	char		text[256];
 } PgraftFault;
 
-typedef int (*PgraftGuarded) (void *argument);
+typedef int (*PgraftGuarded)(void *argument);
 
-extern bool pgraft_guarded(PgraftGuarded body, void *argument, int *result,
-						   PgraftFault *fault);
+extern bool pgraft_guarded(PgraftGuarded body, void *argument, int *result, PgraftFault *fault);
 extern void pgraft_guard_assertion(const char *message);
 
-#endif							/* PGRAFT_SIGBUS_GUARD_H */
+#endif /* PGRAFT_SIGBUS_GUARD_H */

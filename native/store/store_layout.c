@@ -18,20 +18,20 @@
 #include "store/store_layout.h"
 
 /* Offsets in a record of the table "rev": this header, the key, the value. */
-#define RECORD_KEY_LEN		4
-#define RECORD_CREATE		8
-#define RECORD_VERSION		16
-#define RECORD_LEASE		24
-#define RECORD_TIME			48
-#define RECORD_CREATE_TIME	56
-#define RECORD_HEADER		64
+#define RECORD_KEY_LEN	   4
+#define RECORD_CREATE	   8
+#define RECORD_VERSION	   16
+#define RECORD_LEASE	   24
+#define RECORD_TIME		   48
+#define RECORD_CREATE_TIME 56
+#define RECORD_HEADER	   64
 
-#define RECORD_TOMBSTONE	0x01
+#define RECORD_TOMBSTONE 0x01
 
 static uint64
 read_u64(const void *from)
 {
-	uint64		value;
+	uint64 value;
 
 	memcpy(&value, from, sizeof(value));
 	return pg_ntoh64(value);
@@ -40,7 +40,7 @@ read_u64(const void *from)
 static uint32
 read_u32(const void *from)
 {
-	uint32		value;
+	uint32 value;
 
 	memcpy(&value, from, sizeof(value));
 	return pg_ntoh32(value);
@@ -64,7 +64,7 @@ write_u32(void *to, uint32 value)
 int
 pgraft_store_open_tables(PgraftStoreHandle *store, MDB_txn *txn)
 {
-	int			rc;
+	int rc;
 
 	rc = mdb_dbi_open(txn, "meta", 0, &store->meta);
 	if (rc == MDB_SUCCESS)
@@ -80,9 +80,9 @@ pgraft_store_open_tables(PgraftStoreHandle *store, MDB_txn *txn)
 int
 pgraft_store_read_meta(PgraftStoreHandle *store, const char *name, int64 *value)
 {
-	MDB_val		key = {strlen(name), unconstify(char *, name)};
-	MDB_val		data;
-	int			rc;
+	MDB_val key = {strlen(name), unconstify(char *, name)};
+	MDB_val data;
+	int		rc;
 
 	rc = mdb_get(store->txn, store->meta, &key, &data);
 	if (rc != MDB_SUCCESS)
@@ -98,11 +98,10 @@ pgraft_store_read_meta(PgraftStoreHandle *store, const char *name, int64 *value)
  * that *at_revision is available.
  */
 int
-pgraft_store_resolve_revision(PgraftStoreHandle *store, int64 *at_revision,
-							  int64 *revision)
+pgraft_store_resolve_revision(PgraftStoreHandle *store, int64 *at_revision, int64 *revision)
 {
-	int64		compacted;
-	int			rc;
+	int64 compacted;
+	int	  rc;
 
 	rc = pgraft_store_read_meta(store, "revision", revision);
 	if (rc == MDB_SUCCESS)
@@ -142,13 +141,12 @@ pgraft_store_read_position(MDB_val key, PgraftStorePosition *at)
  * start with the complement of the revision, so the newest one is first.
  */
 int
-pgraft_store_find_version(PgraftStoreHandle *store, MDB_val key,
-						  int64 at_revision, unsigned char *position)
+pgraft_store_find_version(PgraftStoreHandle *store, MDB_val key, int64 at_revision, unsigned char *position)
 {
 	unsigned char wanted[PGRAFT_STORE_POSITION_SIZE] = {0};
-	MDB_val		data = {PGRAFT_STORE_POSITION_SIZE, wanted};
-	uint64		inverse;
-	int			rc;
+	MDB_val		  data = {PGRAFT_STORE_POSITION_SIZE, wanted};
+	uint64		  inverse;
+	int			  rc;
 
 	write_u64(wanted, ~(uint64) at_revision);
 	rc = mdb_cursor_get(store->lookup, &key, &data, MDB_GET_BOTH_RANGE);
@@ -171,18 +169,14 @@ pgraft_store_find_version(PgraftStoreHandle *store, MDB_val key,
  * and no value.
  */
 int
-pgraft_store_parse_record(MDB_val data, int64 revision,
-						  PgraftStoreEntry *entry, const char **key,
-						  const char **value)
+pgraft_store_parse_record(MDB_val data, int64 revision, PgraftStoreEntry *entry, const char **key, const char **value)
 {
 	const unsigned char *record = data.mv_data;
 
-	if (data.mv_size < RECORD_HEADER ||
-		data.mv_size > RECORD_HEADER + PGRAFT_KEY_MAX + PGRAFT_VALUE_MAX)
+	if (data.mv_size < RECORD_HEADER || data.mv_size > RECORD_HEADER + PGRAFT_KEY_MAX + PGRAFT_VALUE_MAX)
 		return PGRAFT_STORE_CORRUPT;
 	entry->key_len = read_u32(record + RECORD_KEY_LEN);
-	if (entry->key_len == 0 || entry->key_len > PGRAFT_KEY_MAX ||
-		entry->key_len > data.mv_size - RECORD_HEADER)
+	if (entry->key_len == 0 || entry->key_len > PGRAFT_KEY_MAX || entry->key_len > data.mv_size - RECORD_HEADER)
 		return PGRAFT_STORE_CORRUPT;
 	*key = (const char *) record + RECORD_HEADER;
 	*value = *key + entry->key_len;
@@ -200,8 +194,7 @@ pgraft_store_parse_record(MDB_val data, int64 revision,
 	entry->version = (int64) read_u64(record + RECORD_VERSION);
 	entry->lease = (int64) read_u64(record + RECORD_LEASE);
 	entry->create_time_ms = (int64) read_u64(record + RECORD_CREATE_TIME);
-	if (entry->create_revision <= 0 ||
-		entry->create_revision > entry->mod_revision || entry->version <= 0)
+	if (entry->create_revision <= 0 || entry->create_revision > entry->mod_revision || entry->version <= 0)
 		return PGRAFT_STORE_CORRUPT;
 	return MDB_SUCCESS;
 }
@@ -211,12 +204,10 @@ pgraft_store_parse_record(MDB_val data, int64 revision,
  * points into the map.
  */
 int
-pgraft_store_read_version(PgraftStoreHandle *store, MDB_val wanted_key,
-						  const unsigned char *position,
+pgraft_store_read_version(PgraftStoreHandle *store, MDB_val wanted_key, const unsigned char *position,
 						  PgraftStoreEntry *entry, const char **value)
 {
-	MDB_val		key = {PGRAFT_STORE_POSITION_SIZE,
-	unconstify(unsigned char *, position)};
+	MDB_val		key = {PGRAFT_STORE_POSITION_SIZE, unconstify(unsigned char *, position)};
 	MDB_val		data;
 	const char *own_key;
 	int			rc;
@@ -225,12 +216,10 @@ pgraft_store_read_version(PgraftStoreHandle *store, MDB_val wanted_key,
 	if (rc == MDB_NOTFOUND)
 		return PGRAFT_STORE_CORRUPT;
 	if (rc == MDB_SUCCESS)
-		rc = pgraft_store_parse_record(data, (int64) read_u64(position), entry,
-									   &own_key, value);
+		rc = pgraft_store_parse_record(data, (int64) read_u64(position), entry, &own_key, value);
 	if (rc != MDB_SUCCESS)
 		return rc;
-	if (entry->key_len != wanted_key.mv_size ||
-		memcmp(own_key, wanted_key.mv_data, entry->key_len) != 0)
+	if (entry->key_len != wanted_key.mv_size || memcmp(own_key, wanted_key.mv_data, entry->key_len) != 0)
 		return PGRAFT_STORE_CORRUPT;
 	return PGRAFT_STORE_IS_DELETION(entry) ? PGRAFT_STORE_ABSENT : MDB_SUCCESS;
 }

@@ -12,25 +12,24 @@
 #include "store/store_query.h"
 
 /* Maximum number of keys or records per page, so that a scan can be canceled. */
-#define SCAN_KEYS_MAX		8192
+#define SCAN_KEYS_MAX 8192
 
 /* request: a PgraftStoreGet */
 int
 pgraft_store_get(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreGet *get = request;
-	MDB_val		key = {get->key.len, unconstify(char *, get->key.data)};
-	unsigned char position[PGRAFT_STORE_POSITION_SIZE];
-	const char *value;
-	int64		at_revision = get->at_revision;
-	int			rc;
+	MDB_val			key = {get->key.len, unconstify(char *, get->key.data)};
+	unsigned char	position[PGRAFT_STORE_POSITION_SIZE];
+	const char	   *value;
+	int64			at_revision = get->at_revision;
+	int				rc;
 
 	rc = pgraft_store_resolve_revision(store, &at_revision, &get->revision);
 	if (rc == MDB_SUCCESS)
 		rc = pgraft_store_find_version(store, key, at_revision, position);
 	if (rc == MDB_SUCCESS)
-		rc = pgraft_store_read_version(store, key, position, &get->entry,
-									   &value);
+		rc = pgraft_store_read_version(store, key, position, &get->entry, &value);
 	if (rc != MDB_SUCCESS || get->buffer == NULL)
 		return rc;
 	if (get->entry.value_len > get->capacity)
@@ -46,7 +45,7 @@ pgraft_store_get(PgraftStoreHandle *store, void *request)
 static bool
 precedes(PgraftBytes key, PgraftBytes other)
 {
-	int			order = memcmp(key.data, other.data, Min(key.len, other.len));
+	int order = memcmp(key.data, other.data, Min(key.len, other.len));
 
 	return order != 0 ? order < 0 : key.len < other.len;
 }
@@ -72,8 +71,8 @@ scan_in_order(const PgraftStoreScan *scan, MDB_val key)
 static int
 scan_begin(PgraftStoreHandle *store, PgraftStoreScan *scan, MDB_val *key)
 {
-	MDB_val		data;
-	int			rc;
+	MDB_val data;
+	int		rc;
 
 	if (scan->after.len > 0 && !precedes(scan->after, scan->prefix))
 	{
@@ -96,10 +95,9 @@ scan_begin(PgraftStoreHandle *store, PgraftStoreScan *scan, MDB_val *key)
 
 /* Writes a row and returns its size, or 0 if it does not fit. */
 static Size
-write_row(char *row, Size room, const PgraftStoreEntry *entry, const char *key,
-		  const char *value)
+write_row(char *row, Size room, const PgraftStoreEntry *entry, const char *key, const char *value)
 {
-	Size		size = PGRAFT_STORE_ROW_SIZE(entry);
+	Size size = PGRAFT_STORE_ROW_SIZE(entry);
 
 	if (size > room)
 		return 0;
@@ -111,15 +109,13 @@ write_row(char *row, Size room, const PgraftStoreEntry *entry, const char *key,
 
 /* Adds a row to the page. Returns PGRAFT_STORE_TOO_SMALL if it does not fit. */
 static int
-scan_add(PgraftStoreScan *scan, PgraftStoreEntry *entry, MDB_val key,
-		 const char *value)
+scan_add(PgraftStoreScan *scan, PgraftStoreEntry *entry, MDB_val key, const char *value)
 {
-	Size		size;
+	Size size;
 
 	if (!scan->with_values)
 		entry->value_len = 0;
-	size = write_row(scan->buffer + scan->used, scan->capacity - scan->used,
-					 entry, key.mv_data, value);
+	size = write_row(scan->buffer + scan->used, scan->capacity - scan->used, entry, key.mv_data, value);
 	if (size == 0)
 	{
 		scan->needed = PGRAFT_STORE_ROW_SIZE(entry);
@@ -135,9 +131,9 @@ int
 pgraft_store_scan(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreScan *scan = request;
-	MDB_val		key;
-	int			visited = 0;
-	int			rc;
+	MDB_val			 key;
+	int				 visited = 0;
+	int				 rc;
 
 	scan->used = 0;
 	scan->rows = 0;
@@ -148,22 +144,19 @@ pgraft_store_scan(PgraftStoreHandle *store, void *request)
 	if (rc != MDB_SUCCESS)
 		return rc;
 
-	for (rc = scan_begin(store, scan, &key);;
-		 rc = mdb_cursor_get(store->scan, &key, &(MDB_val) {0}, MDB_NEXT_NODUP))
+	for (rc = scan_begin(store, scan, &key);; rc = mdb_cursor_get(store->scan, &key, &(MDB_val) {0}, MDB_NEXT_NODUP))
 	{
-		unsigned char position[PGRAFT_STORE_POSITION_SIZE];
+		unsigned char	 position[PGRAFT_STORE_POSITION_SIZE];
 		PgraftStoreEntry entry;
-		const char *value;
+		const char		*value;
 
 		if (rc == MDB_NOTFOUND)
 			break;
 		if (rc != MDB_SUCCESS)
 			return rc;
-		if (key.mv_size == 0 || key.mv_size > PGRAFT_KEY_MAX ||
-			!scan_in_order(scan, key))
+		if (key.mv_size == 0 || key.mv_size > PGRAFT_KEY_MAX || !scan_in_order(scan, key))
 			return PGRAFT_STORE_CORRUPT;
-		if (key.mv_size < (size_t) scan->prefix.len ||
-			memcmp(key.mv_data, scan->prefix.data, scan->prefix.len) != 0)
+		if (key.mv_size < (size_t) scan->prefix.len || memcmp(key.mv_data, scan->prefix.data, scan->prefix.len) != 0)
 			break;
 		if (scan->rows >= scan->max_rows || visited++ >= SCAN_KEYS_MAX)
 			return MDB_SUCCESS;
@@ -186,8 +179,7 @@ pgraft_store_scan(PgraftStoreHandle *store, void *request)
 
 /* Moves the cursor to the first record at or after a position. */
 static int
-changes_begin(PgraftStoreHandle *store, PgraftStorePosition from, MDB_val *key,
-			  MDB_val *data)
+changes_begin(PgraftStoreHandle *store, PgraftStorePosition from, MDB_val *key, MDB_val *data)
 {
 	unsigned char position[PGRAFT_STORE_POSITION_SIZE];
 
@@ -200,8 +192,7 @@ changes_begin(PgraftStoreHandle *store, PgraftStorePosition from, MDB_val *key,
 static bool
 position_precedes(PgraftStorePosition at, PgraftStorePosition other)
 {
-	return at.revision != other.revision ? at.revision < other.revision :
-		at.sub < other.sub;
+	return at.revision != other.revision ? at.revision < other.revision : at.sub < other.sub;
 }
 
 /* request: a PgraftStoreChanges */
@@ -209,12 +200,12 @@ int
 pgraft_store_changes(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreChanges *changes = request;
-	MDB_val		key;
-	MDB_val		data;
-	int64		newest;
-	int64		compacted;
-	int			visited = 0;
-	int			rc;
+	MDB_val				key;
+	MDB_val				data;
+	int64				newest;
+	int64				compacted;
+	int					visited = 0;
+	int					rc;
 
 	changes->used = 0;
 	changes->rows = 0;
@@ -236,10 +227,10 @@ pgraft_store_changes(PgraftStoreHandle *store, void *request)
 		 rc = mdb_cursor_get(store->history, &key, &data, MDB_NEXT))
 	{
 		PgraftStorePosition at;
-		PgraftStoreEntry entry;
-		const char *entry_key;
-		const char *value;
-		Size		size;
+		PgraftStoreEntry	entry;
+		const char		   *entry_key;
+		const char		   *value;
+		Size				size;
 
 		if (rc == MDB_NOTFOUND)
 			break;
@@ -255,8 +246,7 @@ pgraft_store_changes(PgraftStoreHandle *store, void *request)
 		if (at.revision > newest || position_precedes(at, changes->next) ||
 			(visited > 0 && !position_precedes(changes->next, at)))
 			return PGRAFT_STORE_CORRUPT;
-		if ((at.sub == 0 || at.revision != changes->next.revision) &&
-			changes->rows >= changes->max_rows)
+		if ((at.sub == 0 || at.revision != changes->next.revision) && changes->rows >= changes->max_rows)
 		{
 			changes->next.revision = at.revision;
 			changes->next.sub = 0;
@@ -267,15 +257,13 @@ pgraft_store_changes(PgraftStoreHandle *store, void *request)
 		if (visited++ >= SCAN_KEYS_MAX)
 			return MDB_SUCCESS;
 
-		rc = pgraft_store_parse_record(data, at.revision, &entry, &entry_key,
-									   &value);
+		rc = pgraft_store_parse_record(data, at.revision, &entry, &entry_key, &value);
 		if (rc != MDB_SUCCESS)
 			return rc;
 		if (entry.key_len < (uint32) changes->prefix.len ||
 			memcmp(entry_key, changes->prefix.data, changes->prefix.len) != 0)
 			continue;
-		size = write_row(changes->buffer + changes->used,
-						 changes->capacity - changes->used, &entry, entry_key, value);
+		size = write_row(changes->buffer + changes->used, changes->capacity - changes->used, &entry, entry_key, value);
 		if (size == 0)
 		{
 			changes->needed = PGRAFT_STORE_ROW_SIZE(&entry);
@@ -299,8 +287,7 @@ pgraft_store_totals(PgraftStoreHandle *store, void *request)
 	{
 		const char *name;
 		int64	   *value;
-	}			fields[] =
-	{
+	} fields[] = {
 		{"revision", &totals->revision},
 		{"compacted", &totals->compacted},
 		{"applied_index", &totals->applied_index},
@@ -310,8 +297,8 @@ pgraft_store_totals(PgraftStoreHandle *store, void *request)
 		{"puts", &totals->puts},
 		{"deletes", &totals->deletes},
 	};
-	MDB_stat	statistics;
-	int			rc;
+	MDB_stat statistics;
+	int		 rc;
 
 	for (int i = 0; i < (int) lengthof(fields); i++)
 	{

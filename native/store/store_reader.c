@@ -40,10 +40,10 @@
 #include "store/store_release.h"
 
 /* Open files per environment: data.mdb and lock.mdb. */
-#define FILES_PER_ENVIRONMENT	2
+#define FILES_PER_ENVIRONMENT 2
 
 /* Greater than the number of tables, so that a newer version can add tables. */
-#define TABLES_MAX				16
+#define TABLES_MAX 16
 
 /*
  * Identifies a store by its generation and the epoch of the worker that uses it.
@@ -51,15 +51,15 @@
  */
 typedef struct StoreId
 {
-	int64		generation;
-	int64		epoch;
+	int64 generation;
+	int64 epoch;
 } StoreId;
 
 static PgraftStoreHandle store;
-static uint64 openings = 0;
-static StoreId opened;			/* generation 0: none */
-static StoreId corrupted;		/* the same */
-static bool cleanup_registered = false;
+static uint64			 openings = 0;
+static StoreId			 opened;	/* generation 0: none */
+static StoreId			 corrupted; /* the same */
+static bool				 cleanup_registered = false;
 
 /* Why the last query returned PGRAFT_STORE_UNAVAILABLE. */
 static const char *reason;
@@ -76,7 +76,7 @@ assertion_failed(MDB_env *env, const char *message)
 static int
 open_files(void *argument)
 {
-	int			rc;
+	int rc;
 
 	rc = mdb_env_create(&store.env);
 	if (rc == MDB_SUCCESS)
@@ -84,8 +84,7 @@ open_files(void *argument)
 	if (rc == MDB_SUCCESS)
 		rc = mdb_env_set_assert(store.env, assertion_failed);
 	if (rc == MDB_SUCCESS)
-		rc = mdb_env_open(store.env, (const char *) argument,
-						  MDB_RDONLY | MDB_NOTLS, 0600);
+		rc = mdb_env_open(store.env, (const char *) argument, MDB_RDONLY | MDB_NOTLS, 0600);
 	return rc;
 }
 
@@ -111,7 +110,7 @@ begin_transaction(void *argument)
 static int
 open_tables(void *argument)
 {
-	int			rc;
+	int rc;
 
 	rc = pgraft_store_open_tables(&store, store.txn);
 	if (rc == MDB_SUCCESS)
@@ -124,21 +123,18 @@ open_tables(void *argument)
 
 static const struct
 {
-	MDB_cursor **cursor;
+	MDB_cursor	 **cursor;
 	const MDB_dbi *table;
-}			cursors[] =
-{
-	{&store.scan, &store.keys},
-	{&store.lookup, &store.keys},
-	{&store.history, &store.revisions},
-	{&store.grants, &store.grant_table}
-};
+} cursors[] = {{&store.scan, &store.keys},
+			   {&store.lookup, &store.keys},
+			   {&store.history, &store.revisions},
+			   {&store.grants, &store.grant_table}};
 
 /* Opens the cursors and resets the transaction. */
 static int
 open_cursors(void *argument)
 {
-	int			rc = MDB_SUCCESS;
+	int rc = MDB_SUCCESS;
 
 	for (int i = 0; i < (int) lengthof(cursors) && rc == MDB_SUCCESS; i++)
 		rc = mdb_cursor_open(store.txn, *cursors[i].table, cursors[i].cursor);
@@ -214,10 +210,9 @@ PGRAFT_NORETURN static void
 raise_corrupted(const char *detail)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_DATA_CORRUPTED),
-			 errmsg("pgraft store is corrupted"),
-			 errdetail_internal("%s", detail),
-			 errhint("The worker rebuilds the store from a snapshot and the log. Retry later, and check the disk for errors.")));
+			(errcode(ERRCODE_DATA_CORRUPTED), errmsg("pgraft store is corrupted"), errdetail_internal("%s", detail),
+			 errhint("The worker rebuilds the store from a snapshot and the log. Retry later, and check the disk for "
+					 "errors.")));
 }
 
 /*
@@ -259,8 +254,7 @@ is_corruption(int rc)
 static const char *
 describe(int rc)
 {
-	return rc == PGRAFT_STORE_CORRUPT ? "inconsistent records" :
-		mdb_strerror(rc);
+	return rc == PGRAFT_STORE_CORRUPT ? "inconsistent records" : mdb_strerror(rc);
 }
 
 /* Runs a function under the guard and raises an error if the store is corrupted. */
@@ -289,16 +283,14 @@ guarded_begin(MDB_txn **txn)
 
 	if (!pgraft_guarded(begin_transaction, txn, &rc, &fault))
 		ereport(FATAL,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("could not read lock file of pgraft store: %s",
-						fault.text)));
+				(errcode(ERRCODE_DATA_CORRUPTED), errmsg("could not read lock file of pgraft store: %s", fault.text)));
 	return rc;
 }
 
 static StoreId
 current_store(void)
 {
-	StoreId		current;
+	StoreId current;
 
 	do
 	{
@@ -314,9 +306,9 @@ current_store(void)
 static bool
 open_store(StoreId wanted)
 {
-	char		path[MAXPGPATH];
-	int			rc;
-	int			files = 0;
+	char path[MAXPGPATH];
+	int	 rc;
+	int	 files = 0;
 
 	while (files < FILES_PER_ENVIRONMENT && AcquireExternalFD())
 		files++;
@@ -328,8 +320,7 @@ open_store(StoreId wanted)
 		return false;
 	}
 
-	snprintf(path, sizeof(path), "%s/store/%lld", pgraft_data_directory(),
-			 (long long) wanted.generation);
+	snprintf(path, sizeof(path), "%s/store/%lld", pgraft_data_directory(), (long long) wanted.generation);
 	memset(&store, 0, sizeof(store));
 	store.opening = ++openings;
 	rc = guarded_step(open_files, path, wanted.generation);
@@ -360,9 +351,9 @@ open_store(StoreId wanted)
 /* Arguments of run_query(). */
 typedef struct GuardedQuery
 {
-	PgraftStoreAuthorization *authorization;	/* NULL: not required */
-	PgraftStoreQuery query;
-	void	   *request;
+	PgraftStoreAuthorization *authorization; /* NULL: not required */
+	PgraftStoreQuery		  query;
+	void					 *request;
 } GuardedQuery;
 
 /* Renews the transaction, runs the query and resets the transaction. */
@@ -370,7 +361,7 @@ static int
 run_query(void *argument)
 {
 	GuardedQuery *guarded = argument;
-	int			rc;
+	int			  rc;
 
 	rc = mdb_txn_renew(store.txn);
 	if (rc != MDB_SUCCESS)
@@ -421,8 +412,8 @@ int
 pgraft_store_run(PgraftStoreAuthorization *authorization, PgraftStoreQuery query, void *request)
 {
 	GuardedQuery guarded = {authorization, query, request};
-	StoreId		current;
-	int			rc;
+	StoreId		 current;
+	int			 rc;
 
 	pgraft_require_preload();
 	register_cleanup();
@@ -430,7 +421,7 @@ pgraft_store_run(PgraftStoreAuthorization *authorization, PgraftStoreQuery query
 	if (!open_current(current))
 	{
 		/* The generation may have been replaced during the attempt to open it. */
-		int64		tried = current.generation;
+		int64 tried = current.generation;
 
 		current = current_store();
 		if (current.generation == tried || !open_current(current))
@@ -470,30 +461,22 @@ pgraft_store_error(int result, int64 at_revision)
 	switch (result)
 	{
 		case PGRAFT_STORE_COMPACTED:
-			ereport(ERROR,
-					(errcode(PGRAFT_ERRCODE_REVISION),
-					 errmsg("revision %lld has been compacted",
-							(long long) at_revision),
-					 errhint("Use a later revision. pgraft_kv_get_stats() shows the compacted revision.")));
+			ereport(ERROR, (errcode(PGRAFT_ERRCODE_REVISION),
+							errmsg("revision %lld has been compacted", (long long) at_revision),
+							errhint("Use a later revision. pgraft_kv_get_stats() shows the compacted revision.")));
 			break;
 		case PGRAFT_STORE_FUTURE:
-			ereport(ERROR,
-					(errcode(PGRAFT_ERRCODE_REVISION),
-					 errmsg("revision %lld does not exist yet",
-							(long long) at_revision)));
+			ereport(ERROR, (errcode(PGRAFT_ERRCODE_REVISION),
+							errmsg("revision %lld does not exist yet", (long long) at_revision)));
 			break;
 		case PGRAFT_STORE_UNAVAILABLE:
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("pgraft store is unavailable"),
-					 errdetail("Reason: %s.", reason),
-					 errhint("Check the state of the worker with pgraft_node_status().")));
+			ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("pgraft store is unavailable"),
+							errdetail("Reason: %s.", reason),
+							errhint("Check the state of the worker with pgraft_node_status().")));
 			break;
 		default:
 			ereport(ERROR,
-					(errcode(ERRCODE_INTERNAL_ERROR),
-					 errmsg("could not read pgraft store: %s",
-							describe(result))));
+					(errcode(ERRCODE_INTERNAL_ERROR), errmsg("could not read pgraft store: %s", describe(result))));
 	}
 	pg_unreachable();
 }

@@ -30,13 +30,12 @@
 
 /* ---------- sessions ---------- */
 
-static void (*close_replaced) (void);
+static void (*close_replaced)(void);
 
 static void
 at_transaction_end(XactEvent event, void *argument)
 {
-	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT ||
-		event == XACT_EVENT_PREPARE)
+	if (event == XACT_EVENT_COMMIT || event == XACT_EVENT_ABORT || event == XACT_EVENT_PREPARE)
 		close_replaced();
 }
 
@@ -45,7 +44,7 @@ at_transaction_end(XactEvent event, void *argument)
  * the store if it has been replaced.
  */
 void
-pgraft_store_release_begin(void (*close) (void))
+pgraft_store_release_begin(void (*close)(void))
 {
 	close_replaced = close;
 	RegisterXactCallback(at_transaction_end, NULL);
@@ -64,7 +63,7 @@ pgraft_store_release_end(void)
 static void
 interrupt_session(int32 procno)
 {
-	int			pid = ProcGlobal->allProcs[procno].pid;
+	int pid = ProcGlobal->allProcs[procno].pid;
 
 	/* The interrupt is harmless if the process has ended or its slot was reused. */
 	if (pid != 0)
@@ -75,8 +74,8 @@ interrupt_session(int32 procno)
 void
 pgraft_store_release_request(void)
 {
-	static int64 last_generation = -1;	/* of this worker */
-	int64		generation = pgraft_store_generation();
+	static int64 last_generation = -1; /* of this worker */
+	int64		 generation = pgraft_store_generation();
 
 	if (generation == last_generation)
 		return;

@@ -48,20 +48,20 @@
 #include "worker/crash_exit.h"
 
 /* How often the watchdog checks the main thread. */
-#define WATCH_INTERVAL_MS	200
+#define WATCH_INTERVAL_MS 200
 
 /* The same while the main thread is outside the JVM, and need not exit. */
-#define IDLE_INTERVAL_MS	1000
+#define IDLE_INTERVAL_MS 1000
 
-#define STOP_LIMIT_NS		(4 * PGRAFT_NS_PER_S)
-#define STUCK_NS			(500 * PGRAFT_NS_PER_MS)
+#define STOP_LIMIT_NS (4 * PGRAFT_NS_PER_S)
+#define STUCK_NS	  (500 * PGRAFT_NS_PER_MS)
 
 /* Timeout for the start of the JVM, if pgraft.hang_timeout is shorter.  Each failure in a row doubles it. */
-#define START_LIMIT_MS		60000
-#define DOUBLED_MAX			6
+#define START_LIMIT_MS 60000
+#define DOUBLED_MAX	   6
 
 /* Timeout for proc_exit(). */
-#define EXIT_LIMIT_S		3
+#define EXIT_LIMIT_S 3
 
 static pthread_t main_thread;
 
@@ -72,8 +72,8 @@ static pthread_t main_thread;
  */
 static pg_atomic_uint64 entered_at;
 
-#define OUTSIDE		UINT64CONST(0)
-#define TAKEN_OVER		PG_UINT64_MAX
+#define OUTSIDE	   UINT64CONST(0)
+#define TAKEN_OVER PG_UINT64_MAX
 
 /* Last value that the main thread wrote to entered_at. */
 static uint64 entered_last = OUTSIDE;
@@ -81,7 +81,7 @@ static uint64 entered_last = OUTSIDE;
 /* Time of the stop request, or 0. */
 static pg_atomic_uint64 stopping_since;
 
-static int	start_limit_ms = START_LIMIT_MS;
+static int start_limit_ms = START_LIMIT_MS;
 
 /* 1: the engine has started, so pgraft.hang_timeout applies. */
 static pg_atomic_uint32 started;
@@ -90,7 +90,7 @@ static pg_atomic_uint32 started;
 static pg_atomic_uint32 exit_requested;
 
 /* An eventfd that ends the idle interval of the watchdog when the main thread must exit. */
-static int	exit_event = -1;
+static int exit_event = -1;
 
 /* 1: a thread has called proc_exit(). */
 static pg_atomic_uint32 exiting;
@@ -143,8 +143,7 @@ log_reason(void)
 	if (on_main_thread())
 	{
 		ereport(WARNING,
-				(errmsg("pgraft worker is restarting: %s", crash_reason),
-				 errdetail("Sessions are not restarted.")));
+				(errmsg("pgraft worker is restarting: %s", crash_reason), errdetail("Sessions are not restarted.")));
 		pgraft_log_drain();
 	}
 	else
@@ -180,7 +179,7 @@ finish_exit(int code, Datum argument)
 void
 pgraft_crash_exit(void)
 {
-	uint32		expected = 0;
+	uint32 expected = 0;
 
 	if (!pg_atomic_compare_exchange_u32(&exiting, &expected, 1))
 		wait_forever();
@@ -212,8 +211,7 @@ request_exit(void)
 static bool
 take_over(uint64 entered)
 {
-	return entered != OUTSIDE &&
-		pg_atomic_compare_exchange_u64(&entered_at, &entered, TAKEN_OVER);
+	return entered != OUTSIDE && pg_atomic_compare_exchange_u64(&entered_at, &entered, TAKEN_OVER);
 }
 
 static void
@@ -272,7 +270,7 @@ abort_handler(int signal_number)
 static bool
 signal_pending(int signal_number)
 {
-	sigset_t	pending;
+	sigset_t pending;
 
 	return sigpending(&pending) == 0 && sigismember(&pending, signal_number) == 1;
 }
@@ -281,8 +279,8 @@ signal_pending(int signal_number)
 static const char *
 exceeded_timeout(int64 now, int64 entered)
 {
-	int64		stopping = (int64) pg_atomic_read_u64(&stopping_since);
-	int64		limit_ms = pgraft_hang_timeout;
+	int64 stopping = (int64) pg_atomic_read_u64(&stopping_since);
+	int64 limit_ms = pgraft_hang_timeout;
 
 	if (pg_atomic_read_u32(&started) == 0)
 		limit_ms = Max(limit_ms, start_limit_ms);
@@ -346,20 +344,20 @@ static void *
 limit_exit(void *argument)
 {
 	while (sem_wait(&exit_begun) != 0)
-		;						/* a signal */
+		; /* a signal */
 	sleep_ms(EXIT_LIMIT_S * 1000);
 	pgraft_end_process(1);
 	return NULL;
 }
 
 static void
-start_thread(void *(*body) (void *))
+start_thread(void *(*body)(void *) )
 {
-	pthread_t	thread;
+	pthread_t	   thread;
 	pthread_attr_t attributes;
-	sigset_t	all;
-	sigset_t	before;
-	int			error;
+	sigset_t	   all;
+	sigset_t	   before;
+	int			   error;
 
 	sigfillset(&all);
 	sigdelset(&all, SIGSEGV);
@@ -372,10 +370,8 @@ start_thread(void *(*body) (void *))
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attributes);
 	if (error != 0)
-		ereport(FATAL,
-				(errcode(ERRCODE_SYSTEM_ERROR),
-				 errmsg("could not create watchdog thread for pgraft worker: %s",
-						strerror(error))));
+		ereport(FATAL, (errcode(ERRCODE_SYSTEM_ERROR),
+						errmsg("could not create watchdog thread for pgraft worker: %s", strerror(error))));
 }
 
 /* ---------- calls of the main thread ---------- */

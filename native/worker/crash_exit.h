@@ -33,4 +33,4 @@ PGRAFT_NORETURN extern void pgraft_crash_exit(void);
 /* Ends the process immediately, without PostgreSQL's cleanup. Safe in signal handlers. */
 PGRAFT_NORETURN extern void pgraft_end_process(int status);
 
-#endif							/* PGRAFT_CRASH_EXIT_H */
+#endif /* PGRAFT_CRASH_EXIT_H */

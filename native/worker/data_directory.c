@@ -20,7 +20,7 @@
 #include "worker/disk_reserve.h"
 
 /* Approximate size of the temporary files at a start of the JVM. */
-#define PROBE_BYTES			(1024 * 1024)
+#define PROBE_BYTES (1024 * 1024)
 
 /*
  * Returns NULL, or the reason why the directory cannot be used. The rules for
@@ -32,23 +32,19 @@ make_directory(const char *path)
 	struct stat status;
 
 	if (mkdir(path, S_IRWXU) != 0 && errno != EEXIST)
-		return psprintf("could not create directory \"%s\": %s", path,
-						strerror(errno));
+		return psprintf("could not create directory \"%s\": %s", path, strerror(errno));
 	if (stat(path, &status) != 0)
-		return psprintf("could not access directory \"%s\": %s", path,
-						strerror(errno));
+		return psprintf("could not access directory \"%s\": %s", path, strerror(errno));
 	if (!S_ISDIR(status.st_mode))
 		return psprintf("\"%s\" is not a directory. Remove the file, or set pgraft.data_dir to another directory.",
 						path);
 	if (status.st_uid != geteuid())
-		return psprintf("directory \"%s\" has wrong ownership. It must belong to the user that runs the server.",
-						path);
+		return psprintf("directory \"%s\" has wrong ownership. It must belong to the user that runs the server.", path);
 	if ((status.st_mode & (S_IWGRP | S_IRWXO)) != 0)
-		return psprintf("directory \"%s\" has invalid permissions. Permissions should be u=rwx (0700) or u=rwx,g=rx (0750).",
-						path);
+		return psprintf(
+			"directory \"%s\" has invalid permissions. Permissions should be u=rwx (0700) or u=rwx,g=rx (0750).", path);
 	if (access(path, R_OK | W_OK | X_OK) != 0)
-		return psprintf("could not access directory \"%s\": %s", path,
-						strerror(errno));
+		return psprintf("could not access directory \"%s\": %s", path, strerror(errno));
 	return NULL;
 }
 
@@ -60,16 +56,14 @@ make_directory(const char *path)
 static int
 probe_disk(const char *directory)
 {
-	char	   *path = psprintf("%s/tmp/probe", directory);
-	char		block[8192] = {0};
-	int			error = 0;
-	int			fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
-						  S_IRUSR | S_IWUSR);
+	char *path = psprintf("%s/tmp/probe", directory);
+	char  block[8192] = {0};
+	int	  error = 0;
+	int	  fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
 	if (fd < 0)
 		error = errno;
-	for (int written = 0; error == 0 && written < PROBE_BYTES;
-		 written += sizeof(block))
+	for (int written = 0; error == 0 && written < PROBE_BYTES; written += sizeof(block))
 	{
 		errno = 0;
 		if (write(fd, block, sizeof(block)) != sizeof(block))
@@ -93,10 +87,13 @@ static const char *
 explain_disk_error(const char *directory, int error)
 {
 	if (is_full(error))
-		return psprintf("the file system of directory \"%s\" is full: %s. Free some disk space. The node restarts automatically. No acknowledged write is lost.",
+		return psprintf("the file system of directory \"%s\" is full: %s. Free some disk space. The node restarts "
+						"automatically. No acknowledged write is lost.",
 						directory, strerror(error));
-	return psprintf("the disk of directory \"%s\" fails: %s. Check the kernel log for disk errors. The node restarts automatically when the disk works again. If the disk is broken, replace the node with pgraft_replace_node().",
-					directory, strerror(error));
+	return psprintf(
+		"the disk of directory \"%s\" fails: %s. Check the kernel log for disk errors. The node restarts automatically "
+		"when the disk works again. If the disk is broken, replace the node with pgraft_replace_node().",
+		directory, strerror(error));
 }
 
 static void
@@ -116,8 +113,8 @@ remove_directory(const char *directory)
 static void
 remove_unfinished_copies(const char *directory)
 {
-	char	   *raft = psprintf("%s/raft", directory);
-	DIR		   *groups = opendir(raft);
+	char		  *raft = psprintf("%s/raft", directory);
+	DIR			  *groups = opendir(raft);
 	struct dirent *group;
 
 	remove_directory(psprintf("%s/snapshot", directory));

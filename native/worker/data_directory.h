@@ -8,4 +8,4 @@
  */
 extern const char *pgraft_data_directory_prepare(void);
 
-#endif							/* PGRAFT_DATA_DIRECTORY_H */
+#endif /* PGRAFT_DATA_DIRECTORY_H */

@@ -25,12 +25,12 @@
 #include "worker/disk_reserve.h"
 
 /* Enough for thousands of elections. */
-#define RESERVE_BYTES		(12 * 1024 * 1024)
+#define RESERVE_BYTES (12 * 1024 * 1024)
 
 /* The file is not created if it would take a large part of the free space. */
-#define FREE_BYTES_MIN		(INT64CONST(16) * RESERVE_BYTES)
+#define FREE_BYTES_MIN (INT64CONST(16) * RESERVE_BYTES)
 
-#define CHECK_INTERVAL_NS	(10 * PGRAFT_NS_PER_S)
+#define CHECK_INTERVAL_NS (10 * PGRAFT_NS_PER_S)
 
 static const char *
 reserve_file(void)
@@ -44,7 +44,7 @@ has_space(void)
 	struct statvfs space;
 
 	return statvfs(pgraft_data_directory(), &space) == 0 &&
-		(int64) space.f_bavail * (int64) space.f_frsize >= FREE_BYTES_MIN;
+		   (int64) space.f_bavail * (int64) space.f_frsize >= FREE_BYTES_MIN;
 }
 
 /* Creates the file if it is missing.  Called in each round. */
@@ -52,9 +52,9 @@ void
 pgraft_disk_reserve_keep(void)
 {
 	static int64 due = 0;
-	const char *path;
-	struct stat status;
-	int			fd;
+	const char	*path;
+	struct stat	 status;
+	int			 fd;
 
 	if (pgraft_boottime() < due)
 		return;
@@ -77,9 +77,7 @@ pgraft_disk_reserve_release(void)
 	if (unlink(reserve_file()) != 0)
 		return false;
 	ereport(WARNING,
-			(errcode(ERRCODE_DISK_FULL),
-			 errmsg("the file system of directory \"%s\" is full", pgraft_data_directory()),
-			 errdetail("pgraft continues with the space that it has reserved."),
-			 errhint("Free some disk space.")));
+			(errcode(ERRCODE_DISK_FULL), errmsg("the file system of directory \"%s\" is full", pgraft_data_directory()),
+			 errdetail("pgraft continues with the space that it has reserved."), errhint("Free some disk space.")));
 	return true;
 }

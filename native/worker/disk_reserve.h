@@ -5,4 +5,4 @@
 extern void pgraft_disk_reserve_keep(void);
 extern bool pgraft_disk_reserve_release(void);
 
-#endif							/* PGRAFT_DISK_RESERVE_H */
+#endif /* PGRAFT_DISK_RESERVE_H */

@@ -17,7 +17,7 @@
 #include "guc.h"
 #include "worker/engine_settings.h"
 
-#define PREFIX				"pgraft."
+#define PREFIX "pgraft."
 
 static List *
 add_text(List *lines, const char *setting, const char *value)
@@ -54,9 +54,8 @@ add_setting(List *lines, const struct config_generic *setting)
 	const char *name = setting->name + strlen(PREFIX);
 	const char *value = GetConfigOption(setting->name, false, false);
 
-	return setting->vartype == PGC_INT ?
-		add_number(lines, name, strtoll(value, NULL, 10) * unit_of(setting)) :
-		add_text(lines, name, value);
+	return setting->vartype == PGC_INT ? add_number(lines, name, strtoll(value, NULL, 10) * unit_of(setting)) :
+										 add_text(lines, name, value);
 }
 
 /* Returns a file of PostgreSQL's TLS settings, or an empty string if it is not used. */
@@ -70,9 +69,9 @@ tls_file(const char *name)
 List *
 pgraft_engine_settings(void)
 {
-	List	   *lines = NIL;
-	char		programs[MAXPGPATH];
-	int			count;
+	List *lines = NIL;
+	char  programs[MAXPGPATH];
+	int	  count;
 #if PG_VERSION_NUM >= 160000
 	struct config_generic **settings = get_guc_variables(&count);
 #else

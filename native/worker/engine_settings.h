@@ -6,4 +6,4 @@
 
 extern List *pgraft_engine_settings(void);
 
-#endif							/* PGRAFT_ENGINE_SETTINGS_H */
+#endif /* PGRAFT_ENGINE_SETTINGS_H */

@@ -34,18 +34,18 @@
 #include "worker/jvm_environment.h"
 #include "worker/jvm_options.h"
 
-#define WORKER_CLASS	"org/pgraft/worker/Worker"
+#define WORKER_CLASS "org/pgraft/worker/Worker"
 
 /* By default, each JVM thread would get its own malloc arena. */
-#define MALLOC_ARENAS	2
+#define MALLOC_ARENAS 2
 
 /* Maximum number of local references in a call. */
-#define LOCAL_REFERENCES	64
+#define LOCAL_REFERENCES 64
 
-typedef jint (JNICALL * CreateJavaVM) (JavaVM **vm, void **env, void *arguments);
+typedef jint(JNICALL *CreateJavaVM)(JavaVM **vm, void **env, void *arguments);
 
-static JNIEnv *env = NULL;
-static jclass worker_class = NULL;
+static JNIEnv	*env = NULL;
+static jclass	 worker_class = NULL;
 static jmethodID boot_method;
 static jmethodID tick_method;
 static jmethodID reload_method;
@@ -53,11 +53,11 @@ static jmethodID shutdown_method;
 
 /* The incomplete line that this thread has printed. */
 static __thread char line[1024];
-static __thread int line_len = 0;
+static __thread int	 line_len = 0;
 
 /* Set while this thread creates the JVM. "printed" contains the output since then. */
 static __thread bool starting = false;
-static char printed[512] = "";
+static char			 printed[512] = "";
 
 /* ---------- entering and leaving the JVM ---------- */
 
@@ -70,7 +70,7 @@ static void
 enter_jvm(sigset_t *before)
 {
 	static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
-	sigset_t	block;
+	sigset_t		 block;
 
 	/* Java can take long, or crash.  So no lightweight lock may be held; each one holds off interrupts. */
 	Assert(InterruptHoldoffCount == 0 && CritSectionCount == 0);
@@ -109,9 +109,9 @@ end_line(void)
 static jint JNICALL
 print_hook(FILE *stream, const char *format, va_list arguments)
 {
-	int			room = (int) sizeof(line) - line_len;
-	int			len = vsnprintf(line + line_len, room, format, arguments);
-	bool		ends;
+	int	 room = (int) sizeof(line) - line_len;
+	int	 len = vsnprintf(line + line_len, room, format, arguments);
+	bool ends;
 
 	line_len += Max(0, Min(len, room - 1));
 	ends = line_len == (int) sizeof(line) - 1;
@@ -134,8 +134,8 @@ start_failure(int code)
 	end_line();
 	if (printed[0] == '\0')
 		snprintf(printed, sizeof(printed), "error code %d", code);
-	snprintf(reason, sizeof(reason), "the Java virtual machine did not start: %s%s",
-			 printed, pgraft_jvm_options[0] == '\0' ? "" : "; check pgraft.jvm_options");
+	snprintf(reason, sizeof(reason), "the Java virtual machine did not start: %s%s", printed,
+			 pgraft_jvm_options[0] == '\0' ? "" : "; check pgraft.jvm_options");
 	return reason;
 }
 
@@ -178,15 +178,15 @@ set_hook(JavaVMOption *option, char *hook, void *function)
 static const char *
 create(CreateJavaVM create_vm, bool archive)
 {
-	List	   *texts = pgraft_jvm_option_texts(archive);
-	int			count = list_length(texts);
-	JavaVMOption *options = palloc0(sizeof(*options) * (count + 3));
+	List		  *texts = pgraft_jvm_option_texts(archive);
+	int			   count = list_length(texts);
+	JavaVMOption  *options = palloc0(sizeof(*options) * (count + 3));
 	JavaVMInitArgs arguments;
-	JavaVM	   *vm;
-	ListCell   *cell;
-	sigset_t	before;
-	jint		error;
-	int			i = 0;
+	JavaVM		  *vm;
+	ListCell	  *cell;
+	sigset_t	   before;
+	jint		   error;
+	int			   i = 0;
 
 	/* The hooks come first, so that they receive messages about the other options. */
 	set_hook(&options[i++], "abort", (void *) abort_hook);
@@ -221,8 +221,8 @@ create(CreateJavaVM create_vm, bool archive)
 static const char *
 pending_exception(void)
 {
-	jthrowable	exception = (*env)->ExceptionOccurred(env);
-	jclass		class;
+	jthrowable exception = (*env)->ExceptionOccurred(env);
+	jclass class;
 	jmethodID	to_string;
 	jstring		text;
 	const char *utf;
@@ -249,21 +249,19 @@ pending_exception(void)
 static const char *
 find_worker(void)
 {
-	jclass		class = (*env)->FindClass(env, WORKER_CLASS);
+	jclass class = (*env)->FindClass(env, WORKER_CLASS);
 
 	if (class == NULL)
-		return psprintf("could not load class %s: %s; check that pgraft is installed completely and that the JVM is version 17 or later",
+		return psprintf("could not load class %s: %s; check that pgraft is installed completely and that the JVM is "
+						"version 17 or later",
 						WORKER_CLASS, pending_exception());
 	worker_class = (*env)->NewGlobalRef(env, class);
-	boot_method = (*env)->GetStaticMethodID(env, worker_class, "boot",
-											"(Ljava/nio/ByteBuffer;[[B)V");
+	boot_method = (*env)->GetStaticMethodID(env, worker_class, "boot", "(Ljava/nio/ByteBuffer;[[B)V");
 	tick_method = (*env)->GetStaticMethodID(env, worker_class, "tick", "()I");
-	reload_method = (*env)->GetStaticMethodID(env, worker_class, "reload",
-											  "([[B)V");
+	reload_method = (*env)->GetStaticMethodID(env, worker_class, "reload", "([[B)V");
 	shutdown_method = (*env)->GetStaticMethodID(env, worker_class, "shutdown", "()V");
 	if ((*env)->ExceptionCheck(env))
-		return psprintf("pgraft.so and pgraft.jar have different versions: %s",
-						pending_exception());
+		return psprintf("pgraft.so and pgraft.jar have different versions: %s", pending_exception());
 	return NULL;
 }
 
@@ -274,19 +272,21 @@ find_worker(void)
 const char *
 pgraft_jvm_create(bool archive)
 {
-	void	   *library;
+	void		*library;
 	CreateJavaVM create_vm;
-	const char *reason;
-	sigset_t	before;
+	const char	*reason;
+	sigset_t	 before;
 
 	pgraft_jvm_environment_prepare();
 	library = dlopen(pgraft_libjvm, RTLD_NOW | RTLD_GLOBAL);
 	if (library == NULL)
-		return psprintf("could not load the Java virtual machine: %s; set pgraft.libjvm to the libjvm.so of Java 17 or later",
-						dlerror());
+		return psprintf(
+			"could not load the Java virtual machine: %s; set pgraft.libjvm to the libjvm.so of Java 17 or later",
+			dlerror());
 	create_vm = (CreateJavaVM) dlsym(library, "JNI_CreateJavaVM");
 	if (create_vm == NULL)
-		return psprintf("\"%s\" is not the library of a Java virtual machine; set pgraft.libjvm to the libjvm.so of Java 17 or later",
+		return psprintf("\"%s\" is not the library of a Java virtual machine; set pgraft.libjvm to the libjvm.so of "
+						"Java 17 or later",
 						pgraft_libjvm);
 	reason = create(create_vm, archive);
 	if (reason != NULL)
@@ -306,11 +306,10 @@ pgraft_jvm_create(bool archive)
 static jobjectArray
 byte_arrays(List *texts)
 {
-	jclass		bytes_class = (*env)->FindClass(env, "[B");
-	jobjectArray array = (*env)->NewObjectArray(env, list_length(texts),
-												bytes_class, NULL);
-	ListCell   *cell;
-	int			i = 0;
+	jclass		 bytes_class = (*env)->FindClass(env, "[B");
+	jobjectArray array = (*env)->NewObjectArray(env, list_length(texts), bytes_class, NULL);
+	ListCell	*cell;
+	int			 i = 0;
 
 	if (array == NULL)
 		return NULL;
@@ -352,23 +351,20 @@ log_exception(void)
 const char *
 pgraft_jvm_boot(List *settings)
 {
-	const char *reason = NULL;
+	const char	*reason = NULL;
 	jobjectArray array;
-	jobject		shared;
-	sigset_t	before;
+	jobject		 shared;
+	sigset_t	 before;
 
 	enter_jvm(&before);
 	if ((*env)->PushLocalFrame(env, LOCAL_REFERENCES) == 0)
 	{
-		shared = (*env)->NewDirectByteBuffer(env, pgraft_shared,
-											 (jlong) pgraft_shared->total);
+		shared = (*env)->NewDirectByteBuffer(env, pgraft_shared, (jlong) pgraft_shared->total);
 		array = byte_arrays(settings);
 		if (shared != NULL && array != NULL)
-			(*env)->CallStaticVoidMethod(env, worker_class, boot_method, shared,
-										 array);
+			(*env)->CallStaticVoidMethod(env, worker_class, boot_method, shared, array);
 		if ((*env)->ExceptionCheck(env))
-			reason = psprintf("could not initialize the engine: %s",
-							  pending_exception());
+			reason = psprintf("could not initialize the engine: %s", pending_exception());
 		(*env)->PopLocalFrame(env, NULL);
 	}
 	else
@@ -385,9 +381,9 @@ PgraftTick
 pgraft_jvm_tick(void)
 {
 	PgraftStatus *status = pgraft_status();
-	const char *failure;
-	sigset_t	before;
-	jint		result;
+	const char	 *failure;
+	sigset_t	  before;
+	jint		  result;
 
 	enter_jvm(&before);
 	result = (*env)->CallStaticIntMethod(env, worker_class, tick_method);
@@ -405,7 +401,7 @@ pgraft_jvm_tick(void)
 void
 pgraft_jvm_reload(List *settings)
 {
-	sigset_t	before;
+	sigset_t before;
 
 	enter_jvm(&before);
 	if ((*env)->PushLocalFrame(env, LOCAL_REFERENCES) == 0)
@@ -428,7 +424,7 @@ pgraft_jvm_reload(List *settings)
 void
 pgraft_jvm_shutdown(void)
 {
-	sigset_t	before;
+	sigset_t before;
 
 	enter_jvm(&before);
 	(*env)->CallStaticVoidMethod(env, worker_class, shutdown_method);

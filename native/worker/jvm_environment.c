@@ -17,10 +17,8 @@
 #include "worker/jvm_environment.h"
 
 /* Variables with options for a JVM, and with the number of a signal that it uses. */
-static const char *const variables[] = {
-	"JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS", "JDK_AOT_VM_OPTIONS",
-	"_JAVA_SR_SIGNUM", "CLASSPATH"
-};
+static const char *const variables[] = {"JAVA_TOOL_OPTIONS",  "_JAVA_OPTIONS",	 "JDK_JAVA_OPTIONS",
+										"JDK_AOT_VM_OPTIONS", "_JAVA_SR_SIGNUM", "CLASSPATH"};
 
 /* C.UTF-8 is available on almost all systems. */
 static const char *const locales[] = {"C.UTF-8", "en_US.UTF-8"};
@@ -32,9 +30,8 @@ remove_variables(void)
 	{
 		if (getenv(variables[i]) == NULL)
 			continue;
-		ereport(LOG,
-				(errmsg("pgraft ignores the environment variable %s", variables[i]),
-				 errhint("Set options of the Java virtual machine in pgraft.jvm_options.")));
+		ereport(LOG, (errmsg("pgraft ignores the environment variable %s", variables[i]),
+					  errhint("Set options of the Java virtual machine in pgraft.jvm_options.")));
 		(void) unsetenv(variables[i]);
 	}
 }
@@ -56,8 +53,7 @@ choose_locale(void)
 	}
 	ereport(WARNING,
 			(errmsg("could not find a UTF-8 locale for pgraft"),
-			 errdetail("The engine cannot use files with non-ASCII names."),
-			 errhint("Install the locale C.UTF-8.")));
+			 errdetail("The engine cannot use files with non-ASCII names."), errhint("Install the locale C.UTF-8.")));
 }
 
 void

@@ -4,4 +4,4 @@
 
 extern void pgraft_jvm_environment_prepare(void);
 
-#endif							/* PGRAFT_JVM_ENVIRONMENT_H */
+#endif /* PGRAFT_JVM_ENVIRONMENT_H */

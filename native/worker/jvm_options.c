@@ -26,8 +26,8 @@
 static bool
 resolve(const char *name, char path[MAXPGPATH])
 {
-	char	   *resolved = realpath(name, NULL);
-	bool		fits;
+	char *resolved = realpath(name, NULL);
+	bool  fits;
 
 	if (resolved == NULL)
 		return false;
@@ -40,20 +40,15 @@ resolve(const char *name, char path[MAXPGPATH])
 static char *
 engine_directory(void)
 {
-	Dl_info		info;
-	char		path[MAXPGPATH];
+	Dl_info info;
+	char	path[MAXPGPATH];
 
-	if (dladdr((void *) pgraft_jvm_option_texts, &info) == 0 ||
-		!resolve(info.dli_fname, path))
-		ereport(FATAL,
-				(errcode(ERRCODE_SYSTEM_ERROR),
-				 errmsg("could not determine the path of pgraft.so")));
+	if (dladdr((void *) pgraft_jvm_option_texts, &info) == 0 || !resolve(info.dli_fname, path))
+		ereport(FATAL, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not determine the path of pgraft.so")));
 	get_parent_directory(path);
 	strlcat(path, "/pgraft", sizeof(path));
 	if (!resolve(pstrdup(path), path))
-		ereport(FATAL,
-				(errcode_for_file_access(),
-				 errmsg("could not access directory \"%s\": %m", path)));
+		ereport(FATAL, (errcode_for_file_access(), errmsg("could not access directory \"%s\": %m", path)));
 	return pstrdup(path);
 }
 
@@ -72,14 +67,14 @@ static char *
 class_path(const char *directory)
 {
 	StringInfoData path;
-	List	   *jars = NIL;
-	ListCell   *cell;
-	DIR		   *dir = AllocateDir(directory);
+	List		  *jars = NIL;
+	ListCell	  *cell;
+	DIR			  *dir = AllocateDir(directory);
 	struct dirent *entry;
 
 	while ((entry = ReadDir(dir, directory)) != NULL)
 	{
-		int			len = strlen(entry->d_name);
+		int len = strlen(entry->d_name);
 
 		if (len > 4 && strcmp(entry->d_name + len - 4, ".jar") == 0)
 			jars = lappend(jars, pstrdup(entry->d_name));
@@ -89,8 +84,7 @@ class_path(const char *directory)
 
 	initStringInfo(&path);
 	foreach(cell, jars)
-		appendStringInfo(&path, "%s%s/%s", path.len > 0 ? ":" : "", directory,
-						 (char *) lfirst(cell));
+		appendStringInfo(&path, "%s%s/%s", path.len > 0 ? ":" : "", directory, (char *) lfirst(cell));
 	return path.data;
 }
 
@@ -101,12 +95,10 @@ class_path(const char *directory)
 static const char *
 lmdb_library(void)
 {
-	Dl_info		info;
+	Dl_info info;
 
 	if (dladdr((void *) mdb_env_create, &info) == 0)
-		ereport(FATAL,
-				(errcode(ERRCODE_SYSTEM_ERROR),
-				 errmsg("could not determine the path of liblmdb")));
+		ereport(FATAL, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not determine the path of liblmdb")));
 	return info.dli_fname;
 }
 
@@ -114,10 +106,10 @@ lmdb_library(void)
 static int
 java_release(void)
 {
-	char		path[MAXPGPATH];
-	char		line[256];
-	FILE	   *file;
-	int			release = 0;
+	char  path[MAXPGPATH];
+	char  line[256];
+	FILE *file;
+	int	  release = 0;
 
 	/* <home>/lib/server/libjvm.so and <home>/release */
 	if (!resolve(pgraft_libjvm, path))
@@ -140,9 +132,9 @@ java_release(void)
 static List *
 user_options(void)
 {
-	List	   *options = NIL;
-	char	   *rest = pstrdup(pgraft_jvm_options);
-	char	   *option;
+	List *options = NIL;
+	char *rest = pstrdup(pgraft_jvm_options);
+	char *option;
 
 	while ((option = strsep(&rest, " \t\n")) != NULL)
 	{
@@ -157,15 +149,14 @@ static bool
 selects_collector(List *options)
 {
 	static const char begin[] = "-XX:+Use";
-	ListCell   *cell;
+	ListCell		 *cell;
 
 	foreach(cell, options)
 	{
 		const char *option = lfirst(cell);
 		size_t		len = strlen(option);
 
-		if (strncmp(option, begin, sizeof(begin) - 1) == 0 &&
-			strcmp(option + len - 2, "GC") == 0)
+		if (strncmp(option, begin, sizeof(begin) - 1) == 0 && strcmp(option + len - 2, "GC") == 0)
 			return true;
 	}
 	return false;
@@ -174,10 +165,7 @@ selects_collector(List *options)
 /* Options that an administrator can change with pgraft.jvm_options. */
 static const char *const defaults[] = {
 	/* Keep memory and threads small, because the JVM shares the machine with a database. */
-	"-Xms8m",
-	"-XX:MaxDirectMemorySize=64m",
-	"-XX:TieredStopAtLevel=1",
-	"-XX:ReservedCodeCacheSize=32m",
+	"-Xms8m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
 	"-XX:MaxMetaspaceSize=96m",
 	/* Netty, which is relocated in Ratis. */
 	"-Dorg.apache.ratis.thirdparty.io.netty.allocator.type=unpooled",
@@ -192,49 +180,35 @@ static const char *const defaults[] = {
 	 * code of the JDK, the start would be slower.  "quiet" is first, because the JVM
 	 * prints the commands before it.
 	 */
-	"-XX:CompileCommand=quiet",
-	"-XX:CompileCommand=CompileThresholdScaling,org.pgraft.*::*,0.1",
+	"-XX:CompileCommand=quiet", "-XX:CompileCommand=CompileThresholdScaling,org.pgraft.*::*,0.1",
 	"-XX:CompileCommand=CompileThresholdScaling,org.apache.ratis.*::*,0.1",
 
 	/*
 	 * By default, the JVM looks several times per second for locks and code that it
 	 * can clean up.  The engine produces little of both.
 	 */
-	"-XX:+UnlockDiagnosticVMOptions",
-	"-XX:AsyncDeflationInterval=5000",
-	"-XX:GuaranteedSafepointInterval=5000",
-	"-Xshare:auto"
-};
+	"-XX:+UnlockDiagnosticVMOptions", "-XX:AsyncDeflationInterval=5000", "-XX:GuaranteedSafepointInterval=5000",
+	"-Xshare:auto"};
 
 /* Options that protect the server, and that the libraries need. */
 static const char *const fixed[] = {
 	/* Leave signal handling to PostgreSQL. */
 	"-Xrs",
 	/* C code on the main thread would hit the JVM's guard pages. */
-	"-XX:+UnlockExperimentalVMOptions",
-	"-XX:+DisablePrimordialThreadGuardPages",
+	"-XX:+UnlockExperimentalVMOptions", "-XX:+DisablePrimordialThreadGuardPages",
 	/* Creates a file in /tmp that would remain after a crash. */
-	"-XX:-UsePerfData",
-	"-XX:-CreateCoredumpOnCrash",
+	"-XX:-UsePerfData", "-XX:-CreateCoredumpOnCrash",
 	/* PostgreSQL would treat both exits as a crash of a session. */
-	"-XX:-ExitOnOutOfMemoryError",
-	"-XX:-CrashOnOutOfMemoryError",
-	"-XX:-MaxFDLimit",
-	"-XX:+DisplayVMOutputToStderr",
-	"--add-opens=java.base/java.nio=ALL-UNNAMED",
-	"--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-	"-Dfile.encoding=UTF-8",
-	"-Djava.awt.headless=true",
+	"-XX:-ExitOnOutOfMemoryError", "-XX:-CrashOnOutOfMemoryError", "-XX:-MaxFDLimit", "-XX:+DisplayVMOutputToStderr",
+	"--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+	"-Dfile.encoding=UTF-8", "-Djava.awt.headless=true",
 	/* The host of a member can get another address. */
 	"-Dsun.net.inetaddr.ttl=5",
 	/* By default, the JVM starts programs through jspawnhelper, which fails after an update of Java. */
-	"-Djdk.lang.Process.launchMechanism=FORK",
-	"-Djna.nosys=true",
-	"-Dslf4j.provider=org.pgraft.worker.ServerLogProvider",
-	"-Dslf4j.internal.verbosity=WARN",
+	"-Djdk.lang.Process.launchMechanism=FORK", "-Djna.nosys=true",
+	"-Dslf4j.provider=org.pgraft.worker.ServerLogProvider", "-Dslf4j.internal.verbosity=WARN",
 	/* gRPC in Ratis deserializes exceptions from other members. */
-	"-Djdk.serialFilter=java.lang.*;java.util.*;java.io.*;org.apache.ratis.**;!*"
-};
+	"-Djdk.serialFilter=java.lang.*;java.util.*;java.io.*;org.apache.ratis.**;!*"};
 
 static List *
 add_all(List *options, const char *const *texts, int count)
@@ -253,7 +227,7 @@ add_all(List *options, const char *const *texts, int count)
 static List *
 add_archive(List *options, const char *engine)
 {
-	char	   *archive = psprintf("%s/pgraft.jsa", engine);
+	char *archive = psprintf("%s/pgraft.jsa", engine);
 
 	if (access(archive, R_OK) != 0)
 		return options;

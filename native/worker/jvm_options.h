@@ -6,4 +6,4 @@
 
 extern List *pgraft_jvm_option_texts(bool archive);
 
-#endif							/* PGRAFT_JVM_OPTIONS_H */
+#endif /* PGRAFT_JVM_OPTIONS_H */

@@ -21,11 +21,10 @@
 static bool
 move(PgraftSlot *slot, PgraftSlotState from, PgraftSlotState to)
 {
-	uint64		word = pg_atomic_read_u64(&slot->word);
+	uint64 word = pg_atomic_read_u64(&slot->word);
 
 	return PGRAFT_SLOT_STATE(word) == from &&
-		pg_atomic_compare_exchange_u64(&slot->word, &word,
-									   PGRAFT_SLOT_WITH_STATE(word, to));
+		   pg_atomic_compare_exchange_u64(&slot->word, &word, PGRAFT_SLOT_WITH_STATE(word, to));
 }
 
 static void
@@ -38,8 +37,7 @@ put_text(StringInfo response, const char *text)
 
 /* Writes an error response to a slot in state TAKEN. */
 static void
-respond(PgraftSlot *slot, const char *sqlstate, const char *message,
-	   const char *detail, const char *hint)
+respond(PgraftSlot *slot, const char *sqlstate, const char *message, const char *detail, const char *hint)
 {
 	StringInfoData response;
 
@@ -67,8 +65,7 @@ reject(PgraftSlot *slot, const char *reason)
 {
 	(void) move(slot, PGRAFT_SLOT_UNATTENDED, PGRAFT_SLOT_FREE);
 	if (move(slot, PGRAFT_SLOT_READY, PGRAFT_SLOT_TAKEN))
-		respond(slot, "PGR01", "pgraft request was not accepted", reason,
-			   "Retry the request.");
+		respond(slot, "PGR01", "pgraft request was not accepted", reason, "Retry the request.");
 }
 
 /* Fails the requests of the previous worker. */
@@ -81,8 +78,9 @@ pgraft_requests_fail_orphaned(void)
 
 		if (PGRAFT_SLOT_STATE(pg_atomic_read_u64(&slot->word)) == PGRAFT_SLOT_TAKEN)
 			respond(slot, "08007", "outcome of pgraft request is unknown",
-				   "The pgraft worker stopped while it processed the request. The request may still take effect on all members.",
-				   "");
+					"The pgraft worker stopped while it processed the request. The request may still take effect on "
+					"all members.",
+					"");
 		else
 			reject(slot, "The pgraft worker stopped before it read the request.");
 		/* Last, because the session may abandon the slot at any time. */

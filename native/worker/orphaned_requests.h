@@ -6,4 +6,4 @@ extern void pgraft_requests_fail_orphaned(void);
 extern void pgraft_requests_reject(const char *reason);
 extern void pgraft_requests_wake_all(void);
 
-#endif							/* PGRAFT_ORPHANED_REQUESTS_H */
+#endif /* PGRAFT_ORPHANED_REQUESTS_H */

@@ -53,21 +53,21 @@
 #include "worker/signals.h"
 
 /* The engine knows this interval. */
-#define INTERVAL_MS			2000
-#define RETRY_MS			100
-#define RESTART_SECONDS		1
+#define INTERVAL_MS		2000
+#define RETRY_MS		100
+#define RESTART_SECONDS 1
 
 /* Direct reads need aligned memory. */
-#define BLOCK_SIZE			4096
+#define BLOCK_SIZE 4096
 
 /*
  * With less free space, no session can add data.  A standby needs more, because it would
  * soon be as full as the primary that it replaces.
  */
-#define PRIMARY_SPACE		(8 * BLCKSZ)
-#define STANDBY_SPACE		(16 * 1024 * 1024)
+#define PRIMARY_SPACE (8 * BLCKSZ)
+#define STANDBY_SPACE (16 * 1024 * 1024)
 
-static emit_log_hook_type previous_log_hook = NULL;
+static emit_log_hook_type			  previous_log_hook = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
 
 /* ---------- progress ---------- */
@@ -110,7 +110,7 @@ static void
 see_message(void)
 {
 	static int64 last_wait = 0;
-	int64		wait = is_at(PGRAFT_PROBE_LOG) ? last_progress() : 0;
+	int64		 wait = is_at(PGRAFT_PROBE_LOG) ? last_progress() : 0;
 
 	if (wait != 0 && wait == last_wait)
 		note_progress();
@@ -131,7 +131,7 @@ void
 pgraft_probe_see_wal(void)
 {
 	static XLogRecPtr last = InvalidXLogRecPtr;
-	XLogRecPtr	flushed = RecoveryInProgress() ? last : GetFlushRecPtr(NULL);
+	XLogRecPtr		  flushed = RecoveryInProgress() ? last : GetFlushRecPtr(NULL);
 
 	Assert(flushed >= last);
 	if (flushed != last && (is_at(PGRAFT_PROBE_WRITE) || (is_at(PGRAFT_PROBE_READ) && is_wal_on_data_disk())))
@@ -145,8 +145,8 @@ pgraft_probe_see_wal(void)
 static void
 wait_for(int events, pgsocket socket, long timeout_ms)
 {
-	(void) WaitLatchOrSocket(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH | events,
-							 socket, timeout_ms, PG_WAIT_EXTENSION);
+	(void) WaitLatchOrSocket(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH | events, socket, timeout_ms,
+							 PG_WAIT_EXTENSION);
 	ResetLatch(MyLatch);
 	if (ShutdownRequestPending)
 		proc_exit(1);
@@ -169,7 +169,7 @@ is_temporary(int error)
 typedef struct Address
 {
 	struct sockaddr_storage name;
-	socklen_t	length;			/* 0: none */
+	socklen_t				length; /* 0: none */
 } Address;
 
 /* The first Unix socket and the first address in listen_addresses, as pg_ctl uses them. */
@@ -180,7 +180,7 @@ static void
 find_unix_socket(void)
 {
 	struct sockaddr_un *name = (struct sockaddr_un *) &unix_socket.name;
-	List	   *directories;
+	List			   *directories;
 
 	if (!SplitDirectoriesString(pstrdup(Unix_socket_directories), ',', &directories) || directories == NIL)
 		return;
@@ -193,11 +193,11 @@ find_unix_socket(void)
 static void
 find_tcp_port(void)
 {
-	struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	struct addrinfo	 hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found;
-	List	   *hosts;
-	char	   *host;
-	char		port[8];
+	List			*hosts;
+	char			*host;
+	char			 port[8];
 
 	if (!SplitGUCList(pstrdup(ListenAddresses), ',', &hosts) || hosts == NIL)
 		return;
@@ -221,8 +221,9 @@ find_tcp_port(void)
 static pgsocket
 connect_to(const Address *address)
 {
-	pgsocket	connection = address->length == 0 ? PGINVALID_SOCKET :
-		socket(address->name.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	pgsocket connection = address->length == 0 ?
+							  PGINVALID_SOCKET :
+							  socket(address->name.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
 	if (connection == PGINVALID_SOCKET)
 		return PGINVALID_SOCKET;
@@ -231,7 +232,7 @@ connect_to(const Address *address)
 		if (errno == EINPROGRESS || errno == EALREADY)
 			wait_for(WL_SOCKET_WRITEABLE, connection, INTERVAL_MS);
 		else if (is_temporary(errno))
-			pause_ms(RETRY_MS);	/* the queue of the postmaster is full */
+			pause_ms(RETRY_MS); /* the queue of the postmaster is full */
 		else
 		{
 			close(connection);
@@ -248,9 +249,9 @@ connect_to(const Address *address)
 static bool
 is_answered(pgsocket connection)
 {
-	uint32		request[2] = {pg_hton32(sizeof(request)), pg_hton32(NEGOTIATE_GSS_CODE)};
-	char		answer;
-	ssize_t		received;
+	uint32	request[2] = {pg_hton32(sizeof(request)), pg_hton32(NEGOTIATE_GSS_CODE)};
+	char	answer;
+	ssize_t received;
 
 	while (send(connection, request, sizeof(request), MSG_NOSIGNAL) < 0)
 	{
@@ -267,8 +268,8 @@ is_answered(pgsocket connection)
 static bool
 can_connect(void)
 {
-	pgsocket	connection = connect_to(&unix_socket);
-	bool		answered;
+	pgsocket connection = connect_to(&unix_socket);
+	bool	 answered;
 
 	if (connection == PGINVALID_SOCKET)
 		connection = connect_to(&tcp_port);
@@ -287,11 +288,11 @@ static void
 omit_from_log(ErrorData *message)
 {
 	struct ucred client;
-	socklen_t	length = sizeof(client);
+	socklen_t	 length = sizeof(client);
 
 	if (message->elevel == LOG && MyProc == NULL && MyProcPort != NULL &&
-		getsockopt(MyProcPort->sock, SOL_SOCKET, SO_PEERCRED, &client, &length) == 0 &&
-		client.pid != 0 && client.pid == pgraft_failover()->probe_pid)
+		getsockopt(MyProcPort->sock, SOL_SOCKET, SO_PEERCRED, &client, &length) == 0 && client.pid != 0 &&
+		client.pid == pgraft_failover()->probe_pid)
 		message->output_to_server = false;
 }
 
@@ -352,7 +353,7 @@ has_space(void)
 	struct statvfs disk;
 
 	return statvfs("base", &disk) != 0 || disk.f_blocks == 0 ||
-		(int64) disk.f_bavail * (int64) disk.f_frsize >= (RecoveryInProgress() ? STANDBY_SPACE : PRIMARY_SPACE);
+		   (int64) disk.f_bavail * (int64) disk.f_frsize >= (RecoveryInProgress() ? STANDBY_SPACE : PRIMARY_SPACE);
 }
 
 /* ---------- WAL ---------- */
@@ -361,10 +362,10 @@ has_space(void)
 static bool
 can_write(void)
 {
-	TimeLineID	timeline;
-	XLogRecPtr	end;
-	XLogSegNo	segment;
-	char		path[MAXPGPATH];
+	TimeLineID timeline;
+	XLogRecPtr end;
+	XLogSegNo  segment;
+	char	   path[MAXPGPATH];
 
 	if (RecoveryInProgress())
 		return true;
@@ -389,9 +390,9 @@ can_write(void)
 
 /* Repeats a step until it succeeds, in this process or in another one. */
 static void
-take(PgraftProbeStep step, bool (*succeeds) (void))
+take(PgraftProbeStep step, bool (*succeeds)(void))
 {
-	int64		before = last_progress();
+	int64 before = last_progress();
 
 	*(volatile int64 *) &pgraft_failover()->probe_step = step;
 	while (!succeeds() && last_progress() == before)
@@ -431,15 +432,13 @@ pgraft_probe_main(Datum argument)
 void
 pgraft_probe_register(void)
 {
-	BackgroundWorker worker = {
-		.bgw_name = "pgraft probe",
-		.bgw_type = "pgraft probe",
-		.bgw_flags = BGWORKER_SHMEM_ACCESS,
-		.bgw_start_time = BgWorkerStart_ConsistentState,
-		.bgw_restart_time = RESTART_SECONDS,
-		.bgw_library_name = "pgraft",
-		.bgw_function_name = "pgraft_probe_main"
-	};
+	BackgroundWorker worker = {.bgw_name = "pgraft probe",
+							   .bgw_type = "pgraft probe",
+							   .bgw_flags = BGWORKER_SHMEM_ACCESS,
+							   .bgw_start_time = BgWorkerStart_ConsistentState,
+							   .bgw_restart_time = RESTART_SECONDS,
+							   .bgw_library_name = "pgraft",
+							   .bgw_function_name = "pgraft_probe_main"};
 
 	RegisterBackgroundWorker(&worker);
 	previous_log_hook = emit_log_hook;

@@ -23,18 +23,18 @@
 #include "guc.h"
 #include "worker/process_limits.h"
 
-#define FILES_NEEDED	256
-#define THREADS_NEEDED	64
+#define FILES_NEEDED   256
+#define THREADS_NEEDED 64
 
-#define MB				(INT64CONST(1024) * 1024)
+#define MB (INT64CONST(1024) * 1024)
 
 /*
  * Address space in addition to the Java heap: the JVM with its libraries and
  * stacks, and the map of the store. Store.Limits computes the size of the map
  * in the same way.
  */
-#define FIXED_MB			6144
-#define MAP_PER_STORE		4
+#define FIXED_MB	  6144
+#define MAP_PER_STORE 4
 
 /* Returns the soft limit, or -1 if there is none. */
 static int64
@@ -51,8 +51,8 @@ soft_limit(int resource)
 static int64
 read_number(const char *path)
 {
-	FILE	   *file = AllocateFile(path, "r");
-	long long	number = -1;
+	FILE	 *file = AllocateFile(path, "r");
+	long long number = -1;
 
 	if (file == NULL)
 		return -1;
@@ -65,25 +65,27 @@ read_number(const char *path)
 static const char *
 check_address_space(void)
 {
-	int64		limit = soft_limit(RLIMIT_AS);
-	int64		used = read_number("/proc/self/statm") * sysconf(_SC_PAGESIZE) / MB;
-	int64		needed = used + FIXED_MB + pgraft_jvm_heap +
-		(int64) pgraft_max_store_size * MAP_PER_STORE;
+	int64 limit = soft_limit(RLIMIT_AS);
+	int64 used = read_number("/proc/self/statm") * sysconf(_SC_PAGESIZE) / MB;
+	int64 needed = used + FIXED_MB + pgraft_jvm_heap + (int64) pgraft_max_store_size * MAP_PER_STORE;
 
 	if (limit < 0 || limit / MB >= needed)
 		return NULL;
-	return psprintf("the address space limit is %lld MB, but pgraft needs %lld MB. Increase or remove the limit (ulimit -v, or LimitAS in systemd) and restart the server. A smaller pgraft.max_store_size needs less address space.",
-					(long long) (limit / MB), (long long) needed);
+	return psprintf(
+		"the address space limit is %lld MB, but pgraft needs %lld MB. Increase or remove the limit (ulimit -v, or "
+		"LimitAS in systemd) and restart the server. A smaller pgraft.max_store_size needs less address space.",
+		(long long) (limit / MB), (long long) needed);
 }
 
 static const char *
 check_files(void)
 {
-	int64		limit = soft_limit(RLIMIT_NOFILE);
+	int64 limit = soft_limit(RLIMIT_NOFILE);
 
 	if (limit < 0 || limit >= FILES_NEEDED)
 		return NULL;
-	return psprintf("the limit for open files is %lld, but pgraft needs %d. Increase the limit (ulimit -n, or LimitNOFILE in systemd) to at least 1024 and restart the server.",
+	return psprintf("the limit for open files is %lld, but pgraft needs %d. Increase the limit (ulimit -n, or "
+					"LimitNOFILE in systemd) to at least 1024 and restart the server.",
 					(long long) limit, FILES_NEEDED);
 }
 
@@ -127,19 +129,18 @@ control_group(void)
 static int
 startable_threads(void)
 {
-	pthread_t	threads[THREADS_NEEDED];
+	pthread_t	   threads[THREADS_NEEDED];
 	pthread_attr_t attributes;
-	sigset_t	all;
-	sigset_t	before;
-	int			count = 0;
+	sigset_t	   all;
+	sigset_t	   before;
+	int			   count = 0;
 
 	sigfillset(&all);
 	pthread_attr_init(&attributes);
 	pthread_attr_setstacksize(&attributes, 256 * 1024);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
 	pthread_mutex_lock(&running);
-	while (count < THREADS_NEEDED &&
-		   pthread_create(&threads[count], &attributes, wait_for_unlock, NULL) == 0)
+	while (count < THREADS_NEEDED && pthread_create(&threads[count], &attributes, wait_for_unlock, NULL) == 0)
 		count++;
 	pthread_mutex_unlock(&running);
 	for (int i = 0; i < count; i++)
@@ -162,8 +163,8 @@ check_threads(void)
 		return NULL;
 	if (group != NULL)
 	{
-		int64		maximum = read_number(psprintf("%s/pids.max", group));
-		int64		current = read_number(psprintf("%s/pids.current", group));
+		int64 maximum = read_number(psprintf("%s/pids.max", group));
+		int64 current = read_number(psprintf("%s/pids.current", group));
 
 		if (maximum >= 0 && current + THREADS_NEEDED > maximum)
 		{
@@ -173,9 +174,11 @@ check_threads(void)
 		}
 	}
 	if (limit < 0)
-		return psprintf("the operating system allows only %d of the %d threads that pgraft needs. Increase kernel.threads-max and kernel.pid_max.",
+		return psprintf("the operating system allows only %d of the %d threads that pgraft needs. Increase "
+						"kernel.threads-max and kernel.pid_max.",
 						THREADS_NEEDED - missing, THREADS_NEEDED);
-	return psprintf("the limit for processes and threads of %s is %lld, but pgraft needs at least %lld. Increase the limit (%s) and restart the server.",
+	return psprintf("the limit for processes and threads of %s is %lld, but pgraft needs at least %lld. Increase the "
+					"limit (%s) and restart the server.",
 					scope, (long long) limit, (long long) limit + missing, setting);
 }
 

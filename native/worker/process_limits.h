@@ -4,4 +4,4 @@
 
 extern const char *pgraft_process_limits_check(void);
 
-#endif							/* PGRAFT_PROCESS_LIMITS_H */
+#endif /* PGRAFT_PROCESS_LIMITS_H */

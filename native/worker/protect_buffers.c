@@ -17,26 +17,23 @@
 #include "worker/protect_buffers.h"
 
 /* The protection of a huge page can only be changed as a whole. */
-#define HUGE_PAGE	((uintptr_t) 2 * 1024 * 1024)
+#define HUGE_PAGE ((uintptr_t) 2 * 1024 * 1024)
 
 static bool
 forbid(uintptr_t from, uintptr_t to, uintptr_t page)
 {
-	uintptr_t	first = (from + page - 1) / page * page;
-	uintptr_t	last = to / page * page;
+	uintptr_t first = (from + page - 1) / page * page;
+	uintptr_t last = to / page * page;
 
-	return first >= last ||
-		mprotect((void *) first, last - first, PROT_NONE) == 0;
+	return first >= last || mprotect((void *) first, last - first, PROT_NONE) == 0;
 }
 
 void
 pgraft_protect_buffers(void)
 {
-	uintptr_t	from = (uintptr_t) BufferBlocks;
-	uintptr_t	to = from + (uintptr_t) NBuffers * BLCKSZ;
+	uintptr_t from = (uintptr_t) BufferBlocks;
+	uintptr_t to = from + (uintptr_t) NBuffers * BLCKSZ;
 
-	if (!forbid(from, to, (uintptr_t) sysconf(_SC_PAGESIZE)) &&
-		!forbid(from, to, HUGE_PAGE))
-		ereport(LOG,
-				(errmsg("could not protect the buffer pool from the pgraft worker: %m")));
+	if (!forbid(from, to, (uintptr_t) sysconf(_SC_PAGESIZE)) && !forbid(from, to, HUGE_PAGE))
+		ereport(LOG, (errmsg("could not protect the buffer pool from the pgraft worker: %m")));
 }

@@ -4,4 +4,4 @@
 
 extern void pgraft_protect_buffers(void);
 
-#endif							/* PGRAFT_PROTECT_BUFFERS_H */
+#endif /* PGRAFT_PROTECT_BUFFERS_H */

@@ -22,9 +22,9 @@
 #include "guc.h"
 #include "worker/restart_backoff.h"
 
-#define STARTS_IN_A_ROW		3
-#define FIRST_PAUSE_MS		5000
-#define LONGEST_PAUSE_MS	60000
+#define STARTS_IN_A_ROW	 3
+#define FIRST_PAUSE_MS	 5000
+#define LONGEST_PAUSE_MS 60000
 
 /* Empty until this start is counted. */
 static char path[MAXPGPATH] = "";
@@ -33,26 +33,23 @@ static char path[MAXPGPATH] = "";
 int
 pgraft_backoff_begin(void)
 {
-	int			starts = 0;
-	long long	server_start = 0;
-	FILE	   *file;
+	int		  starts = 0;
+	long long server_start = 0;
+	FILE	 *file;
 
 	snprintf(path, sizeof(path), "%s/boot.marker", pgraft_data_directory());
 	file = AllocateFile(path, "r");
 	if (file != NULL)
 	{
 		/* The time of the last start does not matter, because it can take an hour until it fails; see crash_exit.c. */
-		if (fscanf(file, "%d %lld", &starts, &server_start) != 2 ||
-			server_start != PgStartTime || starts < 0)
+		if (fscanf(file, "%d %lld", &starts, &server_start) != 2 || server_start != PgStartTime || starts < 0)
 			starts = 0;
 		FreeFile(file);
 	}
 
 	file = AllocateFile(path, "w");
 	if (file == NULL || fprintf(file, "%d %lld\n", Min(starts, 1000) + 1, (long long) PgStartTime) < 0)
-		ereport(LOG,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", path)));
+		ereport(LOG, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", path)));
 	if (file != NULL)
 		FreeFile(file);
 	return starts;
@@ -62,7 +59,7 @@ pgraft_backoff_begin(void)
 int
 pgraft_backoff_pause_ms(int starts)
 {
-	int			doublings = Min(starts - STARTS_IN_A_ROW, 10);
+	int doublings = Min(starts - STARTS_IN_A_ROW, 10);
 
 	if (doublings < 0)
 		return 0;
@@ -74,9 +71,7 @@ void
 pgraft_backoff_reset(void)
 {
 	if (unlink(path) != 0 && errno != ENOENT)
-		ereport(LOG,
-				(errcode_for_file_access(),
-				 errmsg("could not remove file \"%s\": %m", path)));
+		ereport(LOG, (errcode_for_file_access(), errmsg("could not remove file \"%s\": %m", path)));
 }
 
 /* Resets the counter when the postmaster ends this process. Safe in a signal handler, so errors are not reported. */

@@ -7,4 +7,4 @@ extern int	pgraft_backoff_pause_ms(int starts);
 extern void pgraft_backoff_reset(void);
 extern void pgraft_backoff_interrupted(void);
 
-#endif							/* PGRAFT_RESTART_BACKOFF_H */
+#endif /* PGRAFT_RESTART_BACKOFF_H */

@@ -43,8 +43,7 @@ quit_handler(int signal_number, siginfo_t *info, void *context)
 static bool
 keeps_default(int signal_number)
 {
-	static const int kept[] = {SIGCHLD, SIGCONT, SIGURG, SIGWINCH,
-	SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+	static const int kept[] = {SIGCHLD, SIGCONT, SIGURG, SIGWINCH, SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
 
 	for (int i = 0; i < (int) lengthof(kept); i++)
 	{
@@ -72,8 +71,8 @@ pgraft_signals_prepare(void)
 	for (int i = 1; i <= SIGRTMAX; i++)
 	{
 		/* sigaction() fails for signals that the C library uses internally. */
-		if (!keeps_default(i) && sigaction(i, NULL, &action) == 0 &&
-			(action.sa_flags & SA_SIGINFO) == 0 && action.sa_handler == SIG_DFL)
+		if (!keeps_default(i) && sigaction(i, NULL, &action) == 0 && (action.sa_flags & SA_SIGINFO) == 0 &&
+			action.sa_handler == SIG_DFL)
 			(void) signal(i, SIG_IGN);
 	}
 }

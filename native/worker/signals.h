@@ -4,4 +4,4 @@
 
 extern void pgraft_signals_prepare(void);
 
-#endif							/* PGRAFT_SIGNALS_H */
+#endif /* PGRAFT_SIGNALS_H */

@@ -52,24 +52,24 @@
 #include "worker/signals.h"
 #include "worker/worker.h"
 
-#define TICK_MS				100
-#define FAILOVER_TICK_MS	5
-#define RESTART_SECONDS		1
+#define TICK_MS			 100
+#define FAILOVER_TICK_MS 5
+#define RESTART_SECONDS	 1
 
-#define STOP_REQUESTED				"stop requested"
+#define STOP_REQUESTED "stop requested"
 
 /*
  * Interval for returning free memory to the kernel: first after the start, then
  * regularly.
  */
-#define FIRST_TRIM_NS		(10 * PGRAFT_NS_PER_S)
-#define TRIM_INTERVAL_NS	(300 * PGRAFT_NS_PER_S)
+#define FIRST_TRIM_NS	 (10 * PGRAFT_NS_PER_S)
+#define TRIM_INTERVAL_NS (300 * PGRAFT_NS_PER_S)
 
 /* How long the server counts as accepting connections without another check. */
-#define ACCEPTING_NS		PGRAFT_NS_PER_S
+#define ACCEPTING_NS PGRAFT_NS_PER_S
 
 /* After this time, a start counts as successful. */
-#define STABLE_NS			(60 * PGRAFT_NS_PER_S)
+#define STABLE_NS (60 * PGRAFT_NS_PER_S)
 
 /* ---------- status page ---------- */
 
@@ -103,7 +103,7 @@ static void
 update_accepting(void)
 {
 	PgraftStatus *status = pgraft_status();
-	int64		now = pgraft_boottime();
+	int64		  now = pgraft_boottime();
 
 	if (now - status->accepting_ns >= ACCEPTING_NS)
 		status->accepting_ns = pgraft_server_accepts_connections() ? now : 0;
@@ -121,7 +121,7 @@ static void
 report_exit(void)
 {
 	PgraftStatus *status = pgraft_status();
-	const char *reason = pgraft_crash_reason();
+	const char	 *reason = pgraft_crash_reason();
 
 	if (reason == NULL && exit_reason != NULL)
 		pgraft_event_report(PGRAFT_EVENT_WORKER_STOPPED, "%s", exit_reason);
@@ -142,7 +142,7 @@ static void
 worker_exits(int code, Datum argument)
 {
 	PgraftStatus *status = pgraft_status();
-	bool		had_lease = pgraft_leader_lease_term() != 0;
+	bool		  had_lease = pgraft_leader_lease_term() != 0;
 
 	status->lease_expiry_ns = 0;
 	status->store_generation = 0;
@@ -163,8 +163,8 @@ worker_exits(int code, Datum argument)
 	pgraft_events_drain(true);
 	/* A stopped engine cannot report that its lease expired, so the worker does. */
 	if (pgraft_event_lease_reported())
-		pgraft_event_report(PGRAFT_EVENT_LEASE_LOST, had_lease ?
-							"the worker stopped" : "the lease expired before the worker stopped");
+		pgraft_event_report(PGRAFT_EVENT_LEASE_LOST,
+							had_lease ? "the worker stopped" : "the lease expired before the worker stopped");
 	report_exit();
 }
 
@@ -193,8 +193,7 @@ worker_starts(int starts)
 		set_state(PGRAFT_WORKER_INITIALIZING);
 	heartbeat();
 	status->worker_pid = MyProcPid;
-	pg_atomic_write_u32(&pgraft_shared->worker_procno,
-						(uint32) PGRAFT_MY_PROCNO);
+	pg_atomic_write_u32(&pgraft_shared->worker_procno, (uint32) PGRAFT_MY_PROCNO);
 	before_shmem_exit(worker_exits, (Datum) 0);
 	pgraft_requests_fail_orphaned();
 }
@@ -205,7 +204,7 @@ worker_starts(int starts)
 static void
 pause_without_engine(int64 ms)
 {
-	int64		until = pgraft_boottime() + ms * PGRAFT_NS_PER_MS;
+	int64 until = pgraft_boottime() + ms * PGRAFT_NS_PER_MS;
 
 	while (pgraft_boottime() < until)
 	{
@@ -246,7 +245,7 @@ fail(const char *reason, int starts)
 static void
 reload(void)
 {
-	bool		feedback = hot_standby_feedback;
+	bool feedback = hot_standby_feedback;
 
 	ConfigReloadPending = false;
 	ProcessConfigFile(PGC_SIGHUP);
@@ -262,7 +261,7 @@ reload(void)
 static void
 trim_memory(int64 *due)
 {
-	int64		now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 
 	if (now < *due)
 		return;
@@ -274,15 +273,15 @@ trim_memory(int64 *due)
 static void
 serve(void)
 {
-	int64		started = pgraft_boottime();
-	int64		trim_due = started + FIRST_TRIM_NS;
-	bool		stable = false;
-	bool		stopping = false;
+	int64 started = pgraft_boottime();
+	int64 trim_due = started + FIRST_TRIM_NS;
+	bool  stable = false;
+	bool  stopping = false;
 
 	for (;;)
 	{
-		PgraftTick	tick;
-		bool		urgent;
+		PgraftTick tick;
+		bool	   urgent;
 
 		heartbeat();
 		update_accepting();
@@ -292,8 +291,7 @@ serve(void)
 		{
 			pgraft_corruption_note();
 			set_error(psprintf("store \"%s/store/%lld\" is corrupted; it will be rebuilt from a snapshot and the log",
-							   pgraft_data_directory(),
-							   (long long) pgraft_store_generation()));
+							   pgraft_data_directory(), (long long) pgraft_store_generation()));
 			return;
 		}
 		if (ShutdownRequestPending && !stopping)
@@ -324,8 +322,7 @@ serve(void)
 			pgraft_backoff_reset();
 			return;
 		}
-		if (!stable && pgraft_boottime() - started > STABLE_NS &&
-			pgraft_status()->worker_state != PGRAFT_WORKER_ERROR)
+		if (!stable && pgraft_boottime() - started > STABLE_NS && pgraft_status()->worker_state != PGRAFT_WORKER_ERROR)
 		{
 			stable = true;
 			pgraft_backoff_reset();
@@ -348,8 +345,7 @@ pgraft_worker_main(Datum argument)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pgraft_signals_prepare();
 	BackgroundWorkerUnblockSignals();
-	CurrentMemoryContext = AllocSetContextCreate(TopMemoryContext, "pgraft worker",
-												 ALLOCSET_DEFAULT_SIZES);
+	CurrentMemoryContext = AllocSetContextCreate(TopMemoryContext, "pgraft worker", ALLOCSET_DEFAULT_SIZES);
 
 	pgraft_crash_prepare();
 	reason = pgraft_data_directory_prepare();
@@ -361,22 +357,17 @@ pgraft_worker_main(Datum argument)
 	pause = pgraft_backoff_pause_ms(starts);
 	if (pause > 0)
 	{
-		ereport(WARNING,
-				(errmsg("pgraft engine failed %d times in a row; next start in %d s",
-						starts, pause / 1000)));
+		ereport(WARNING, (errmsg("pgraft engine failed %d times in a row; next start in %d s", starts, pause / 1000)));
 		set_state(PGRAFT_WORKER_ERROR);
 		if (pgraft_status()->message[0] == '\0')
 			snprintf(pgraft_status()->message, sizeof(pgraft_status()->message),
-					 "the engine failed %d times in a row; check the server log",
-					 starts);
-		pgraft_event_report(PGRAFT_EVENT_ENGINE_FAILED,
-							"the engine failed %d times in a row; next start in %d s",
+					 "the engine failed %d times in a row; check the server log", starts);
+		pgraft_event_report(PGRAFT_EVENT_ENGINE_FAILED, "the engine failed %d times in a row; next start in %d s",
 							starts, pause / 1000);
 		pause_without_engine(pause);
 	}
 
-	pgraft_event_report(PGRAFT_EVENT_WORKER_STARTED,
-						"process %d, start %lld of this server", MyProcPid,
+	pgraft_event_report(PGRAFT_EVENT_WORKER_STARTED, "process %d, start %lld of this server", MyProcPid,
 						(long long) pgraft_status()->worker_epoch);
 	reason = pgraft_process_limits_check();
 	if (reason != NULL)
@@ -402,15 +393,13 @@ pgraft_worker_main(Datum argument)
 void
 pgraft_worker_register(void)
 {
-	BackgroundWorker worker = {
-		.bgw_name = "pgraft",
-		.bgw_type = "pgraft",
-		.bgw_flags = BGWORKER_SHMEM_ACCESS,
-		.bgw_start_time = BgWorkerStart_PostmasterStart,
-		.bgw_restart_time = RESTART_SECONDS,
-		.bgw_library_name = "pgraft",
-		.bgw_function_name = "pgraft_worker_main"
-	};
+	BackgroundWorker worker = {.bgw_name = "pgraft",
+							   .bgw_type = "pgraft",
+							   .bgw_flags = BGWORKER_SHMEM_ACCESS,
+							   .bgw_start_time = BgWorkerStart_PostmasterStart,
+							   .bgw_restart_time = RESTART_SECONDS,
+							   .bgw_library_name = "pgraft",
+							   .bgw_function_name = "pgraft_worker_main"};
 
 	RegisterBackgroundWorker(&worker);
 }

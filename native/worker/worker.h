@@ -7,4 +7,4 @@ extern void pgraft_worker_register(void);
 /* Entry point, found by name; see worker.c. */
 PGRAFT_NORETURN extern PGDLLEXPORT void pgraft_worker_main(Datum argument);
 
-#endif							/* PGRAFT_WORKER_H */
+#endif /* PGRAFT_WORKER_H */

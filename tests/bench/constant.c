@@ -19,8 +19,8 @@ PG_FUNCTION_INFO_V1(bench_constant);
 Datum
 bench_constant(PG_FUNCTION_ARGS)
 {
-	text	   *key = PG_GETARG_TEXT_PP(0);
-	text	   *value = palloc(VARHDRSZ + BYTES);
+	text *key = PG_GETARG_TEXT_PP(0);
+	text *value = palloc(VARHDRSZ + BYTES);
 
 	(void) key;
 	SET_VARSIZE(value, VARHDRSZ + BYTES);

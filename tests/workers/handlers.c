@@ -35,9 +35,9 @@ handle_signal(int signal_number)
 Datum
 run_with_handlers(PG_FUNCTION_ARGS)
 {
-	char	   *statement = text_to_cstring(PG_GETARG_TEXT_PP(0));
-	void		(*previous_sigint) (int) = signal(SIGINT, handle_signal);
-	void		(*previous_sigterm) (int) = signal(SIGTERM, handle_signal);
+	char *statement = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	void (*previous_sigint)(int) = signal(SIGINT, handle_signal);
+	void (*previous_sigterm)(int) = signal(SIGTERM, handle_signal);
 
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
 	SPI_execute(statement, false, 0);

@@ -45,22 +45,22 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FILE_BYTES	4096
-#define SECOND		INT64_C(1000000000)
-#define WALL		256
+#define FILE_BYTES 4096
+#define SECOND	   INT64_C(1000000000)
+#define WALL	   256
 
 /*
  * Later times are of CLOCK_REALTIME: no machine has an uptime of thirty
  * years.
  */
-#define FIRST_WALL_SECOND	INT64_C(1000000000)
+#define FIRST_WALL_SECOND INT64_C(1000000000)
 
-typedef int (*CondTimedwait) (pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
-typedef int (*MutexTimedlock) (pthread_mutex_t *, const struct timespec *);
+typedef int (*CondTimedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
+typedef int (*MutexTimedlock)(pthread_mutex_t *, const struct timespec *);
 
 static const _Atomic int64_t *settings;
-static CondTimedwait real_cond_timedwait;
-static MutexTimedlock real_mutex_timedlock;
+static CondTimedwait		  real_cond_timedwait;
+static MutexTimedlock		  real_mutex_timedlock;
 
 static void
 fail(const char *what)
@@ -114,13 +114,13 @@ scale(int64_t nanos, int64_t by, int64_t from)
 static int64_t
 node_nanos(int64_t machine_time)
 {
-	int64_t		count = settings[1];
-	int64_t		shown = settings[0];
+	int64_t count = settings[1];
+	int64_t shown = settings[0];
 
 	for (int64_t i = 0; i < count && settings[2 + 2 * i] < machine_time; i++)
 	{
-		int64_t		begin = settings[2 + 2 * i];
-		int64_t		end = i + 1 < count && settings[4 + 2 * i] < machine_time ? settings[4 + 2 * i] : machine_time;
+		int64_t begin = settings[2 + 2 * i];
+		int64_t end = i + 1 < count && settings[4 + 2 * i] < machine_time ? settings[4 + 2 * i] : machine_time;
 
 		shown += scale(end - begin, settings[3 + 2 * i], 1000000);
 	}
@@ -131,23 +131,22 @@ node_nanos(int64_t machine_time)
 static int64_t
 machine_of_node(int64_t shown)
 {
-	int64_t		count = settings[1];
-	int64_t		i = 0;
+	int64_t count = settings[1];
+	int64_t i = 0;
 
 	/* find the rate in effect at that time */
 	while (i + 1 < count && node_nanos(settings[4 + 2 * i]) <= shown)
 		i++;
-	return settings[2 + 2 * i] +
-		scale(shown - node_nanos(settings[2 + 2 * i]), 1000000, settings[3 + 2 * i]);
+	return settings[2 + 2 * i] + scale(shown - node_nanos(settings[2 + 2 * i]), 1000000, settings[3 + 2 * i]);
 }
 
 /* Difference between the wall clocks of the node and the machine. */
 static int64_t
 wall_offset(void)
 {
-	int64_t		boot = machine_nanos(CLOCK_BOOTTIME);
-	int64_t		offset = node_nanos(boot) - boot;
-	int64_t		jump = 0;
+	int64_t boot = machine_nanos(CLOCK_BOOTTIME);
+	int64_t offset = node_nanos(boot) - boot;
+	int64_t jump = 0;
 
 	for (int64_t i = 0; i < settings[WALL] && settings[WALL + 1 + 2 * i] < boot; i++)
 		jump = settings[WALL + 2 + 2 * i];
@@ -175,7 +174,7 @@ shown_nanos(clockid_t id)
 int
 clock_gettime(clockid_t id, struct timespec *now)
 {
-	int64_t		nanos;
+	int64_t nanos;
 
 	/* before the constructor has run, and for CPU time clocks */
 	if (settings == NULL || id == CLOCK_PROCESS_CPUTIME_ID || id == CLOCK_THREAD_CPUTIME_ID || id < 0)
@@ -214,7 +213,7 @@ static struct timespec
 translate(const struct timespec *shown)
 {
 	struct timespec translated = *shown;
-	int64_t		nanos;
+	int64_t			nanos;
 
 	if (settings == NULL || shown->tv_sec > INT64_MAX / SECOND - 1)
 		return translated;

@@ -35,7 +35,7 @@ succeeds(char call, const char *path)
 static bool
 succeeds_on(char call, int fd)
 {
-	char		path[PATH_MAX];
+	char path[PATH_MAX];
 
 	return !path_of(fd, path) || succeeds(call, path);
 }
@@ -43,7 +43,7 @@ succeeds_on(char call, int fd)
 static ssize_t
 allowed_on(int fd, size_t bytes)
 {
-	char		path[PATH_MAX];
+	char path[PATH_MAX];
 
 	return path_of(fd, path) ? allowed('w', path, (ssize_t) bytes) : (ssize_t) bytes;
 }
@@ -51,13 +51,13 @@ allowed_on(int fd, size_t bytes)
 /* ---------- fsync ---------- */
 
 static int
-sync_with(int (*real) (int), int fd)
+sync_with(int (*real)(int), int fd)
 {
-	int			result;
+	int result;
 
 	if (!succeeds_on('s', fd))
 	{
-		int			saved = errno;
+		int saved = errno;
 
 		(void) is_lost(fd, true);
 		errno = saved;
@@ -72,13 +72,13 @@ sync_with(int (*real) (int), int fd)
 int
 fsync(int fd)
 {
-	return sync_with((int (*) (int)) dlsym(RTLD_NEXT, "fsync"), fd);
+	return sync_with((int (*)(int)) dlsym(RTLD_NEXT, "fsync"), fd);
 }
 
 int
 fdatasync(int fd)
 {
-	return sync_with((int (*) (int)) dlsym(RTLD_NEXT, "fdatasync"), fd);
+	return sync_with((int (*)(int)) dlsym(RTLD_NEXT, "fdatasync"), fd);
 }
 
 /* ---------- writing ---------- */
@@ -86,22 +86,20 @@ fdatasync(int fd)
 ssize_t
 write(int fd, const void *bytes, size_t length)
 {
-	ssize_t		(*real) (int, const void *, size_t) =
-		(ssize_t (*) (int, const void *, size_t)) dlsym(RTLD_NEXT, "write");
-	ssize_t		part = allowed_on(fd, length);
+	ssize_t (*real)(int, const void *, size_t) = (ssize_t(*)(int, const void *, size_t)) dlsym(RTLD_NEXT, "write");
+	ssize_t part = allowed_on(fd, length);
 
 	return part < 0 ? -1 : real(fd, bytes, (size_t) part);
 }
 
 #define DEFINE_PWRITE(name, offset_type) \
-ssize_t \
-name(int fd, const void *bytes, size_t length, offset_type offset) \
-{ \
-	ssize_t		(*real) (int, const void *, size_t, offset_type) = \
-		(ssize_t (*) (int, const void *, size_t, offset_type)) dlsym(RTLD_NEXT, #name); \
-	ssize_t		part = allowed_on(fd, length); \
-	return part < 0 ? -1 : real(fd, bytes, (size_t) part, offset); \
-}
+	ssize_t name(int fd, const void *bytes, size_t length, offset_type offset) \
+	{ \
+		ssize_t (*real)(int, const void *, size_t, offset_type) = \
+			(ssize_t(*)(int, const void *, size_t, offset_type)) dlsym(RTLD_NEXT, #name); \
+		ssize_t part = allowed_on(fd, length); \
+		return part < 0 ? -1 : real(fd, bytes, (size_t) part, offset); \
+	}
 
 DEFINE_PWRITE(pwrite, off_t)
 DEFINE_PWRITE(pwrite64, off64_t)
@@ -109,7 +107,7 @@ DEFINE_PWRITE(pwrite64, off64_t)
 static size_t
 total(const struct iovec *parts, int count)
 {
-	size_t		sum = 0;
+	size_t sum = 0;
 
 	for (int i = 0; i < count; i++)
 		sum += parts[i].iov_len;
@@ -120,32 +118,29 @@ total(const struct iovec *parts, int count)
 ssize_t
 writev(int fd, const struct iovec *parts, int count)
 {
-	ssize_t		(*real) (int, const struct iovec *, int) =
-		(ssize_t (*) (int, const struct iovec *, int)) dlsym(RTLD_NEXT, "writev");
+	ssize_t (*real)(int, const struct iovec *, int) =
+		(ssize_t(*)(int, const struct iovec *, int)) dlsym(RTLD_NEXT, "writev");
 
 	return allowed_on(fd, total(parts, count)) < 0 ? -1 : real(fd, parts, count);
 }
 
 #define DEFINE_PWRITEV(name, offset_type) \
-ssize_t \
-name(int fd, const struct iovec *parts, int count, offset_type offset) \
-{ \
-	ssize_t		(*real) (int, const struct iovec *, int, offset_type) = \
-		(ssize_t (*) (int, const struct iovec *, int, offset_type)) dlsym(RTLD_NEXT, #name); \
-	return allowed_on(fd, total(parts, count)) < 0 ? -1 : real(fd, parts, count, offset); \
-}
+	ssize_t name(int fd, const struct iovec *parts, int count, offset_type offset) \
+	{ \
+		ssize_t (*real)(int, const struct iovec *, int, offset_type) = \
+			(ssize_t(*)(int, const struct iovec *, int, offset_type)) dlsym(RTLD_NEXT, #name); \
+		return allowed_on(fd, total(parts, count)) < 0 ? -1 : real(fd, parts, count, offset); \
+	}
 
 DEFINE_PWRITEV(pwritev, off_t)
 DEFINE_PWRITEV(pwritev64, off64_t)
 
 #define DEFINE_TRUNCATE(name, offset_type) \
-int \
-name(int fd, offset_type length) \
-{ \
-	int			(*real) (int, offset_type) = \
-		(int (*) (int, offset_type)) dlsym(RTLD_NEXT, #name); \
-	return succeeds_on('t', fd) ? real(fd, length) : -1; \
-}
+	int name(int fd, offset_type length) \
+	{ \
+		int (*real)(int, offset_type) = (int (*)(int, offset_type)) dlsym(RTLD_NEXT, #name); \
+		return succeeds_on('t', fd) ? real(fd, length) : -1; \
+	}
 
 DEFINE_TRUNCATE(ftruncate, off_t)
 DEFINE_TRUNCATE(ftruncate64, off64_t)
@@ -155,8 +150,7 @@ DEFINE_TRUNCATE(ftruncate64, off64_t)
 int
 rename(const char *from, const char *to)
 {
-	int			(*real) (const char *, const char *) =
-		(int (*) (const char *, const char *)) dlsym(RTLD_NEXT, "rename");
+	int (*real)(const char *, const char *) = (int (*)(const char *, const char *)) dlsym(RTLD_NEXT, "rename");
 
 	return succeeds('r', to) ? real(from, to) : -1;
 }
@@ -164,8 +158,7 @@ rename(const char *from, const char *to)
 int
 mkdir(const char *path, mode_t mode)
 {
-	int			(*real) (const char *, mode_t) =
-		(int (*) (const char *, mode_t)) dlsym(RTLD_NEXT, "mkdir");
+	int (*real)(const char *, mode_t) = (int (*)(const char *, mode_t)) dlsym(RTLD_NEXT, "mkdir");
 
 	return succeeds('c', path) ? real(path, mode) : -1;
 }
@@ -174,8 +167,8 @@ mkdir(const char *path, mode_t mode)
 static bool
 may_write(const char *path)
 {
-	char		directory[PATH_MAX];
-	char		absolute[2 * PATH_MAX];
+	char directory[PATH_MAX];
+	char absolute[2 * PATH_MAX];
 
 	if (path[0] == '/' || getcwd(directory, sizeof(directory)) == NULL)
 		return succeeds('o', path);
@@ -206,38 +199,34 @@ redirect(const char *path)
 static mode_t
 mode_argument(int flags, va_list arguments)
 {
-	bool		creates = (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE;
+	bool creates = (flags & O_CREAT) != 0 || (flags & O_TMPFILE) == O_TMPFILE;
 
 	return creates ? va_arg(arguments, mode_t) : 0;
 }
 
 #define DEFINE_OPEN(name) \
-int \
-name(const char *path, int flags,...) \
-{ \
-	int			(*real) (const char *, int,...) = \
-		(int (*) (const char *, int,...)) dlsym(RTLD_NEXT, #name); \
-	va_list		arguments; \
-	mode_t		mode; \
-	va_start(arguments, flags); \
-	mode = mode_argument(flags, arguments); \
-	va_end(arguments); \
-	return may_open(path, flags) ? real(redirect(path), flags, mode) : -1; \
-}
+	int name(const char *path, int flags, ...) \
+	{ \
+		int (*real)(const char *, int, ...) = (int (*)(const char *, int, ...)) dlsym(RTLD_NEXT, #name); \
+		va_list arguments; \
+		mode_t	mode; \
+		va_start(arguments, flags); \
+		mode = mode_argument(flags, arguments); \
+		va_end(arguments); \
+		return may_open(path, flags) ? real(redirect(path), flags, mode) : -1; \
+	}
 
 #define DEFINE_OPENAT(name) \
-int \
-name(int directory, const char *path, int flags,...) \
-{ \
-	int			(*real) (int, const char *, int,...) = \
-		(int (*) (int, const char *, int,...)) dlsym(RTLD_NEXT, #name); \
-	va_list		arguments; \
-	mode_t		mode; \
-	va_start(arguments, flags); \
-	mode = mode_argument(flags, arguments); \
-	va_end(arguments); \
-	return may_open(path, flags) ? real(directory, redirect(path), flags, mode) : -1; \
-}
+	int name(int directory, const char *path, int flags, ...) \
+	{ \
+		int (*real)(int, const char *, int, ...) = (int (*)(int, const char *, int, ...)) dlsym(RTLD_NEXT, #name); \
+		va_list arguments; \
+		mode_t	mode; \
+		va_start(arguments, flags); \
+		mode = mode_argument(flags, arguments); \
+		va_end(arguments); \
+		return may_open(path, flags) ? real(directory, redirect(path), flags, mode) : -1; \
+	}
 
 DEFINE_OPEN(open)
 DEFINE_OPEN(open64)

@@ -31,7 +31,7 @@ typedef char file_id[64];
 extern void fail(const char *what, const char *path) __attribute__((noreturn));
 
 /* snprintf into PATH_MAX bytes. Aborts if the result is too long. */
-extern void format(char *buffer, const char *pattern,...) __attribute__((format(printf, 2, 3)));
+extern void format(char *buffer, const char *pattern, ...) __attribute__((format(printf, 2, 3)));
 
 /*
  * Gets the id of a file, with the arguments of statx(2). Returns false if it

@@ -69,8 +69,8 @@ lock_file(int fd)
 static int
 lock_state(void)
 {
-	char		path[PATH_MAX];
-	int			lock;
+	char path[PATH_MAX];
+	int	 lock;
 
 	format(path, "%s/files", getenv("POWERCUT_DISK"));
 	lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -83,7 +83,7 @@ lock_state(void)
 static bool
 is_state_kept(void)
 {
-	char		path[PATH_MAX];
+	char path[PATH_MAX];
 
 	if (getenv("POWERCUT_DISK") == NULL)
 		return false;
@@ -102,12 +102,12 @@ make_directory(const char *path)
 static void
 make_parents(const char *path)
 {
-	char		parent[PATH_MAX];
-	char	   *slash;
+	char  parent[PATH_MAX];
+	char *slash;
 
 	format(parent, "%s", path);
-	for (slash = strchr(parent + strlen(getenv("POWERCUT_DISK")) + 1, '/');
-		 slash != NULL; slash = strchr(slash + 1, '/'))
+	for (slash = strchr(parent + strlen(getenv("POWERCUT_DISK")) + 1, '/'); slash != NULL;
+		 slash = strchr(slash + 1, '/'))
 	{
 		*slash = '\0';
 		make_directory(parent);
@@ -122,15 +122,15 @@ make_parents(const char *path)
 static void
 keep_content(int fd, const file_id id, bool in_place)
 {
-	char		kept[PATH_MAX];
-	char		fresh[PATH_MAX];
-	char		block[BLOCK_SIZE];
-	char		before[BLOCK_SIZE];
-	off_t		offset = 0;
-	ssize_t		length;
-	char		source[64];
-	int			in;
-	int			out;
+	char	kept[PATH_MAX];
+	char	fresh[PATH_MAX];
+	char	block[BLOCK_SIZE];
+	char	before[BLOCK_SIZE];
+	off_t	offset = 0;
+	ssize_t length;
+	char	source[64];
+	int		in;
+	int		out;
 
 	/* the descriptor may be write-only */
 	snprintf(source, sizeof(source), "/proc/self/fd/%d", fd);
@@ -146,8 +146,8 @@ keep_content(int fd, const file_id id, bool in_place)
 		lock_file(out);
 	while ((length = pread(in, block, sizeof(block), offset)) > 0)
 	{
-		bool		same = pread(out, before, (size_t) length, offset) == length &&
-			memcmp(block, before, (size_t) length) == 0;
+		bool same =
+			pread(out, before, (size_t) length, offset) == length && memcmp(block, before, (size_t) length) == 0;
 
 		if (!same && pwrite(out, block, (size_t) length, offset) != length)
 			fail("write", fresh);
@@ -170,11 +170,11 @@ keep_content(int fd, const file_id id, bool in_place)
 static void
 keep_name(const char *relative, const file_id id)
 {
-	char		name[PATH_MAX];
-	char		fresh[PATH_MAX];
-	char		target[PATH_MAX];
-	char		before[PATH_MAX];
-	ssize_t		length;
+	char	name[PATH_MAX];
+	char	fresh[PATH_MAX];
+	char	target[PATH_MAX];
+	char	before[PATH_MAX];
+	ssize_t length;
 
 	format(name, "%s/tree%s", getenv("POWERCUT_DISK"), relative);
 	format(target, "%s/files/%s", getenv("POWERCUT_DISK"), id);
@@ -194,9 +194,9 @@ keep_name(const char *relative, const file_id id)
 static void
 remove_all(const char *path)
 {
-	DIR		   *directory;
+	DIR			  *directory;
 	struct dirent *entry;
-	char		child[PATH_MAX];
+	char		   child[PATH_MAX];
 
 	if (unlink(path) == 0)
 		return;
@@ -219,10 +219,10 @@ remove_all(const char *path)
 static void
 remove_stale(const char *real, const char *durable)
 {
-	DIR		   *directory = opendir(durable);
+	DIR			  *directory = opendir(durable);
 	struct dirent *entry;
-	struct stat status;
-	char		path[PATH_MAX];
+	struct stat	   status;
+	char		   path[PATH_MAX];
 
 	if (directory == NULL)
 		fail("opendir", durable);
@@ -247,20 +247,20 @@ remove_stale(const char *real, const char *durable)
 static void
 mirror(const char *relative)
 {
-	char		real[PATH_MAX];
-	char		durable[PATH_MAX];
-	char		path[PATH_MAX];
-	char		child[PATH_MAX];
-	DIR		   *directory;
+	char		   real[PATH_MAX];
+	char		   durable[PATH_MAX];
+	char		   path[PATH_MAX];
+	char		   child[PATH_MAX];
+	DIR			  *directory;
 	struct dirent *entry;
-	struct stat status;
-	file_id		id;
+	struct stat	   status;
+	file_id		   id;
 
 	format(real, "%s%s", getenv("POWERCUT_DIR"), relative);
 	format(durable, "%s/tree%s", getenv("POWERCUT_DISK"), relative);
 	directory = opendir(real);
 	if (directory == NULL && errno == ENOENT)
-		return;					/* removed meanwhile */
+		return; /* removed meanwhile */
 	if (directory == NULL)
 		fail("opendir", real);
 	make_parents(durable);
@@ -272,7 +272,7 @@ mirror(const char *relative)
 		format(path, "%s/%s", real, entry->d_name);
 		format(child, "%s/%s", relative, entry->d_name);
 		if (lstat(path, &status) != 0)
-			continue;			/* removed meanwhile */
+			continue; /* removed meanwhile */
 		/* a file that was never synced is empty after a power failure */
 		if (S_ISREG(status.st_mode) && identify(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, id))
 			keep_name(child, id);
@@ -280,7 +280,7 @@ mirror(const char *relative)
 		{
 			format(path, "%s/tree%s", getenv("POWERCUT_DISK"), child);
 			if (lstat(path, &status) != 0)
-				mirror(child);	/* new, or renamed */
+				mirror(child); /* new, or renamed */
 		}
 	}
 	closedir(directory);
@@ -298,9 +298,9 @@ record(int fd)
 
 	if (is_state_kept() && path_of(fd, path) && !is_lost(fd, false) && fstat(fd, &status) == 0)
 	{
-		bool		is_file = identify(fd, "", AT_EMPTY_PATH, id);
-		bool		in_place = status.st_size >= WAL_SEGMENT_SIZE;
-		int			lock;
+		bool is_file = identify(fd, "", AT_EMPTY_PATH, id);
+		bool in_place = status.st_size >= WAL_SEGMENT_SIZE;
+		int	 lock;
 
 		if (is_file && in_place)
 			keep_content(fd, id, true);
@@ -315,8 +315,7 @@ record(int fd)
 			if (S_ISDIR(status.st_mode))
 				mirror(relative);
 			/* a deleted file has no name */
-			else if (is_file && identify(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, named) &&
-					 strcmp(named, id) == 0)
+			else if (is_file && identify(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, named) && strcmp(named, id) == 0)
 				keep_name(relative, id);
 		}
 		close(lock);
@@ -327,7 +326,7 @@ record(int fd)
 static int
 keep_entry(const char *path, const struct stat *status, int type, struct FTW *position)
 {
-	int			fd;
+	int fd;
 
 	(void) status;
 	(void) position;
@@ -335,7 +334,7 @@ keep_entry(const char *path, const struct stat *status, int type, struct FTW *po
 		return 0;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0 && errno == ENOENT)
-		return 0;				/* removed meanwhile */
+		return 0; /* removed meanwhile */
 	if (fd < 0)
 		fail("open", path);
 	record(fd);
@@ -351,7 +350,7 @@ static void __attribute__((constructor))
 keep_all(void)
 {
 	static const char *const suffixes[] = {"", ".pgraft"};
-	char		path[PATH_MAX];
+	char					 path[PATH_MAX];
 
 	if (getenv("POWERCUT_KEEP_ALL") == NULL)
 		return;

@@ -45,14 +45,14 @@
 
 /* The active fault, and how much of its BYTES is used. */
 static pthread_mutex_t faults = PTHREAD_MUTEX_INITIALIZER;
-static ino_t fault_file;
-static long fault_used;
+static ino_t		   fault_file;
+static long			   fault_used;
 
 static void
 log_failure(const char *control, char call, const char *path)
 {
-	char		hits[PATH_MAX];
-	int			fd;
+	char hits[PATH_MAX];
+	int	 fd;
 
 	format(hits, "%s.hits", control);
 	fd = open(hits, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
@@ -112,8 +112,7 @@ allowed(char call, const char *path, ssize_t bytes)
 		return bytes;
 	}
 	matches = fscanf(file, "%15s %15s %ld %4095s", error, calls, &after, part) == 4 &&
-		fstat(fileno(file), &status) == 0 &&
-		strchr(calls, call) != NULL && strstr(path, part) != NULL;
+			  fstat(fileno(file), &status) == 0 && strchr(calls, call) != NULL && strstr(path, part) != NULL;
 	fclose(file);
 	if (matches && strcmp(error, "STALL") == 0)
 		stall(control, call, path);

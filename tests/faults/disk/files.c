@@ -24,10 +24,10 @@ fail(const char *what, const char *path)
 }
 
 void
-format(char *buffer, const char *pattern,...)
+format(char *buffer, const char *pattern, ...)
 {
-	va_list		arguments;
-	int			length;
+	va_list arguments;
+	int		length;
 
 	va_start(arguments, pattern);
 	length = vsnprintf(buffer, PATH_MAX, pattern, arguments);
@@ -44,8 +44,7 @@ identify(int directory, const char *path, int flags, file_id id)
 {
 	struct statx status;
 
-	if (statx(directory, path, flags, STATX_INO | STATX_TYPE | STATX_BTIME, &status) != 0 ||
-		!S_ISREG(status.stx_mode))
+	if (statx(directory, path, flags, STATX_INO | STATX_TYPE | STATX_BTIME, &status) != 0 || !S_ISREG(status.stx_mode))
 		return false;
 	snprintf(id, sizeof(file_id), "%llu-%lld.%09u", (unsigned long long) status.stx_ino,
 			 (long long) status.stx_btime.tv_sec, status.stx_btime.tv_nsec);
@@ -58,15 +57,15 @@ is_below_root(const char *path)
 	const char *root = getenv("POWERCUT_DIR");
 
 	return root != NULL && strncmp(path, root, strlen(root)) == 0 &&
-		(path[strlen(root)] == '/' || path[strlen(root)] == '.' || path[strlen(root)] == '\0');
+		   (path[strlen(root)] == '/' || path[strlen(root)] == '.' || path[strlen(root)] == '\0');
 }
 
 bool
 path_of(int fd, char *path)
 {
-	char		link[64];
-	ssize_t		length;
-	int			saved = errno;
+	char	link[64];
+	ssize_t length;
+	int		saved = errno;
 
 	if (getenv("POWERCUT_DIR") == NULL)
 		return false;

@@ -47,9 +47,9 @@
 #define CHUNK_BYTES_MAX (1 << 20)
 #define CHUNK_BYTES_MIN 256
 
-static JavaVM *vm;
+static JavaVM	*vm;
 static jvmtiEnv *jvmti;
-static char directory[PATH_MAX / 2];
+static char		 directory[PATH_MAX / 2];
 
 /*
  * The errors that "throw" and "fail" use.  Created in advance, because the heap
@@ -59,8 +59,8 @@ static jobject injected;
 static jobject plain;
 
 static jobject chunks[CHUNKS_MAX];
-static int	chunk_count;
-static bool exhausting;
+static int	   chunk_count;
+static bool	   exhausting;
 
 static void
 fail(const char *what)
@@ -76,11 +76,11 @@ path_of(char *path, const char *name)
 }
 
 static void
-log_event(const char *format,...)
+log_event(const char *format, ...)
 {
-	char		path[PATH_MAX];
-	va_list		arguments;
-	FILE	   *file;
+	char	path[PATH_MAX];
+	va_list arguments;
+	FILE   *file;
 
 	path_of(path, "events");
 	file = fopen(path, "a");
@@ -97,7 +97,7 @@ static char *
 name_of(JNIEnv *env, jthread thread)
 {
 	jvmtiThreadInfo info;
-	char	   *name;
+	char		   *name;
 
 	if ((*jvmti)->GetThreadInfo(jvmti, thread, &info) != JVMTI_ERROR_NONE)
 		return NULL;
@@ -114,10 +114,10 @@ name_of(JNIEnv *env, jthread thread)
 static char *
 describe(JNIEnv *env, jmethodID method)
 {
-	char	   *name = NULL;
-	char	   *class_name = NULL;
-	char	   *text = NULL;
-	jclass		class;
+	char *name = NULL;
+	char *class_name = NULL;
+	char *text = NULL;
+	jclass class;
 
 	if (method == NULL)
 		return strdup("no method");
@@ -134,12 +134,12 @@ describe(JNIEnv *env, jmethodID method)
 }
 
 static void JNICALL
-on_exception(jvmtiEnv *ti, JNIEnv *env, jthread thread, jmethodID method, jlocation location,
-			 jobject exception, jmethodID catch_method, jlocation catch_location)
+on_exception(jvmtiEnv *ti, JNIEnv *env, jthread thread, jmethodID method, jlocation location, jobject exception,
+			 jmethodID catch_method, jlocation catch_location)
 {
-	char	   *name;
-	char	   *thrower;
-	char	   *catcher;
+	char *name;
+	char *thrower;
+	char *catcher;
 
 	(void) location;
 	(void) catch_location;
@@ -158,7 +158,7 @@ on_exception(jvmtiEnv *ti, JNIEnv *env, jthread thread, jmethodID method, jlocat
 static void JNICALL
 on_thread_end(jvmtiEnv *ti, JNIEnv *env, jthread thread)
 {
-	char	   *name = name_of(env, thread);
+	char *name = name_of(env, thread);
 
 	(void) ti;
 	if (name != NULL)
@@ -172,15 +172,15 @@ on_thread_end(jvmtiEnv *ti, JNIEnv *env, jthread thread)
 static jthread
 find_thread(JNIEnv *env, const char *name)
 {
-	jthread    *threads;
-	jthread		found = NULL;
-	jint		count;
+	jthread *threads;
+	jthread	 found = NULL;
+	jint	 count;
 
 	if ((*jvmti)->GetAllThreads(jvmti, &count, &threads) != JVMTI_ERROR_NONE)
 		return NULL;
 	for (jint i = 0; i < count; i++)
 	{
-		char	   *candidate = name_of(env, threads[i]);
+		char *candidate = name_of(env, threads[i]);
 
 		if (found == NULL && candidate != NULL && strcmp(candidate, name) == 0)
 			found = threads[i];
@@ -195,14 +195,14 @@ find_thread(JNIEnv *env, const char *name)
 static void
 list_threads(JNIEnv *env, FILE *answer)
 {
-	jthread    *threads;
-	jint		count;
+	jthread *threads;
+	jint	 count;
 
 	if ((*jvmti)->GetAllThreads(jvmti, &count, &threads) != JVMTI_ERROR_NONE)
 		return;
 	for (jint i = 0; i < count; i++)
 	{
-		char	   *name = name_of(env, threads[i]);
+		char *name = name_of(env, threads[i]);
 
 		if (name != NULL)
 			fprintf(answer, "%s\n", name);
@@ -215,8 +215,8 @@ list_threads(JNIEnv *env, FILE *answer)
 static void
 throw_in(JNIEnv *env, const char *name, jobject thrown, FILE *answer)
 {
-	jthread		thread = find_thread(env, name);
-	jvmtiError	error = JVMTI_ERROR_INVALID_THREAD;
+	jthread	   thread = find_thread(env, name);
+	jvmtiError error = JVMTI_ERROR_INVALID_THREAD;
 
 	if (thread != NULL)
 	{
@@ -230,8 +230,8 @@ throw_in(JNIEnv *env, const char *name, jobject thrown, FILE *answer)
 static void
 suspend(JNIEnv *env, const char *name, FILE *answer)
 {
-	jthread		thread = find_thread(env, name);
-	jvmtiError	error = JVMTI_ERROR_INVALID_THREAD;
+	jthread	   thread = find_thread(env, name);
+	jvmtiError error = JVMTI_ERROR_INVALID_THREAD;
 
 	if (thread != NULL)
 		error = (*jvmti)->SuspendThread(jvmti, thread);
@@ -245,12 +245,12 @@ suspend(JNIEnv *env, const char *name, FILE *answer)
 static long
 fill(JNIEnv *env, jsize smallest)
 {
-	long		total = 0;
-	jsize		bytes = CHUNK_BYTES_MAX;
+	long  total = 0;
+	jsize bytes = CHUNK_BYTES_MAX;
 
 	while (bytes >= smallest && chunk_count < CHUNKS_MAX)
 	{
-		jbyteArray	array = (*env)->NewByteArray(env, bytes);
+		jbyteArray array = (*env)->NewByteArray(env, bytes);
 
 		if (array == NULL)
 		{
@@ -277,10 +277,10 @@ release(JNIEnv *env)
 static void
 exit_jvm(JNIEnv *env, bool orderly)
 {
-	jclass		runtime_class = (*env)->FindClass(env, "java/lang/Runtime");
-	jmethodID	get = (*env)->GetStaticMethodID(env, runtime_class, "getRuntime", "()Ljava/lang/Runtime;");
-	jobject		runtime = (*env)->CallStaticObjectMethod(env, runtime_class, get);
-	jmethodID	end = (*env)->GetMethodID(env, runtime_class, orderly ? "exit" : "halt", "(I)V");
+	jclass	  runtime_class = (*env)->FindClass(env, "java/lang/Runtime");
+	jmethodID get = (*env)->GetStaticMethodID(env, runtime_class, "getRuntime", "()Ljava/lang/Runtime;");
+	jobject	  runtime = (*env)->CallStaticObjectMethod(env, runtime_class, get);
+	jmethodID end = (*env)->GetMethodID(env, runtime_class, orderly ? "exit" : "halt", "(I)V");
 
 	(*env)->CallVoidMethod(env, runtime, end, (jint) 3);
 }
@@ -309,7 +309,7 @@ exhaust_descriptors(unsigned int seconds, FILE *answer)
 static void
 execute(JNIEnv *env, char *command, FILE *answer)
 {
-	char	   *argument = strchr(command, ' ');
+	char *argument = strchr(command, ' ');
 
 	if (argument != NULL)
 		*argument++ = '\0';
@@ -346,10 +346,10 @@ execute(JNIEnv *env, char *command, FILE *answer)
 static bool
 next_command(JNIEnv *env)
 {
-	char		path[PATH_MAX];
-	char		fresh[PATH_MAX];
-	char		command[1024];
-	FILE	   *file;
+	char  path[PATH_MAX];
+	char  fresh[PATH_MAX];
+	char  command[1024];
+	FILE *file;
 
 	path_of(path, "command");
 	file = fopen(path, "r");
@@ -376,7 +376,7 @@ static void *
 serve(void *nothing)
 {
 	JavaVMAttachArgs arguments = {JNI_VERSION_10, "fault injection", NULL};
-	JNIEnv	   *env;
+	JNIEnv			*env;
 
 	if ((*vm)->AttachCurrentThreadAsDaemon(vm, (void **) &env, &arguments) != JNI_OK)
 		fail("attach");
@@ -395,9 +395,9 @@ serve(void *nothing)
 static jobject
 make_error(JNIEnv *env, const char *name)
 {
-	jclass		class = (*env)->FindClass(env, name);
-	jmethodID	make = (*env)->GetMethodID(env, class, "<init>", "(Ljava/lang/String;)V");
-	jstring		text = (*env)->NewStringUTF(env, "injected by a test");
+	jclass class = (*env)->FindClass(env, name);
+	jmethodID make = (*env)->GetMethodID(env, class, "<init>", "(Ljava/lang/String;)V");
+	jstring	  text = (*env)->NewStringUTF(env, "injected by a test");
 
 	return (*env)->NewGlobalRef(env, (*env)->NewObject(env, class, make, text));
 }
@@ -405,7 +405,7 @@ make_error(JNIEnv *env, const char *name)
 static void JNICALL
 on_vm_init(jvmtiEnv *ti, JNIEnv *env, jthread thread)
 {
-	pthread_t	server;
+	pthread_t server;
 
 	(void) ti;
 	(void) thread;
@@ -418,8 +418,8 @@ on_vm_init(jvmtiEnv *ti, JNIEnv *env, jthread thread)
 static void
 delay(void)
 {
-	char		path[PATH_MAX];
-	FILE	   *file;
+	char		 path[PATH_MAX];
+	FILE		*file;
 	unsigned int seconds;
 
 	path_of(path, "delay");
@@ -434,9 +434,9 @@ delay(void)
 JNIEXPORT jint JNICALL
 Agent_OnLoad(JavaVM *loaded, char *options, void *reserved)
 {
-	jvmtiCapabilities capabilities;
+	jvmtiCapabilities	capabilities;
 	jvmtiEventCallbacks callbacks;
-	char		path[PATH_MAX];
+	char				path[PATH_MAX];
 
 	(void) reserved;
 	vm = loaded;

@@ -11,12 +11,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SUFFIX		".example.com"
+#define SUFFIX ".example.com"
 
 int
 getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **result)
 {
-	int			(*original) (const char *, const char *, const struct addrinfo *, struct addrinfo **) =
+	int (*original)(const char *, const char *, const struct addrinfo *, struct addrinfo **) =
 		dlsym(RTLD_NEXT, "getaddrinfo");
 	const char *suffix = name == NULL ? NULL : strstr(name, SUFFIX);
 	char		address[64];

@@ -50,32 +50,32 @@
 typedef struct Piece
 {
 	struct Piece *next;
-	int64_t		due;
-	size_t		length;
-	size_t		sent;
-	char		data[PIECE_BYTES];
+	int64_t		  due;
+	size_t		  length;
+	size_t		  sent;
+	char		  data[PIECE_BYTES];
 } Piece;
 
 /* One direction of a connection. */
 typedef struct
 {
-	int			from;			/* -1 after end of file */
-	int			to;
-	bool		used;
-	bool		connecting;		/* "to" is not connected yet */
-	bool		finished;		/* all data was sent, and "to" was shut down */
-	int			other;			/* the other direction */
-	Piece	   *first;
-	Piece	   *last;
-	size_t		queued;
-	int64_t		last_due;
+	int		from; /* -1 after end of file */
+	int		to;
+	bool	used;
+	bool	connecting; /* "to" is not connected yet */
+	bool	finished;	/* all data was sent, and "to" was shut down */
+	int		other;		/* the other direction */
+	Piece  *first;
+	Piece  *last;
+	size_t	queued;
+	int64_t last_due;
 } Pipe;
 
-static Pipe pipes[PIPES_MAX];
-static const char *file;
-static long delay_ms;
-static long jitter_ms;
-static long rate;
+static Pipe				  pipes[PIPES_MAX];
+static const char		 *file;
+static long				  delay_ms;
+static long				  jitter_ms;
+static long				  rate;
 static unsigned long long held;
 
 static void
@@ -109,11 +109,11 @@ release(void)
 static void
 read_settings(void)
 {
-	char		path[4096];
-	char		fresh[4096];
-	long		before[3] = {delay_ms, jitter_ms, rate};
-	FILE	   *settings = fopen(file, "r");
-	FILE	   *stats;
+	char  path[4096];
+	char  fresh[4096];
+	long  before[3] = {delay_ms, jitter_ms, rate};
+	FILE *settings = fopen(file, "r");
+	FILE *stats;
 
 	if (settings == NULL)
 		exit(0);
@@ -136,10 +136,9 @@ read_settings(void)
 static void
 set_up(int socket)
 {
-	int			yes = 1;
+	int yes = 1;
 
-	if (fcntl(socket, F_SETFL, O_NONBLOCK) != 0 ||
-		setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) != 0)
+	if (fcntl(socket, F_SETFL, O_NONBLOCK) != 0 || setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) != 0)
 		fail("socket");
 }
 
@@ -163,10 +162,10 @@ free_pipe(void)
 static void
 accept_connection(int listener, const struct sockaddr_in *target)
 {
-	int			in = accept(listener, NULL, NULL);
-	int			out;
-	int			a;
-	int			b;
+	int in = accept(listener, NULL, NULL);
+	int out;
+	int a;
+	int b;
 
 	if (in < 0)
 		return;
@@ -194,17 +193,17 @@ accept_connection(int listener, const struct sockaddr_in *target)
 static void
 drop(int i)
 {
-	int			both[2] = {i, pipes[i].other};
+	int both[2] = {i, pipes[i].other};
 
 	close(pipes[i].to);
 	close(pipes[both[1]].to);
 	for (int k = 0; k < 2; k++)
 	{
-		Pipe	   *pipe = &pipes[both[k]];
+		Pipe *pipe = &pipes[both[k]];
 
 		while (pipe->first != NULL)
 		{
-			Piece	   *piece = pipe->first;
+			Piece *piece = pipe->first;
 
 			pipe->first = piece->next;
 			free(piece);
@@ -217,9 +216,9 @@ drop(int i)
 static bool
 receive(Pipe *pipe)
 {
-	Piece	   *piece = malloc(sizeof(Piece));
-	ssize_t		length;
-	int64_t		now = now_us();
+	Piece  *piece = malloc(sizeof(Piece));
+	ssize_t length;
+	int64_t now = now_us();
 
 	if (piece == NULL)
 		fail("memory");
@@ -260,8 +259,8 @@ send_due(Pipe *pipe)
 {
 	while (pipe->first != NULL && pipe->first->due <= now_us())
 	{
-		Piece	   *piece = pipe->first;
-		ssize_t		length = send(pipe->to, piece->data + piece->sent, piece->length - piece->sent, MSG_NOSIGNAL);
+		Piece  *piece = pipe->first;
+		ssize_t length = send(pipe->to, piece->data + piece->sent, piece->length - piece->sent, MSG_NOSIGNAL);
 
 		if (length < 0)
 			return errno == EAGAIN;
@@ -286,8 +285,8 @@ send_due(Pipe *pipe)
 static bool
 connected(Pipe *pipe)
 {
-	int			error = 0;
-	socklen_t	length = sizeof(error);
+	int		  error = 0;
+	socklen_t length = sizeof(error);
 
 	pipe->connecting = false;
 	return getsockopt(pipe->to, SOL_SOCKET, SO_ERROR, &error, &length) == 0 && error == 0;
@@ -300,13 +299,13 @@ connected(Pipe *pipe)
 static int
 prepare(const Pipe *pipe, struct pollfd *in, struct pollfd *out, int wait_ms)
 {
-	bool		due = false;
+	bool due = false;
 
 	in->fd = pipe->queued < QUEUE_BYTES_MAX && !pipe->connecting ? pipe->from : -1;
 	in->events = POLLIN;
 	if (pipe->first != NULL)
 	{
-		int64_t		left = pipe->first->due - now_us();
+		int64_t left = pipe->first->due - now_us();
 
 		due = left <= 0;
 		if (!due && left / 1000 + 1 < wait_ms)
@@ -321,11 +320,11 @@ static void
 serve(int listener, const struct sockaddr_in *target)
 {
 	static struct pollfd polls[2 * PIPES_MAX + 1];
-	int64_t		last_read = 0;
+	int64_t				 last_read = 0;
 
 	for (;;)
 	{
-		int			wait_ms = READ_MS;
+		int wait_ms = READ_MS;
 
 		if (now_us() - last_read > READ_MS * 1000)
 		{
@@ -344,7 +343,7 @@ serve(int listener, const struct sockaddr_in *target)
 			fail("poll");
 		for (int i = 0; i < PIPES_MAX; i++)
 		{
-			bool		good = true;
+			bool good = true;
 
 			if (!pipes[i].used)
 				continue;
@@ -367,8 +366,8 @@ main(int argc, char **argv)
 {
 	struct sockaddr_in address = {.sin_family = AF_INET};
 	struct sockaddr_in target = {.sin_family = AF_INET};
-	int			listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	int			yes = 1;
+	int				   listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int				   yes = 1;
 
 	if (argc != 5 || listener < 0 || inet_pton(AF_INET, argv[2], &target.sin_addr) != 1)
 		fail("usage: relay LISTEN_PORT ADDRESS PORT FILE");
@@ -376,8 +375,8 @@ main(int argc, char **argv)
 	target.sin_port = htons((uint16_t) atoi(argv[3]));
 	file = argv[4];
 	setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes));
-	if (bind(listener, (struct sockaddr *) &address, sizeof(address)) != 0 ||
-		listen(listener, 128) != 0 || fcntl(listener, F_SETFL, O_NONBLOCK) != 0)
+	if (bind(listener, (struct sockaddr *) &address, sizeof(address)) != 0 || listen(listener, 128) != 0 ||
+		fcntl(listener, F_SETFL, O_NONBLOCK) != 0)
 		fail("listen");
 	serve(listener, &target);
 	return 0;

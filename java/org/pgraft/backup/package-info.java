@@ -5,6 +5,7 @@
  *
  * <p>Threads: one thread reads and writes backup files, because they can take minutes.
  *
- * <p>Start reading at {@link org.pgraft.backup.Backups}; {@link org.pgraft.backup.BackupFile} describes the file format.
+ * <p>Start reading at {@link org.pgraft.backup.Backups}; {@link org.pgraft.backup.BackupFile} describes the file
+ * format.
  */
 package org.pgraft.backup;

@@ -12,8 +12,8 @@ import org.pgraft.peer.PeerMessage;
 import org.pgraft.store.MemberRecord;
 
 /**
- * A member's response in the handshake that every node performs before it participates. It tells the requesting node whether its
- * directory is lost, old or a copy, before the node could vote with it.
+ * A member's response in the handshake that every node performs before it participates. It tells the requesting node
+ * whether its directory is lost, old or a copy, before the node could vote with it.
  *
  * @param node the responding node
  * @param member whether the responding node is a member of a cluster
@@ -21,82 +21,89 @@ import org.pgraft.store.MemberRecord;
  * @param record the requesting node's directory as the responding node knows it
  * @param directory the responding node's directory; empty from old versions
  */
-public record Handshake(int node, boolean member, boolean listed, Optional<KnownDirectory> record, Optional<UUID> directory) {
-  private static final int BYTES = 4 + 1 + 1 + 1 + 16 + 8 + 1 + 16;
+public record Handshake(
+        int node, boolean member, boolean listed, Optional<KnownDirectory> record, Optional<UUID> directory) {
+    private static final int BYTES = 4 + 1 + 1 + 1 + 16 + 8 + 1 + 16;
 
-  public ByteBuffer encode() {
-    final ByteBuffer out = ByteBuffer.allocate(BYTES);
-    out.putInt(node).put((byte) (member ? 1 : 0)).put((byte) (listed ? 1 : 0)).put((byte) (record.isPresent() ? 1 : 0));
-    record.ifPresent(
-        known -> {
-          out.putLong(known.directory().getMostSignificantBits());
-          out.putLong(known.directory().getLeastSignificantBits());
-          out.putLong(known.run()).put((byte) (known.removed() ? 1 : 0));
+    public ByteBuffer encode() {
+        final ByteBuffer out = ByteBuffer.allocate(BYTES);
+        out.putInt(node)
+                .put((byte) (member ? 1 : 0))
+                .put((byte) (listed ? 1 : 0))
+                .put((byte) (record.isPresent() ? 1 : 0));
+        record.ifPresent(known -> {
+            out.putLong(known.directory().getMostSignificantBits());
+            out.putLong(known.directory().getLeastSignificantBits());
+            out.putLong(known.run()).put((byte) (known.removed() ? 1 : 0));
         });
-    PeerMessage.putLastId(out, directory);
-    return out.flip();
-  }
-
-  public static Handshake decode(ByteBuffer in) {
-    final int node = in.getInt();
-    final boolean member = in.get() == 1;
-    final boolean listed = in.get() == 1;
-    final Optional<KnownDirectory> record =
-        in.get() == 1
-            ? Optional.of(new KnownDirectory(new UUID(in.getLong(), in.getLong()), in.getLong(), in.get() == 1))
-            : Optional.empty();
-    return new Handshake(node, member, listed, record, PeerMessage.lastId(in));
-  }
-
-  /** Whether the responding node's cluster does not contain the directory of the requesting node, which is not a member yet. */
-  public boolean excludes(PresentedDirectory mine) {
-    return member && (!listed || record.isPresent() && !record.get().directory().equals(mine.directory()));
-  }
-
-  /**
-   * Whether the responding server is the node that the cluster knows, and not another server with the same id and address. If
-   * there is no directory to compare, any server that is a member is accepted.
-   *
-   * @param registered the node's record in the replicated member table
-   */
-  public boolean isFrom(Optional<MemberRecord> registered) {
-    final Optional<MemberRecord> current = registered.filter(known -> !known.removed());
-    return current.isPresent() && directory.isPresent() ? !current.get().isAnother(directory.get()) : member;
-  }
-
-  /**
-   * Checks whether this node may start.
-   *
-   * @param nodeId this node's id
-   * @param mine the directory and the run with which this node is about to participate
-   * @param notMember whether this node is not a member yet; then it may wait to replace a lost member
-   * @throws EngineException if the responding member forbids it
-   */
-  public void check(int nodeId, PresentedDirectory mine, boolean notMember) throws EngineException {
-    if (node == nodeId) {
-      throw new EngineException(
-          "another server already runs as node " + nodeId + " of this cluster",
-          "Set a unique pgraft.name or pgraft.node_id, and a separate pgraft.data_dir, for each server.");
+        PeerMessage.putLastId(out, directory);
+        return out.flip();
     }
-    if (record.isEmpty() || !record.get().forbids(mine)) {
-      return;
+
+    public static Handshake decode(ByteBuffer in) {
+        final int node = in.getInt();
+        final boolean member = in.get() == 1;
+        final boolean listed = in.get() == 1;
+        final Optional<KnownDirectory> record = in.get() == 1
+                ? Optional.of(new KnownDirectory(new UUID(in.getLong(), in.getLong()), in.getLong(), in.get() == 1))
+                : Optional.empty();
+        return new Handshake(node, member, listed, record, PeerMessage.lastId(in));
     }
-    final KnownDirectory known = record.get();
-    if (known.removed()) {
-      throw new RemovedException(nodeId);
+
+    /**
+     * Whether the responding node's cluster does not contain the directory of the requesting node, which is not a
+     * member yet.
+     */
+    public boolean excludes(PresentedDirectory mine) {
+        return member
+                && (!listed || record.isPresent() && !record.get().directory().equals(mine.directory()));
     }
-    final String replace = Errors.replaceLostDirectory(nodeId);
-    if (!known.directory().equals(mine.directory())) {
-      if (notMember) {
-        return;
-      }
-      throw new EngineException(
-          "this server's directory is not the one that node " + nodeId + " of the cluster uses",
-          "Restore the node's own directory. " + replace);
+
+    /**
+     * Whether the responding server is the node that the cluster knows, and not another server with the same id and
+     * address. If there is no directory to compare, any server that is a member is accepted.
+     *
+     * @param registered the node's record in the replicated member table
+     */
+    public boolean isFrom(Optional<MemberRecord> registered) {
+        final Optional<MemberRecord> current = registered.filter(known -> !known.removed());
+        return current.isPresent() && directory.isPresent() ? !current.get().isAnother(directory.get()) : member;
     }
-    throw new EngineException(
-        "the directory of node " + nodeId + " is an old copy: the cluster recorded start " + Incarnations.start(known.run())
-            + ", but the last start in the directory is " + Incarnations.start(mine.previous()),
-        "Restore the newest directory. " + replace);
-  }
+
+    /**
+     * Checks whether this node may start.
+     *
+     * @param nodeId this node's id
+     * @param mine the directory and the run with which this node is about to participate
+     * @param notMember whether this node is not a member yet; then it may wait to replace a lost member
+     * @throws EngineException if the responding member forbids it
+     */
+    public void check(int nodeId, PresentedDirectory mine, boolean notMember) throws EngineException {
+        if (node == nodeId) {
+            throw new EngineException(
+                    "another server already runs as node " + nodeId + " of this cluster",
+                    "Set a unique pgraft.name or pgraft.node_id, and a separate pgraft.data_dir, for each server.");
+        }
+        if (record.isEmpty() || !record.get().forbids(mine)) {
+            return;
+        }
+        final KnownDirectory known = record.get();
+        if (known.removed()) {
+            throw new RemovedException(nodeId);
+        }
+        final String replace = Errors.replaceLostDirectory(nodeId);
+        if (!known.directory().equals(mine.directory())) {
+            if (notMember) {
+                return;
+            }
+            throw new EngineException(
+                    "this server's directory is not the one that node " + nodeId + " of the cluster uses",
+                    "Restore the node's own directory. " + replace);
+        }
+        throw new EngineException(
+                "the directory of node " + nodeId + " is an old copy: the cluster recorded start "
+                        + Incarnations.start(known.run()) + ", but the last start in the directory is "
+                        + Incarnations.start(mine.previous()),
+                "Restore the newest directory. " + replace);
+    }
 }

@@ -4,65 +4,66 @@ import java.nio.ByteBuffer;
 
 /** Requests for the failover of the PostgreSQL primary, from the engine and from operators. Immutable. */
 public sealed interface FailoverRequest extends Request {
-  /**
-   * Replaces the replicated state of failover if it still has the previous version. Body: version of the new state (8), state.
-   * Response: log index (8).
-   */
-  record Change(long version, ByteBuffer state) implements FailoverRequest {
-    @Override
-    public ByteBuffer encode() {
-      return Requests.header(op()).i64(version).bytes(state).done();
+    /**
+     * Replaces the replicated state of failover if it still has the previous version. Body: version of the new state
+     * (8), state. Response: log index (8).
+     */
+    record Change(long version, ByteBuffer state) implements FailoverRequest {
+        @Override
+        public ByteBuffer encode() {
+            return Requests.header(op()).i64(version).bytes(state).done();
+        }
+
+        @Override
+        public String describe() {
+            return "version " + version;
+        }
+
+        static Change read(WireReader in) throws PgraftException {
+            return new Change(in.i64(), in.bytes());
+        }
     }
 
-    @Override
-    public String describe() {
-      return "version " + version;
+    /** Lists the servers. Response: see {@code org.pgraft.failover.ServerStatus}. */
+    record Status() implements FailoverRequest {
+        @Override
+        public ByteBuffer encode() {
+            return Requests.header(op()).done();
+        }
     }
 
-    static Change read(WireReader in) throws PgraftException {
-      return new Change(in.i64(), in.bytes());
+    /** Lists the latest promotions. Response: see {@code org.pgraft.engine.OperatorRequestHandler}. */
+    record History() implements FailoverRequest {}
+
+    /** What an operator orders; in the order of the wire codes. */
+    enum Kind {
+        /** Promote no other server from now on. */
+        PAUSE,
+        RESUME,
+        /** Another server becomes the primary, and no commit is lost. */
+        SWITCHOVER,
+        /** A server becomes the primary, because there is none. */
+        FAILOVER,
+        /** A server replaces its data by a copy of the primary. */
+        COPY,
+        /** Promote no other server, and let all servers start without pgraft. */
+        DISABLE
     }
-  }
 
-  /** Lists the servers. Response: see {@code org.pgraft.failover.ServerStatus}. */
-  record Status() implements FailoverRequest {
-    @Override
-    public ByteBuffer encode() {
-      return Requests.header(op()).done();
+    /**
+     * Records the order of an operator. Body: kind (1), name of the server, 1 if it may lack acknowledged commits (1).
+     * Response: 1 if something was changed (1), name of the server.
+     *
+     * @param server empty for any
+     */
+    record Order(Kind kind, String server, boolean acceptLoss) implements FailoverRequest {
+        static Order read(WireReader in) throws PgraftException {
+            final int kind = in.u8();
+            if (kind >= Kind.values().length) {
+                throw new PgraftException(
+                        SqlState.NOT_SUPPORTED, "failover order " + kind + " is not supported by this node");
+            }
+            return new Order(Kind.values()[kind], in.text(), in.flag());
+        }
     }
-  }
-
-  /** Lists the latest promotions. Response: see {@code org.pgraft.engine.OperatorRequestHandler}. */
-  record History() implements FailoverRequest {}
-
-  /** What an operator orders; in the order of the wire codes. */
-  enum Kind {
-    /** Promote no other server from now on. */
-    PAUSE,
-    RESUME,
-    /** Another server becomes the primary, and no commit is lost. */
-    SWITCHOVER,
-    /** A server becomes the primary, because there is none. */
-    FAILOVER,
-    /** A server replaces its data by a copy of the primary. */
-    COPY,
-    /** Promote no other server, and let all servers start without pgraft. */
-    DISABLE
-  }
-
-  /**
-   * Records the order of an operator. Body: kind (1), name of the server, 1 if it may lack acknowledged commits (1). Response: 1 if
-   * something was changed (1), name of the server.
-   *
-   * @param server empty for any
-   */
-  record Order(Kind kind, String server, boolean acceptLoss) implements FailoverRequest {
-    static Order read(WireReader in) throws PgraftException {
-      final int kind = in.u8();
-      if (kind >= Kind.values().length) {
-        throw new PgraftException(SqlState.NOT_SUPPORTED, "failover order " + kind + " is not supported by this node");
-      }
-      return new Order(Kind.values()[kind], in.text(), in.flag());
-    }
-  }
 }

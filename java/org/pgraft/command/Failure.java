@@ -9,10 +9,10 @@ package org.pgraft.command;
  * @param hint complete sentences that say what to do, or empty
  */
 public record Failure(String sqlState, String message, String detail, String hint) {
-  /** @throws IllegalArgumentException if {@code sqlState} does not have five characters */
-  public Failure {
-    if (sqlState.length() != 5) {
-      throw new IllegalArgumentException("not an SQLSTATE: " + sqlState);
+    /** @throws IllegalArgumentException if {@code sqlState} does not have five characters */
+    public Failure {
+        if (sqlState.length() != 5) {
+            throw new IllegalArgumentException("not an SQLSTATE: " + sqlState);
+        }
     }
-  }
 }

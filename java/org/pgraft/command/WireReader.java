@@ -8,127 +8,127 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads pgraft's wire format: big-endian numbers, and byte strings with a 4-byte length. Each read checks the remaining length, so
- * malformed bytes lead to an error. Byte strings are views of the buffer, not copies.
+ * Reads pgraft's wire format: big-endian numbers, and byte strings with a 4-byte length. Each read checks the remaining
+ * length, so malformed bytes lead to an error. Byte strings are views of the buffer, not copies.
  *
  * <p>Not thread-safe.
  */
 public final class WireReader {
-  private final ByteBuffer in;
-  private final String what;
+    private final ByteBuffer in;
+    private final String what;
 
-  /**
-   * @param in the bytes; reading changes the position
-   * @param what name of the object that is decoded, for error messages
-   */
-  public WireReader(ByteBuffer in, String what) {
-    this.in = in;
-    this.what = what;
-  }
-
-  private void need(int bytes) throws PgraftException {
-    if (in.remaining() < bytes) {
-      throw PgraftException.malformed(what);
+    /**
+     * @param in the bytes; reading changes the position
+     * @param what name of the object that is decoded, for error messages
+     */
+    public WireReader(ByteBuffer in, String what) {
+        this.in = in;
+        this.what = what;
     }
-  }
 
-  /** One byte, 0 to 255. */
-  public int u8() throws PgraftException {
-    need(1);
-    return in.get() & 0xff;
-  }
-
-  /** One byte, 0 for false. */
-  public boolean flag() throws PgraftException {
-    return u8() != 0;
-  }
-
-  /** Two bytes, 0 to 65535. */
-  public int u16() throws PgraftException {
-    need(2);
-    return in.getShort() & 0xffff;
-  }
-
-  /** Four bytes, signed. */
-  public int i32() throws PgraftException {
-    need(4);
-    return in.getInt();
-  }
-
-  /** Eight bytes, signed. */
-  public long i64() throws PgraftException {
-    need(8);
-    return in.getLong();
-  }
-
-  /** A byte string, as a view. */
-  public ByteBuffer bytes() throws PgraftException {
-    final int length = i32();
-    if (length < 0 || length > in.remaining()) {
-      throw PgraftException.malformed(what);
+    private void need(int bytes) throws PgraftException {
+        if (in.remaining() < bytes) {
+            throw PgraftException.malformed(what);
+        }
     }
-    final ByteBuffer view = in.slice(in.position(), length);
-    in.position(in.position() + length);
-    return view;
-  }
 
-  /** The remaining bytes, as a view. */
-  ByteBuffer rest() {
-    final ByteBuffer view = in.slice();
-    in.position(in.limit());
-    return view;
-  }
-
-  /** A byte string in UTF-8. */
-  public String text() throws PgraftException {
-    return StandardCharsets.UTF_8.decode(bytes()).toString();
-  }
-
-  /** Reads a part of a message. */
-  @FunctionalInterface
-  public interface Element<T> {
-    T read(WireReader in) throws PgraftException;
-  }
-
-  /** A list: the number of its elements in two bytes, then the elements. */
-  public <T> List<T> list(Element<T> element) throws PgraftException {
-    final List<T> all = new ArrayList<>();
-    for (int left = u16(); left > 0; left--) {
-      all.add(element.read(this));
+    /** One byte, 0 to 255. */
+    public int u8() throws PgraftException {
+        need(1);
+        return in.get() & 0xff;
     }
-    return all;
-  }
 
-  /** Values by node: their number in two bytes, then each node in four bytes with its value. */
-  public <T> Map<Integer, T> byNode(Element<T> value) throws PgraftException {
-    final Map<Integer, T> all = new HashMap<>();
-    for (int left = u16(); left > 0; left--) {
-      all.put(i32(), value.read(this));
+    /** One byte, 0 for false. */
+    public boolean flag() throws PgraftException {
+        return u8() != 0;
     }
-    return all;
-  }
 
-  /**
-   * One byte: the position of a constant.
-   *
-   * @param unknown stands for a constant that only a later version knows
-   */
-  public <E extends Enum<E>> E constant(E[] all, E unknown) throws PgraftException {
-    final int position = u8();
-    return position < all.length ? all[position] : unknown;
-  }
-
-  /** Checks the version byte. */
-  public void version(int expected) throws PgraftException {
-    if (u8() != expected) {
-      throw PgraftException.malformed(what);
+    /** Two bytes, 0 to 65535. */
+    public int u16() throws PgraftException {
+        need(2);
+        return in.getShort() & 0xffff;
     }
-  }
 
-  /** Checks that no bytes remain. */
-  public void end() throws PgraftException {
-    if (in.hasRemaining()) {
-      throw PgraftException.malformed(what);
+    /** Four bytes, signed. */
+    public int i32() throws PgraftException {
+        need(4);
+        return in.getInt();
     }
-  }
+
+    /** Eight bytes, signed. */
+    public long i64() throws PgraftException {
+        need(8);
+        return in.getLong();
+    }
+
+    /** A byte string, as a view. */
+    public ByteBuffer bytes() throws PgraftException {
+        final int length = i32();
+        if (length < 0 || length > in.remaining()) {
+            throw PgraftException.malformed(what);
+        }
+        final ByteBuffer view = in.slice(in.position(), length);
+        in.position(in.position() + length);
+        return view;
+    }
+
+    /** The remaining bytes, as a view. */
+    ByteBuffer rest() {
+        final ByteBuffer view = in.slice();
+        in.position(in.limit());
+        return view;
+    }
+
+    /** A byte string in UTF-8. */
+    public String text() throws PgraftException {
+        return StandardCharsets.UTF_8.decode(bytes()).toString();
+    }
+
+    /** Reads a part of a message. */
+    @FunctionalInterface
+    public interface Element<T> {
+        T read(WireReader in) throws PgraftException;
+    }
+
+    /** A list: the number of its elements in two bytes, then the elements. */
+    public <T> List<T> list(Element<T> element) throws PgraftException {
+        final List<T> all = new ArrayList<>();
+        for (int left = u16(); left > 0; left--) {
+            all.add(element.read(this));
+        }
+        return all;
+    }
+
+    /** Values by node: their number in two bytes, then each node in four bytes with its value. */
+    public <T> Map<Integer, T> byNode(Element<T> value) throws PgraftException {
+        final Map<Integer, T> all = new HashMap<>();
+        for (int left = u16(); left > 0; left--) {
+            all.put(i32(), value.read(this));
+        }
+        return all;
+    }
+
+    /**
+     * One byte: the position of a constant.
+     *
+     * @param unknown stands for a constant that only a later version knows
+     */
+    public <E extends Enum<E>> E constant(E[] all, E unknown) throws PgraftException {
+        final int position = u8();
+        return position < all.length ? all[position] : unknown;
+    }
+
+    /** Checks the version byte. */
+    public void version(int expected) throws PgraftException {
+        if (u8() != expected) {
+            throw PgraftException.malformed(what);
+        }
+    }
+
+    /** Checks that no bytes remain. */
+    public void end() throws PgraftException {
+        if (in.hasRemaining()) {
+            throw PgraftException.malformed(what);
+        }
+    }
 }

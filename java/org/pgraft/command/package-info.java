@@ -1,5 +1,6 @@
 /**
- * Requests, responses and batches, and their binary format, which C also reads and writes ({@code native/shmem/wire.c}).
+ * Requests, responses and batches, and their binary format, which C also reads and writes
+ * ({@code native/shmem/wire.c}).
  *
  * <p>Uses no other package. Log entries have this format too, so it must remain compatible with older versions.
  *

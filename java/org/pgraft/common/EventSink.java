@@ -7,6 +7,6 @@ package org.pgraft.common;
  */
 @FunctionalInterface
 public interface EventSink {
-  /** @param detail description of the event; cut after 487 bytes of UTF-8 */
-  void report(EventKind kind, String detail);
+    /** @param detail description of the event; cut after 487 bytes of UTF-8 */
+    void report(EventKind kind, String detail);
 }

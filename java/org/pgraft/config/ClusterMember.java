@@ -8,8 +8,8 @@ package org.pgraft.config;
  * @param host host name or address at which the other members reach it; an IPv6 address without brackets
  */
 public record ClusterMember(int nodeId, String name, String host, int port) {
-  /** The address in the form {@code host:port}. */
-  public String address() {
-    return HostPort.format(host, port);
-  }
+    /** The address in the form {@code host:port}. */
+    public String address() {
+        return HostPort.format(host, port);
+    }
 }

@@ -5,237 +5,247 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The settings of one node. {@code native/guc.c} defines them with their defaults and ranges; {@code
- * docs/reference/settings.md} describes them. Immutable.
+ * The settings of one node. {@code native/guc.c} defines them with their defaults and ranges;
+ * {@code docs/reference/settings.md} describes them. Immutable.
  */
 public final class Settings {
-  private static final double LEASE_PER_ELECTION_TIMEOUT = 0.3;
-  private static final long LEASE_MILLIS_MIN = 300;
-  private static final int HEARTBEATS_PER_LEASE_MIN = 3;
-  private static final int HEARTBEATS_PER_ELECTION_TIMEOUT_MIN = 4;
-  private static final int CLUSTER_ID_BYTES_MAX = 127;
+    private static final double LEASE_PER_ELECTION_TIMEOUT = 0.3;
+    private static final long LEASE_MILLIS_MIN = 300;
+    private static final int HEARTBEATS_PER_LEASE_MIN = 3;
+    private static final int HEARTBEATS_PER_ELECTION_TIMEOUT_MIN = 4;
+    private static final int CLUSTER_ID_BYTES_MAX = 127;
 
-  private final RawSettings raw;
-  private final List<ClusterMember> initialMembers;
-  private final NodeAddress self;
-  private final TlsSettings tls;
-  private final MetricsSettings metrics;
-  private final LogLevel logLevel;
+    private final RawSettings raw;
+    private final List<ClusterMember> initialMembers;
+    private final NodeAddress self;
+    private final TlsSettings tls;
+    private final MetricsSettings metrics;
+    private final LogLevel logLevel;
 
-  private Settings(RawSettings raw) throws ConfigException {
-    this.raw = raw;
-    initialMembers = InitialCluster.parse(raw.text("initial_cluster"));
-    self = NodeAddress.of(raw, initialMembers);
-    tls = TlsSettings.of(raw, pgdata());
-    metrics = MetricsSettings.of(raw, pgdata());
-    logLevel = LogLevel.parse(raw.text("log_level"));
-  }
-
-  /**
-   * Parses and checks the settings.
-   *
-   * @param settings see {@link RawSettings}
-   * @throws ConfigException if a setting is invalid or contradicts another one
-   */
-  public static Settings parse(List<String> settings) throws ConfigException {
-    final Settings parsed = new Settings(new RawSettings(settings));
-    parsed.check();
-    return parsed;
-  }
-
-  private void check() throws ConfigException {
-    if (clusterId().isBlank() || clusterId().getBytes(StandardCharsets.UTF_8).length > CLUSTER_ID_BYTES_MAX) {
-      throw new ConfigException(
-          "pgraft.cluster_id must be between 1 and " + CLUSTER_ID_BYTES_MAX + " bytes long",
-          "Use the same name on all members.");
+    private Settings(RawSettings raw) throws ConfigException {
+        this.raw = raw;
+        initialMembers = InitialCluster.parse(raw.text("initial_cluster"));
+        self = NodeAddress.of(raw, initialMembers);
+        tls = TlsSettings.of(raw, pgdata());
+        metrics = MetricsSettings.of(raw, pgdata());
+        logLevel = LogLevel.parse(raw.text("log_level"));
     }
-    if (isInsecure() && !raw.on("allow_insecure")) {
-      throw new ConfigException(
-          "the peer port would accept connections without TLS on " + listenHost(),
-          "Set pgraft.tls_enabled to on. If only the members can reach the port, you can set pgraft.allow_insecure to on"
-              + " instead.");
+
+    /**
+     * Parses and checks the settings.
+     *
+     * @param settings see {@link RawSettings}
+     * @throws ConfigException if a setting is invalid or contradicts another one
+     */
+    public static Settings parse(List<String> settings) throws ConfigException {
+        final Settings parsed = new Settings(new RawSettings(settings));
+        parsed.check();
+        return parsed;
     }
-  }
 
-  /** Name of the cluster. */
-  public String clusterId() {
-    return raw.text("cluster_id");
-  }
+    private void check() throws ConfigException {
+        if (clusterId().isBlank() || clusterId().getBytes(StandardCharsets.UTF_8).length > CLUSTER_ID_BYTES_MAX) {
+            throw new ConfigException(
+                    "pgraft.cluster_id must be between 1 and " + CLUSTER_ID_BYTES_MAX + " bytes long",
+                    "Use the same name on all members.");
+        }
+        if (isInsecure() && !raw.on("allow_insecure")) {
+            throw new ConfigException(
+                    "the peer port would accept connections without TLS on " + listenHost(),
+                    "Set pgraft.tls_enabled to on. If only the members can reach the port, you can set"
+                            + " pgraft.allow_insecure to on instead.");
+        }
+    }
 
-  /** Id of this node, starting at 1. */
-  public int nodeId() {
-    return self.nodeId();
-  }
+    /** Name of the cluster. */
+    public String clusterId() {
+        return raw.text("cluster_id");
+    }
 
-  /** Name of this node; may be empty. */
-  public String name() {
-    return self.name();
-  }
+    /** Id of this node, starting at 1. */
+    public int nodeId() {
+        return self.nodeId();
+    }
 
-  /** Name of a node in the settings of this one; empty if they do not contain it. */
-  public String nameOf(int node) {
-    return node == nodeId() ? name()
-        : initialMembers.stream().filter(member -> member.nodeId() == node).map(ClusterMember::name).findFirst().orElse("");
-  }
+    /** Name of this node; may be empty. */
+    public String name() {
+        return self.name();
+    }
 
-  /** Address on which the peer port listens. */
-  public String listenHost() {
-    return self.listenHost();
-  }
+    /** Name of a node in the settings of this one; empty if they do not contain it. */
+    public String nameOf(int node) {
+        return node == nodeId()
+                ? name()
+                : initialMembers.stream()
+                        .filter(member -> member.nodeId() == node)
+                        .map(ClusterMember::name)
+                        .findFirst()
+                        .orElse("");
+    }
 
-  /** Address at which the other members reach this node. */
-  public String advertisedHost() {
-    return self.advertisedHost();
-  }
+    /** Address on which the peer port listens. */
+    public String listenHost() {
+        return self.listenHost();
+    }
 
-  /** The peer port. */
-  public int port() {
-    return self.port();
-  }
+    /** Address at which the other members reach this node. */
+    public String advertisedHost() {
+        return self.advertisedHost();
+    }
 
-  /** The members in {@code pgraft.initial_cluster}; empty if the cluster is created with {@code pgraft_init()}. */
-  public List<ClusterMember> initialMembers() {
-    return initialMembers;
-  }
+    /** The peer port. */
+    public int port() {
+        return self.port();
+    }
 
-  /** Settings for failover. */
-  public FailoverSettings failover() {
-    return FailoverSettings.of(raw);
-  }
+    /** The members in {@code pgraft.initial_cluster}; empty if the cluster is created with {@code pgraft_init()}. */
+    public List<ClusterMember> initialMembers() {
+        return initialMembers;
+    }
 
-  /** Shell command that runs when the role of the server changes; may be empty. */
-  public String roleCommand() {
-    return raw.text("role_command");
-  }
+    /** Settings for failover. */
+    public FailoverSettings failover() {
+        return FailoverSettings.of(raw);
+    }
 
-  /** Time after which the {@link #roleCommand} is killed. */
-  public int roleCommandTimeoutMillis() {
-    return raw.integer("role_command_timeout");
-  }
+    /** Shell command that runs when the role of the server changes; may be empty. */
+    public String roleCommand() {
+        return raw.text("role_command");
+    }
 
-  /** The file in {@code ssl_cert_file}; the data directory if PostgreSQL uses none. */
-  public Path serverCertificate() {
-    return pgdata().resolve(raw.text("server_certificate"));
-  }
+    /** Time after which the {@link #roleCommand} is killed. */
+    public int roleCommandTimeoutMillis() {
+        return raw.integer("role_command_timeout");
+    }
 
-  /** The file in {@code ssl_ca_file}; the data directory if PostgreSQL uses none. */
-  public Path serverAuthorities() {
-    return pgdata().resolve(raw.text("server_authorities"));
-  }
+    /** The file in {@code ssl_cert_file}; the data directory if PostgreSQL uses none. */
+    public Path serverCertificate() {
+        return pgdata().resolve(raw.text("server_certificate"));
+    }
 
-  /** PostgreSQL's data directory. */
-  public Path pgdata() {
-    return Path.of(raw.text("pgdata"));
-  }
+    /** The file in {@code ssl_ca_file}; the data directory if PostgreSQL uses none. */
+    public Path serverAuthorities() {
+        return pgdata().resolve(raw.text("server_authorities"));
+    }
 
-  /** The pgraft directory. */
-  public Path dataDir() {
-    return Path.of(raw.text("data_dir"));
-  }
+    /** PostgreSQL's data directory. */
+    public Path pgdata() {
+        return Path.of(raw.text("pgdata"));
+    }
 
-  /** Minimum time without a leader before a follower starts an election. */
-  public int electionTimeoutMillis() {
-    return raw.integer("election_timeout");
-  }
+    /** The pgraft directory. */
+    public Path dataDir() {
+        return Path.of(raw.text("data_dir"));
+    }
 
-  /**
-   * Duration of the leader lease and of the primary lease. After a crash, writes wait until they have expired. They can be much shorter
-   * than the election timeout, because a lease that is renewed too late only delays requests.
-   */
-  public long leaseMillis() {
-    return Math.max(LEASE_MILLIS_MIN, Math.round(electionTimeoutMillis() * LEASE_PER_ELECTION_TIMEOUT));
-  }
+    /** Minimum time without a leader before a follower starts an election. */
+    public int electionTimeoutMillis() {
+        return raw.integer("election_timeout");
+    }
 
-  /**
-   * Interval between heartbeats, which renew the leader lease. At most a third of the lease and a quarter of the election
-   * timeout: with a longer interval, a single late message would cost the leader its lease, or cause an election.
-   * {@code native/sql/override_funcs.c} shows this limit.
-   */
-  public int heartbeatIntervalMillis() {
-    final long limit = Math.min(leaseMillis() / HEARTBEATS_PER_LEASE_MIN, electionTimeoutMillis() / HEARTBEATS_PER_ELECTION_TIMEOUT_MIN);
-    return (int) Math.min(raw.integer("heartbeat_interval"), limit);
-  }
+    /**
+     * Duration of the leader lease and of the primary lease. After a crash, writes wait until they have expired. They
+     * can be much shorter than the election timeout, because a lease that is renewed too late only delays requests.
+     */
+    public long leaseMillis() {
+        return Math.max(LEASE_MILLIS_MIN, Math.round(electionTimeoutMillis() * LEASE_PER_ELECTION_TIMEOUT));
+    }
 
-  /** Time after which a pending fsync of the log makes the leader transfer the leadership to a faster member. */
-  public int fsyncTimeoutMillis() {
-    return raw.integer("fsync_timeout");
-  }
+    /**
+     * Interval between heartbeats, which renew the leader lease. At most a third of the lease and a quarter of the
+     * election timeout: with a longer interval, a single late message would cost the leader its lease, or cause an
+     * election. {@code native/sql/override_funcs.c} shows this limit.
+     */
+    public int heartbeatIntervalMillis() {
+        final long limit = Math.min(
+                leaseMillis() / HEARTBEATS_PER_LEASE_MIN,
+                electionTimeoutMillis() / HEARTBEATS_PER_ELECTION_TIMEOUT_MIN);
+        return (int) Math.min(raw.integer("heartbeat_interval"), limit);
+    }
 
-  /** Time after which a failed health check makes the worker restart. */
-  public int hangTimeoutMillis() {
-    return raw.integer("hang_timeout");
-  }
+    /** Time after which a pending fsync of the log makes the leader transfer the leadership to a faster member. */
+    public int fsyncTimeoutMillis() {
+        return raw.integer("fsync_timeout");
+    }
 
-  /** Log entries between two snapshots. */
-  public int snapshotInterval() {
-    return raw.integer("snapshot_interval");
-  }
+    /** Time after which a failed health check makes the worker restart. */
+    public int hangTimeoutMillis() {
+        return raw.integer("hang_timeout");
+    }
 
-  /** Log entries kept before the latest snapshot. */
-  public int maxLogEntries() {
-    return raw.integer("max_log_entries");
-  }
+    /** Log entries between two snapshots. */
+    public int snapshotInterval() {
+        return raw.integer("snapshot_interval");
+    }
 
-  /** Number of revisions kept in the history. */
-  public int compactionThreshold() {
-    return raw.integer("compaction_threshold");
-  }
+    /** Log entries kept before the latest snapshot. */
+    public int maxLogEntries() {
+        return raw.integer("max_log_entries");
+    }
 
-  /** Maximum age of the history; 0 for no limit. */
-  public long compactionAgeMillis() {
-    return raw.number("compaction_age");
-  }
+    /** Number of revisions kept in the history. */
+    public int compactionThreshold() {
+        return raw.integer("compaction_threshold");
+    }
 
-  /** Quota of the store. */
-  public long maxStoreBytes() {
-    return raw.number("max_store_size");
-  }
+    /** Maximum age of the history; 0 for no limit. */
+    public long compactionAgeMillis() {
+        return raw.number("compaction_age");
+    }
 
-  /** Maximum number of PostgreSQL processes, each of which can read the store. */
-  public int maxProcesses() {
-    return raw.integer("max_processes");
-  }
+    /** Quota of the store. */
+    public long maxStoreBytes() {
+        return raw.number("max_store_size");
+    }
 
-  /** PostgreSQL's {@code restore_command} in the configuration files; empty if it is not set, or if WAL is not archived. */
-  public String restoreCommand() {
-    return raw.text("restore_command");
-  }
+    /** Maximum number of PostgreSQL processes, each of which can read the store. */
+    public int maxProcesses() {
+        return raw.integer("max_processes");
+    }
 
-  /** TLS between members. */
-  public TlsSettings tls() {
-    return tls;
-  }
+    /**
+     * PostgreSQL's {@code restore_command} in the configuration files; empty if it is not set, or if WAL is not
+     * archived.
+     */
+    public String restoreCommand() {
+        return raw.text("restore_command");
+    }
 
-  /** The HTTP server for Prometheus and load balancers. */
-  public MetricsSettings metrics() {
-    return metrics;
-  }
+    /** TLS between members. */
+    public TlsSettings tls() {
+        return tls;
+    }
 
-  /** Minimum severity of messages in the server log. */
-  public LogLevel logLevel() {
-    return logLevel;
-  }
+    /** The HTTP server for Prometheus and load balancers. */
+    public MetricsSettings metrics() {
+        return metrics;
+    }
 
-  /** Whether other machines can connect to the peer port without a certificate. */
-  public boolean isInsecure() {
-    return tls.mode().acceptsPlaintext() && !isLoopback(listenHost());
-  }
+    /** Minimum severity of messages in the server log. */
+    public LogLevel logLevel() {
+        return logLevel;
+    }
 
-  /** Whether this node listens on a loopback address only, but advertises another address to the other members. */
-  public boolean isUnreachable() {
-    return isLoopback(listenHost()) && !isLoopback(advertisedHost());
-  }
+    /** Whether other machines can connect to the peer port without a certificate. */
+    public boolean isInsecure() {
+        return tls.mode().acceptsPlaintext() && !isLoopback(listenHost());
+    }
 
-  /** An address at which this node can connect to its own peer port. */
-  public String ownHost() {
-    return switch (listenHost()) {
-      case "0.0.0.0" -> "127.0.0.1";
-      case "::" -> "::1";
-      default -> listenHost();
-    };
-  }
+    /** Whether this node listens on a loopback address only, but advertises another address to the other members. */
+    public boolean isUnreachable() {
+        return isLoopback(listenHost()) && !isLoopback(advertisedHost());
+    }
 
-  private static boolean isLoopback(String host) {
-    return host.startsWith("127.") || host.equals("::1") || host.equalsIgnoreCase("localhost");
-  }
+    /** An address at which this node can connect to its own peer port. */
+    public String ownHost() {
+        return switch (listenHost()) {
+            case "0.0.0.0" -> "127.0.0.1";
+            case "::" -> "::1";
+            default -> listenHost();
+        };
+    }
+
+    private static boolean isLoopback(String host) {
+        return host.startsWith("127.") || host.equals("::1") || host.equalsIgnoreCase("localhost");
+    }
 }

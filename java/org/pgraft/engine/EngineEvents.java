@@ -27,131 +27,132 @@ import org.slf4j.LoggerFactory;
  * <p>Called on the threads of the Raft group.
  */
 final class EngineEvents implements RaftEvents {
-  private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
 
-  private final RaftGroup raft;
-  private final CurrentStore store;
-  private final IdentityFiles identity;
-  private final Host host;
-  private final Consumer<Throwable> failed;
-  private final LeaderEvents leaders;
-  private final MembershipEvents members;
-  private final LeaderLease lease;
-  private final PeerStatusTable peerStatus;
-  private final StatusReporter reporter;
-  private final MemberRegistration memberRegistration;
-  private final AutoCompactor autoCompactor;
-  private final Lessor lessor;
-  private final FailoverService failover;
+    private final RaftGroup raft;
+    private final CurrentStore store;
+    private final IdentityFiles identity;
+    private final Host host;
+    private final Consumer<Throwable> failed;
+    private final LeaderEvents leaders;
+    private final MembershipEvents members;
+    private final LeaderLease lease;
+    private final PeerStatusTable peerStatus;
+    private final StatusReporter reporter;
+    private final MemberRegistration memberRegistration;
+    private final AutoCompactor autoCompactor;
+    private final Lessor lessor;
+    private final FailoverService failover;
 
-  EngineEvents(
-      Replica.Parts parts,
-      RaftGroup raft,
-      CurrentStore store,
-      LeaderEvents leaders,
-      LeaderLease lease,
-      PeerStatusTable peerStatus,
-      StatusReporter reporter,
-      MemberRegistration memberRegistration,
-      AutoCompactor autoCompactor,
-      Lessor lessor,
-      FailoverService failover) {
-    this.raft = raft;
-    this.store = store;
-    this.identity = parts.run().identity();
-    this.host = parts.host();
-    this.failed = parts.failed();
-    this.leaders = leaders;
-    this.members = new MembershipEvents(host.eventSink());
-    this.lease = lease;
-    this.peerStatus = peerStatus;
-    this.reporter = reporter;
-    this.memberRegistration = memberRegistration;
-    this.autoCompactor = autoCompactor;
-    this.lessor = lessor;
-    this.failover = failover;
-  }
-
-  /** Hides the rebuilt store of a member, which may lack entries. The store of a new cluster is complete. */
-  @Override
-  public void storeRebuilt() {
-    if (identity.identity().member()) {
-      store.hide();
-      host.eventSink().report(EventKind.STORE_REBUILT, "from its last snapshot, if it has one, and the log");
+    EngineEvents(
+            Replica.Parts parts,
+            RaftGroup raft,
+            CurrentStore store,
+            LeaderEvents leaders,
+            LeaderLease lease,
+            PeerStatusTable peerStatus,
+            StatusReporter reporter,
+            MemberRegistration memberRegistration,
+            AutoCompactor autoCompactor,
+            Lessor lessor,
+            FailoverService failover) {
+        this.raft = raft;
+        this.store = store;
+        this.identity = parts.run().identity();
+        this.host = parts.host();
+        this.failed = parts.failed();
+        this.leaders = leaders;
+        this.members = new MembershipEvents(host.eventSink());
+        this.lease = lease;
+        this.peerStatus = peerStatus;
+        this.reporter = reporter;
+        this.memberRegistration = memberRegistration;
+        this.autoCompactor = autoCompactor;
+        this.lessor = lessor;
+        this.failover = failover;
     }
-  }
 
-  @Override
-  public void storeOpened(Store opened) {
-    store.switchTo(opened);
-  }
-
-  @Override
-  public void storeClosed() {
-    store.switchTo(null);
-  }
-
-  @Override
-  public void leaderReady() {
-    reporter.elected();
-    lease.ready();
-    host.wakeWorker().run();
-  }
-
-  @Override
-  public void leaderLost() {
-    lease.lost();
-    peerStatus.forget();
-    host.wakeWorker().run();
-  }
-
-  @Override
-  public void leaderElected(int leader) {
-    leaders.elected(leader, raft.currentTerm());
-    failover.leaderChanged();
-  }
-
-  @Override
-  public void followerResponded(int follower, long term, long connectedNanos, long sentNanos) {
-    lease.responded(follower, term, connectedNanos, sentNanos);
-  }
-
-  @Override
-  public void snapshotOpened(LogPosition position) {
-    host.eventSink().report(
-        EventKind.SNAPSHOT_INSTALLED,
-        "the leader's, up to entry " + position.index() + " of term " + position.term());
-  }
-
-  @Override
-  public void configurationChanged(Set<Integer> voters, Set<Integer> before, boolean again) {
-    members.applied(voters, before, again);
-    try {
-      final List<Member> current = raft.voters();
-      // While the group closes, its members are unknown, and have not changed.
-      if (!current.isEmpty()) {
-        // While the member table is being rebuilt, it may be older than the identity file.
-        identity.rememberMembers(
-            current.stream().collect(Collectors.toMap(Member::node, Member::address)),
-            id -> store.complete().flatMap(open -> open.member(id)).map(PeerRequestHandler::known));
-      }
-    } catch (IOException e) {
-      LOG.warn("could not write the members to the identity file: {}", e.toString());
+    /** Hides the rebuilt store of a member, which may lack entries. The store of a new cluster is complete. */
+    @Override
+    public void storeRebuilt() {
+        if (identity.identity().member()) {
+            store.hide();
+            host.eventSink().report(EventKind.STORE_REBUILT, "from its last snapshot, if it has one, and the log");
+        }
     }
-    memberRegistration.begin();
-    host.wakeWorker().run();
-  }
 
-  @Override
-  public void applied(long index) {
-    host.storeChanged().run();
-    lessor.scheduleCheck();
-    failover.applied();
-    store.get().ifPresent(autoCompactor::consider);
-  }
+    @Override
+    public void storeOpened(Store opened) {
+        store.switchTo(opened);
+    }
 
-  @Override
-  public void failed(Throwable cause) {
-    failed.accept(cause);
-  }
+    @Override
+    public void storeClosed() {
+        store.switchTo(null);
+    }
+
+    @Override
+    public void leaderReady() {
+        reporter.elected();
+        lease.ready();
+        host.wakeWorker().run();
+    }
+
+    @Override
+    public void leaderLost() {
+        lease.lost();
+        peerStatus.forget();
+        host.wakeWorker().run();
+    }
+
+    @Override
+    public void leaderElected(int leader) {
+        leaders.elected(leader, raft.currentTerm());
+        failover.leaderChanged();
+    }
+
+    @Override
+    public void followerResponded(int follower, long term, long connectedNanos, long sentNanos) {
+        lease.responded(follower, term, connectedNanos, sentNanos);
+    }
+
+    @Override
+    public void snapshotOpened(LogPosition position) {
+        host.eventSink()
+                .report(
+                        EventKind.SNAPSHOT_INSTALLED,
+                        "the leader's, up to entry " + position.index() + " of term " + position.term());
+    }
+
+    @Override
+    public void configurationChanged(Set<Integer> voters, Set<Integer> before, boolean again) {
+        members.applied(voters, before, again);
+        try {
+            final List<Member> current = raft.voters();
+            // While the group closes, its members are unknown, and have not changed.
+            if (!current.isEmpty()) {
+                // While the member table is being rebuilt, it may be older than the identity file.
+                identity.rememberMembers(
+                        current.stream().collect(Collectors.toMap(Member::node, Member::address)),
+                        id -> store.complete().flatMap(open -> open.member(id)).map(PeerRequestHandler::known));
+            }
+        } catch (IOException e) {
+            LOG.warn("could not write the members to the identity file: {}", e.toString());
+        }
+        memberRegistration.begin();
+        host.wakeWorker().run();
+    }
+
+    @Override
+    public void applied(long index) {
+        host.storeChanged().run();
+        lessor.scheduleCheck();
+        failover.applied();
+        store.get().ifPresent(autoCompactor::consider);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        failed.accept(cause);
+    }
 }

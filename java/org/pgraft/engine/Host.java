@@ -16,4 +16,9 @@ import org.pgraft.failover.PostgresServer;
  * @param eventSink receives the events of this node
  */
 public record Host(
-    PostgresServer server, LeasePublisher sink, BootClock clock, Runnable wakeWorker, Runnable storeChanged, EventSink eventSink) {}
+        PostgresServer server,
+        LeasePublisher sink,
+        BootClock clock,
+        Runnable wakeWorker,
+        Runnable storeChanged,
+        EventSink eventSink) {}

@@ -33,47 +33,67 @@ import org.pgraft.store.Store;
  * @param requestCounters counts the requests of sessions
  */
 record LeaderAccess(
-    LeaseVoter voter,
-    LogStall stall,
-    LeaderLease lease,
-    InternalProposals internal,
-    LeaderLog log,
-    ProposalQueue queue,
-    RequestCounters requestCounters) {
+        LeaseVoter voter,
+        LogStall stall,
+        LeaderLease lease,
+        InternalProposals internal,
+        LeaderLog log,
+        ProposalQueue queue,
+        RequestCounters requestCounters) {
 
-  static LeaderAccess create(
-      Replica.Parts parts,
-      RaftGroup raft,
-      Supplier<Optional<Store>> store,
-      AppliedIndex applied,
-      PeerStatusTable peerStatus) {
-    final Settings settings = parts.settings();
-    final int self = settings.nodeId();
-    final UUID cluster = RaftGroup.idOf(settings.clusterId());
-    final BootClock clock = parts.host().clock();
-    final Threads threads = parts.threads();
-    final RequestCounters requestCounters = new RequestCounters();
-    final Batches batches =
-        new Batches(
-            self, parts.run().number(), applied, clock, System::currentTimeMillis, raft.logThread(), requestCounters,
-            parts.latencies());
-    final InternalProposals internal = new InternalProposals(batches, raft, threads.routing());
-    final LeaseVoter voter = new LeaseVoter(clock);
-    final LogStall stall = new LogStall(settings.fsyncTimeoutMillis(), settings.hangTimeoutMillis());
-    final RaftLeaseQuorum quorum =
-        new RaftLeaseQuorum(
-            self, cluster, raft, parts.network().clients(), store, internal::appendAsLeader, stall, clock, peerStatus,
-            voter, threads.leasing());
-    final LeaderLease lease =
-        new LeaderLease(
-            self, quorum, parts.host().sink(), clock, System::currentTimeMillis, raft.logThread(), settings.leaseMillis(),
-            settings.heartbeatIntervalMillis(), parts.host().eventSink());
-    final LeaderLog log = new LeaderLog(self, cluster, raft, lease, parts.network().clients(), clock);
-    return new LeaderAccess(voter, stall, lease, internal, log, new ProposalQueue(batches, log), requestCounters);
-  }
+    static LeaderAccess create(
+            Replica.Parts parts,
+            RaftGroup raft,
+            Supplier<Optional<Store>> store,
+            AppliedIndex applied,
+            PeerStatusTable peerStatus) {
+        final Settings settings = parts.settings();
+        final int self = settings.nodeId();
+        final UUID cluster = RaftGroup.idOf(settings.clusterId());
+        final BootClock clock = parts.host().clock();
+        final Threads threads = parts.threads();
+        final RequestCounters requestCounters = new RequestCounters();
+        final Batches batches = new Batches(
+                self,
+                parts.run().number(),
+                applied,
+                clock,
+                System::currentTimeMillis,
+                raft.logThread(),
+                requestCounters,
+                parts.latencies());
+        final InternalProposals internal = new InternalProposals(batches, raft, threads.routing());
+        final LeaseVoter voter = new LeaseVoter(clock);
+        final LogStall stall = new LogStall(settings.fsyncTimeoutMillis(), settings.hangTimeoutMillis());
+        final RaftLeaseQuorum quorum = new RaftLeaseQuorum(
+                self,
+                cluster,
+                raft,
+                parts.network().clients(),
+                store,
+                internal::appendAsLeader,
+                stall,
+                clock,
+                peerStatus,
+                voter,
+                threads.leasing());
+        final LeaderLease lease = new LeaderLease(
+                self,
+                quorum,
+                parts.host().sink(),
+                clock,
+                System::currentTimeMillis,
+                raft.logThread(),
+                settings.leaseMillis(),
+                settings.heartbeatIntervalMillis(),
+                parts.host().eventSink());
+        final LeaderLog log =
+                new LeaderLog(self, cluster, raft, lease, parts.network().clients(), clock);
+        return new LeaderAccess(voter, stall, lease, internal, log, new ProposalQueue(batches, log), requestCounters);
+    }
 
-  /** Proposes an entry of the engine to the node with the lease. */
-  CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
-    return internal.append(request, log, timeoutNanos);
-  }
+    /** Proposes an entry of the engine to the node with the lease. */
+    CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
+        return internal.append(request, log, timeoutNanos);
+    }
 }

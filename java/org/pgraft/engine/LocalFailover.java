@@ -33,116 +33,128 @@ import org.pgraft.store.Store;
  * @param rebuild copies the data of the primary
  */
 record LocalFailover(
-    FailoverService service, NodeNames names, ServerRebuild rebuild, ArchivedTimelines archive, RestoreWatch restores)
-    implements AutoCloseable {
-  /** Sends a request that the leader answers, which may be this node. */
-  @FunctionalInterface
-  interface Leader {
-    CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos);
-  }
+        FailoverService service,
+        NodeNames names,
+        ServerRebuild rebuild,
+        ArchivedTimelines archive,
+        RestoreWatch restores)
+        implements AutoCloseable {
+    /** Sends a request that the leader answers, which may be this node. */
+    @FunctionalInterface
+    interface Leader {
+        CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos);
+    }
 
-  static LocalFailover create(
-      Replica.Parts parts,
-      RaftGroup raft,
-      Supplier<Optional<Store>> store,
-      LeaderAccess access,
-      KnownPeers knownPeers,
-      SlowDisks slowDisks,
-      MemberView members,
-      Leader leader,
-      IntConsumer transferLeadership)
-      throws IOException {
-    final Settings settings = parts.settings();
-    final FailoverSettings failover = settings.failover();
-    final ServerRebuild rebuild =
-        new ServerRebuild(settings.pgdata(), Path.of(failover.programs()), failover.tablespaceMapping());
-    final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
-    final RestoreWatch restores = new RestoreWatch(settings.pgdata(), settings.dataDir());
-    final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
-    final FailoverService service =
-        new FailoverService(
-            new ServerReport.Member(
-                settings.nodeId(), HostPort.format(settings.advertisedHost(), failover.serverPort()), failover.priority()),
-            names,
-            failover,
-            parts.host().server(),
-            rebuild,
-            archive,
-            restores,
-            store,
-            access.lease(),
-            new Group(raft, access, knownPeers, slowDisks, members, leader),
-            transferLeadership,
-            parts.host().clock(),
-            settings.leaseMillis(),
-            settings.electionTimeoutMillis(),
-            parts.host().eventSink());
-    return new LocalFailover(service, names, rebuild, archive, restores);
-  }
+    static LocalFailover create(
+            Replica.Parts parts,
+            RaftGroup raft,
+            Supplier<Optional<Store>> store,
+            LeaderAccess access,
+            KnownPeers knownPeers,
+            SlowDisks slowDisks,
+            MemberView members,
+            Leader leader,
+            IntConsumer transferLeadership)
+            throws IOException {
+        final Settings settings = parts.settings();
+        final FailoverSettings failover = settings.failover();
+        final ServerRebuild rebuild =
+                new ServerRebuild(settings.pgdata(), Path.of(failover.programs()), failover.tablespaceMapping());
+        final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
+        final RestoreWatch restores = new RestoreWatch(settings.pgdata(), settings.dataDir());
+        final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
+        final FailoverService service = new FailoverService(
+                new ServerReport.Member(
+                        settings.nodeId(),
+                        HostPort.format(settings.advertisedHost(), failover.serverPort()),
+                        failover.priority()),
+                names,
+                failover,
+                parts.host().server(),
+                rebuild,
+                archive,
+                restores,
+                store,
+                access.lease(),
+                new Group(raft, access, knownPeers, slowDisks, members, leader),
+                transferLeadership,
+                parts.host().clock(),
+                settings.leaseMillis(),
+                settings.electionTimeoutMillis(),
+                parts.host().eventSink());
+        return new LocalFailover(service, names, rebuild, archive, restores);
+    }
 
-  private record Group(
-      RaftGroup raft, LeaderAccess access, KnownPeers knownPeers, SlowDisks disks, MemberView memberView,
-      Leader leaderNode)
-      implements ClusterAccess {
-    @Override
-    public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
-      final CompletableFuture<ByteBuffer> response = ask(memberView.report(server), timeoutNanos);
-      final CompletableFuture<ByteBuffer> servers = response.thenApply(memberView::answered);
-      // A report that is canceled must not be repeated.
-      servers.whenComplete((answer, failure) -> response.cancel(false));
-      return servers;
+    private record Group(
+            RaftGroup raft,
+            LeaderAccess access,
+            KnownPeers knownPeers,
+            SlowDisks disks,
+            MemberView memberView,
+            Leader leaderNode)
+            implements ClusterAccess {
+        @Override
+        public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
+            final CompletableFuture<ByteBuffer> response = ask(memberView.report(server), timeoutNanos);
+            final CompletableFuture<ByteBuffer> servers = response.thenApply(memberView::answered);
+            // A report that is canceled must not be repeated.
+            servers.whenComplete((answer, failure) -> response.cancel(false));
+            return servers;
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos) {
+            return leaderNode.ask(request, timeoutNanos);
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
+            return access.propose(request, timeoutNanos);
+        }
+
+        @Override
+        public Set<Integer> members() {
+            return raft.members().keySet();
+        }
+
+        @Override
+        public boolean isRemoved() {
+            return raft.isRemoved();
+        }
+
+        @Override
+        public int leader() {
+            return raft.leader();
+        }
+
+        @Override
+        public Set<Integer> silent() {
+            return knownPeers.silent();
+        }
+
+        @Override
+        public Set<Integer> slowDisks() {
+            return disks.nodes();
+        }
+
+        @Override
+        public boolean refusesConnections(int node) {
+            return knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
+        }
+
+        @Override
+        public Obstacle silence(int node) {
+            return knownPeers
+                    .failure(node)
+                    .map(failure -> new Obstacle(failure.reason(), failure.hint()))
+                    .orElse(Obstacle.NONE);
+        }
     }
 
     @Override
-    public CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos) {
-      return leaderNode.ask(request, timeoutNanos);
+    public void close() {
+        rebuild.close();
+        archive.close();
+        restores.close();
     }
-
-    @Override
-    public CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
-      return access.propose(request, timeoutNanos);
-    }
-
-    @Override
-    public Set<Integer> members() {
-      return raft.members().keySet();
-    }
-
-    @Override
-    public boolean isRemoved() {
-      return raft.isRemoved();
-    }
-
-    @Override
-    public int leader() {
-      return raft.leader();
-    }
-
-    @Override
-    public Set<Integer> silent() {
-      return knownPeers.silent();
-    }
-
-    @Override
-    public Set<Integer> slowDisks() {
-      return disks.nodes();
-    }
-
-    @Override
-    public boolean refusesConnections(int node) {
-      return knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
-    }
-
-    @Override
-    public Obstacle silence(int node) {
-      return knownPeers.failure(node).map(failure -> new Obstacle(failure.reason(), failure.hint())).orElse(Obstacle.NONE);
-    }
-  }
-
-  @Override
-  public void close() {
-    rebuild.close();
-    archive.close();
-    restores.close();
-  }
 }

@@ -26,116 +26,122 @@ import org.pgraft.peer.PeerMessage.Verdict;
 import org.pgraft.store.Store;
 
 /**
- * Answers the requests of operators about failover. An order is recorded in the replicated state. The servers carry it out
- * afterwards. Only {@link #explained} is called on a node that is not the leader.
+ * Answers the requests of operators about failover. An order is recorded in the replicated state. The servers carry it
+ * out afterwards. Only {@link #explained} is called on a node that is not the leader.
  *
  * <p>Thread-safe, stateless, does not block.
  */
 final class OperatorRequestHandler {
-  private final boolean enabled;
-  private final FailoverService failover;
-  private final IntFunction<String> names;
-  private final OperatorRequests requests;
+    private final boolean enabled;
+    private final FailoverService failover;
+    private final IntFunction<String> names;
+    private final OperatorRequests requests;
 
-  /**
-   * @param enabled whether failover is turned on
-   * @param names the names of the nodes
-   */
-  OperatorRequestHandler(boolean enabled, FailoverService failover, IntFunction<String> names) {
-    this.enabled = enabled;
-    this.failover = failover;
-    this.names = names;
-    requests = new OperatorRequests(new Rules(), names);
-  }
-
-  /** All servers: number (2), then {@link ServerStatus#encode}. Empty if failover is turned off. */
-  ByteBuffer status(Store open) throws PgraftException {
-    final FailoverState state = FailoverService.stateOf(open);
-    final List<ServerStatus> servers = enabled ? failover.servers(state) : List.of();
-    final WireWriter out = Responses.begin().u16(servers.size());
-    servers.forEach(server -> server.encode(out));
-    return out.done();
-  }
-
-  /**
-   * The latest promotions, oldest first: number (2), then epoch (8), time (8), old primary, new primary, reason, LSN at which the
-   * timeline forked (8), milliseconds without a primary (8), number of lost commits (8). Unknown numbers are negative.
-   */
-  ByteBuffer history(Store open) throws PgraftException {
-    final List<Election> elections = FailoverOverview.elections(FailoverService.stateOf(open), names);
-    final WireWriter out = Responses.begin().u16(elections.size());
-    for (Election election : elections) {
-      final Promotion promotion = election.promotion();
-      out.i64(promotion.epoch()).i64(promotion.atMillis()).text(election.previous()).text(election.elected())
-          .text(promotion.reason().text()).i64(promotion.start().position()).i64(promotion.outageMillis())
-          .i64(promotion.lostCommits());
+    /**
+     * @param enabled whether failover is turned on
+     * @param names the names of the nodes
+     */
+    OperatorRequestHandler(boolean enabled, FailoverService failover, IntFunction<String> names) {
+        this.enabled = enabled;
+        this.failover = failover;
+        this.names = names;
+        requests = new OperatorRequests(new Rules(), names);
     }
-    return out.done();
-  }
 
-  /** Whether requests about the servers can be answered. Otherwise the sender repeats them. */
-  boolean isReady() {
-    return !enabled || failover.knowsServers();
-  }
-
-  /** Carries out a change that removes a member, or refuses it because the member is the primary. */
-  CompletableFuture<Answer> unlessPrimary(int node, Store open, Supplier<CompletableFuture<Answer>> change) {
-    try {
-      if (enabled) {
+    /** All servers: number (2), then {@link ServerStatus#encode}. Empty if failover is turned off. */
+    ByteBuffer status(Store open) throws PgraftException {
         final FailoverState state = FailoverService.stateOf(open);
-        requests.checkRemoval(node, state, failover.cluster(state));
-      }
-      return change.get();
-    } catch (PgraftException e) {
-      return CompletableFuture.completedFuture(ChangeResult.failed(e.failure()));
+        final List<ServerStatus> servers = enabled ? failover.servers(state) : List.of();
+        final WireWriter out = Responses.begin().u16(servers.size());
+        servers.forEach(server -> server.encode(out));
+        return out.done();
     }
-  }
 
-  /** On any node: the response of the leader, or an error that says why no leader has answered. */
-  ByteBuffer explained(ByteBuffer response) {
-    if (!Responses.isError(response, SqlState.NOT_ACCEPTED)) {
-      return response;
+    /**
+     * The latest promotions, oldest first: number (2), then epoch (8), time (8), old primary, new primary, reason, LSN
+     * at which the timeline forked (8), milliseconds without a primary (8), number of lost commits (8). Unknown numbers
+     * are negative.
+     */
+    ByteBuffer history(Store open) throws PgraftException {
+        final List<Election> elections = FailoverOverview.elections(FailoverService.stateOf(open), names);
+        final WireWriter out = Responses.begin().u16(elections.size());
+        for (Election election : elections) {
+            final Promotion promotion = election.promotion();
+            out.i64(promotion.epoch())
+                    .i64(promotion.atMillis())
+                    .text(election.previous())
+                    .text(election.elected())
+                    .text(promotion.reason().text())
+                    .i64(promotion.start().position())
+                    .i64(promotion.outageMillis())
+                    .i64(promotion.lostCommits());
+        }
+        return out.done();
     }
-    final Obstacle obstacle = failover.withoutLeader();
-    return Responses.error(Errors.failoverStatusTimedOut(obstacle.cause(), obstacle.hint()));
-  }
 
-  /** Checks and records an order. */
-  CompletableFuture<Answer> order(FailoverRequest.Order order, Store open, long timeoutNanos) {
-    if (!enabled) {
-      return CompletableFuture.completedFuture(
-          ChangeResult.failed(
-              Errors.wrongState(
-                  "failover is turned off", "Set pgraft.failover = on in postgresql.conf on all members, and restart the servers.")));
+    /** Whether requests about the servers can be answered. Otherwise the sender repeats them. */
+    boolean isReady() {
+        return !enabled || failover.knowsServers();
     }
-    try {
-      final FailoverState state = FailoverService.stateOf(open);
-      final OperatorRequests.Accepted accepted = requests.check(order, state, failover.cluster(state));
-      final boolean changes = !accepted.orders().equals(state.orders());
-      final Answer done =
-          new Answer(
-              Verdict.ANSWERED,
-              Responses.begin().u8(changes ? 1 : 0).text(accepted.node() == 0 ? "" : names.apply(accepted.node())).done());
-      return changes
-          ? record(state.withOrders(accepted.orders()), done, open, timeoutNanos)
-          : CompletableFuture.completedFuture(done);
-    } catch (PgraftException e) {
-      return CompletableFuture.completedFuture(ChangeResult.failed(e.failure()));
-    }
-  }
 
-  /** If another change of the state is recorded first, the sender repeats the order, and the leader checks it again. */
-  private CompletableFuture<Answer> record(FailoverState next, Answer done, Store open, long timeoutNanos) {
-    return failover
-        .record(next, timeoutNanos)
-        .thenApply(
-            response -> {
-              if (Responses.isOk(response)) {
+    /** Carries out a change that removes a member, or refuses it because the member is the primary. */
+    CompletableFuture<Answer> unlessPrimary(int node, Store open, Supplier<CompletableFuture<Answer>> change) {
+        try {
+            if (enabled) {
+                final FailoverState state = FailoverService.stateOf(open);
+                requests.checkRemoval(node, state, failover.cluster(state));
+            }
+            return change.get();
+        } catch (PgraftException e) {
+            return CompletableFuture.completedFuture(ChangeResult.failed(e.failure()));
+        }
+    }
+
+    /** On any node: the response of the leader, or an error that says why no leader has answered. */
+    ByteBuffer explained(ByteBuffer response) {
+        if (!Responses.isError(response, SqlState.NOT_ACCEPTED)) {
+            return response;
+        }
+        final Obstacle obstacle = failover.withoutLeader();
+        return Responses.error(Errors.failoverStatusTimedOut(obstacle.cause(), obstacle.hint()));
+    }
+
+    /** Checks and records an order. */
+    CompletableFuture<Answer> order(FailoverRequest.Order order, Store open, long timeoutNanos) {
+        if (!enabled) {
+            return CompletableFuture.completedFuture(ChangeResult.failed(Errors.wrongState(
+                    "failover is turned off",
+                    "Set pgraft.failover = on in postgresql.conf on all members, and restart the servers.")));
+        }
+        try {
+            final FailoverState state = FailoverService.stateOf(open);
+            final OperatorRequests.Accepted accepted = requests.check(order, state, failover.cluster(state));
+            final boolean changes = !accepted.orders().equals(state.orders());
+            final Answer done = new Answer(
+                    Verdict.ANSWERED,
+                    Responses.begin()
+                            .u8(changes ? 1 : 0)
+                            .text(accepted.node() == 0 ? "" : names.apply(accepted.node()))
+                            .done());
+            return changes
+                    ? record(state.withOrders(accepted.orders()), done, open, timeoutNanos)
+                    : CompletableFuture.completedFuture(done);
+        } catch (PgraftException e) {
+            return CompletableFuture.completedFuture(ChangeResult.failed(e.failure()));
+        }
+    }
+
+    /**
+     * If another change of the state is recorded first, the sender repeats the order, and the leader checks it again.
+     */
+    private CompletableFuture<Answer> record(FailoverState next, Answer done, Store open, long timeoutNanos) {
+        return failover.record(next, timeoutNanos).thenApply(response -> {
+            if (Responses.isOk(response)) {
                 return done;
-              }
-              final boolean outdated =
-                  Responses.isError(response, SqlState.WRONG_STATE) && open.failover().version() >= next.version();
-              return outdated ? ChangeResult.retry() : new Answer(Verdict.ANSWERED, response);
-            });
-  }
+            }
+            final boolean outdated = Responses.isError(response, SqlState.WRONG_STATE)
+                    && open.failover().version() >= next.version();
+            return outdated ? ChangeResult.retry() : new Answer(Verdict.ANSWERED, response);
+        });
+    }
 }

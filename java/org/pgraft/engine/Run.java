@@ -13,12 +13,12 @@ import org.pgraft.raft.GroupStorage;
  * @param number number of this run
  */
 record Run(IdentityFiles identity, GroupStorage storage, JoinVerifier joinVerifier, long previous, long number) {
-  boolean isMember() {
-    return identity.identity().member();
-  }
+    boolean isMember() {
+        return identity.identity().member();
+    }
 
-  /** What the other members see in a handshake. */
-  PresentedDirectory presented() {
-    return new PresentedDirectory(identity.identity().directory(), previous, number);
-  }
+    /** What the other members see in a handshake. */
+    PresentedDirectory presented() {
+        return new PresentedDirectory(identity.identity().directory(), previous, number);
+    }
 }

@@ -12,17 +12,22 @@ import org.pgraft.common.EngineThreads;
  * @param saving for backups
  */
 record Threads(
-    ScheduledExecutorService routing, ScheduledExecutorService leasing, ScheduledExecutorService slow, ScheduledExecutorService saving) {
-  Threads() {
-    this(
-        EngineThreads.single("pgraft-router"), EngineThreads.single("pgraft-lease"), EngineThreads.single("pgraft-slow"),
-        EngineThreads.single("pgraft-backup"));
-  }
+        ScheduledExecutorService routing,
+        ScheduledExecutorService leasing,
+        ScheduledExecutorService slow,
+        ScheduledExecutorService saving) {
+    Threads() {
+        this(
+                EngineThreads.single("pgraft-router"),
+                EngineThreads.single("pgraft-lease"),
+                EngineThreads.single("pgraft-slow"),
+                EngineThreads.single("pgraft-backup"));
+    }
 
-  void shutdown() {
-    routing.shutdown();
-    leasing.shutdownNow();
-    slow.shutdown();
-    saving.shutdown();
-  }
+    void shutdown() {
+        routing.shutdown();
+        leasing.shutdownNow();
+        slow.shutdown();
+        saving.shutdown();
+    }
 }

@@ -11,21 +11,21 @@ import org.pgraft.command.WireWriter;
  * @param obstacle the explanation for people, and what they can do; {@link Obstacle#NONE} if the server works normally
  */
 public record Condition(ServerState state, Obstacle obstacle) {
-  /** Whether the server works normally. */
-  public boolean isNormal() {
-    return obstacle.hint().isEmpty();
-  }
+    /** Whether the server works normally. */
+    public boolean isNormal() {
+        return obstacle.hint().isEmpty();
+    }
 
-  /** Returns the condition of a server with this name. */
-  public Condition of(String server) {
-    return new Condition(state, obstacle.of(server));
-  }
+    /** Returns the condition of a server with this name. */
+    public Condition of(String server) {
+        return new Condition(state, obstacle.of(server));
+    }
 
-  void encode(WireWriter out) {
-    obstacle.encode(out.text(state.word()));
-  }
+    void encode(WireWriter out) {
+        obstacle.encode(out.text(state.word()));
+    }
 
-  static Condition decode(WireReader in) throws PgraftException {
-    return new Condition(ServerState.of(in.text()), Obstacle.decode(in));
-  }
+    static Condition decode(WireReader in) throws PgraftException {
+        return new Condition(ServerState.of(in.text()), Obstacle.decode(in));
+    }
 }

@@ -13,65 +13,81 @@ import java.util.function.IntFunction;
  * @param elections the latest elections of a primary that this node knows, oldest first
  */
 public record FailoverOverview(Optional<Now> now, Obstacle unknown, List<Election> elections) {
-  /** Before the node knows anything. */
-  public static final FailoverOverview UNKNOWN = new FailoverOverview(Optional.empty(), Obstacle.NONE, List.of());
+    /** Before the node knows anything. */
+    public static final FailoverOverview UNKNOWN = new FailoverOverview(Optional.empty(), Obstacle.NONE, List.of());
 
-  private static final Obstacle CATCHING_UP = new Obstacle("this member has not caught up with the leader yet", "Wait a few seconds.");
+    private static final Obstacle CATCHING_UP =
+            new Obstacle("this member has not caught up with the leader yet", "Wait a few seconds.");
 
-  /**
-   * The current situation.
-   *
-   * @param servers the servers, as the leader knows them
-   * @param serving whether the primary has a valid lease and admits clients
-   * @param obstacle why there is no primary; {@link Obstacle#NONE} if there is one
-   * @param timeline the timeline of the last primary, 0 if there was none
-   * @param copies number of servers that have each acknowledged commit, including the primary; 0 before the first primary
-   * @param paused whether an operator has paused failover
-   */
-  public record Now(
-      List<ServerStatus> servers, boolean serving, Obstacle obstacle, long timeline, int copies, boolean paused) {}
+    /**
+     * The current situation.
+     *
+     * @param servers the servers, as the leader knows them
+     * @param serving whether the primary has a valid lease and admits clients
+     * @param obstacle why there is no primary; {@link Obstacle#NONE} if there is one
+     * @param timeline the timeline of the last primary, 0 if there was none
+     * @param copies number of servers that have each acknowledged commit, including the primary; 0 before the first
+     *     primary
+     * @param paused whether an operator has paused failover
+     */
+    public record Now(
+            List<ServerStatus> servers,
+            boolean serving,
+            Obstacle obstacle,
+            long timeline,
+            int copies,
+            boolean paused) {}
 
-  /**
-   * An election of a primary.
-   *
-   * @param previous name of the primary before it, empty for the first one
-   * @param elected name of the new primary
-   */
-  public record Election(Promotion promotion, String previous, String elected) {}
+    /**
+     * An election of a primary.
+     *
+     * @param previous name of the primary before it, empty for the first one
+     * @param elected name of the new primary
+     */
+    public record Election(Promotion promotion, String previous, String elected) {}
 
-  /**
-   * Returns what a node knows.
-   *
-   * @param state the replicated state that the node has applied
-   * @param view the leader's last answer to the node
-   * @param servers the leader's list of the servers, just received; empty if no leader has answered
-   * @param withoutLeader why no leader has answered, if that is so
-   * @param names the names of the nodes
-   */
-  public static FailoverOverview of(
-      FailoverState state, LeaderView view, Optional<List<ServerStatus>> servers, Obstacle withoutLeader, IntFunction<String> names) {
-    final List<Election> elections = elections(state, names);
-    if (servers.isEmpty()) {
-      return new FailoverOverview(Optional.empty(), withoutLeader, elections);
+    /**
+     * Returns what a node knows.
+     *
+     * @param state the replicated state that the node has applied
+     * @param view the leader's last answer to the node
+     * @param servers the leader's list of the servers, just received; empty if no leader has answered
+     * @param withoutLeader why no leader has answered, if that is so
+     * @param names the names of the nodes
+     */
+    public static FailoverOverview of(
+            FailoverState state,
+            LeaderView view,
+            Optional<List<ServerStatus>> servers,
+            Obstacle withoutLeader,
+            IntFunction<String> names) {
+        final List<Election> elections = elections(state, names);
+        if (servers.isEmpty()) {
+            return new FailoverOverview(Optional.empty(), withoutLeader, elections);
+        }
+        return view.version() > state.version()
+                ? new FailoverOverview(Optional.empty(), CATCHING_UP, elections)
+                : new FailoverOverview(
+                        servers.map(all -> new Now(
+                                all,
+                                view.served(),
+                                view.obstacle(),
+                                state.lastEpoch(),
+                                state.copies(),
+                                state.orders().paused())),
+                        Obstacle.NONE,
+                        elections);
     }
-    return view.version() > state.version()
-        ? new FailoverOverview(Optional.empty(), CATCHING_UP, elections)
-        : new FailoverOverview(
-            servers.map(
-                all -> new Now(all, view.served(), view.obstacle(), state.lastEpoch(), state.copies(), state.orders().paused())),
-            Obstacle.NONE,
-            elections);
-  }
 
-  /** The recorded elections, oldest first. */
-  public static List<Election> elections(FailoverState state, IntFunction<String> names) {
-    final List<Election> elections = new ArrayList<>();
-    String previous = "";
-    for (Promotion promotion : state.promotions()) {
-      final String elected = names.apply(promotion.node());
-      elections.add(new Election(promotion, previous, elected));
-      previous = elected;
+    /** The recorded elections, oldest first. */
+    public static List<Election> elections(FailoverState state, IntFunction<String> names) {
+        final List<Election> elections = new ArrayList<>();
+        String previous = "";
+        for (Promotion promotion : state.promotions()) {
+            final String elected = names.apply(promotion.node());
+            elections.add(new Election(promotion, previous, elected));
+            previous = elected;
+        }
+        return elections;
     }
-    return elections;
-  }
 }

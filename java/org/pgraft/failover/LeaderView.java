@@ -9,8 +9,8 @@ import org.pgraft.command.WireWriter;
 /**
  * The leader's answer to a {@link ServerReport}. Immutable.
  *
- * @param leaseNanos duration of the primary lease, counted from the time when the report was sent; 0 if the sender is not the
- *     primary of the current epoch
+ * @param leaseNanos duration of the primary lease, counted from the time when the report was sent; 0 if the sender is
+ *     not the primary of the current epoch
  * @param version version of the replicated state. A server acts only on this version or a later one
  * @param served whether there is a primary that serves clients
  * @param oldest start of the oldest WAL that the primary still has; 0 if unknown
@@ -22,65 +22,93 @@ import org.pgraft.command.WireWriter;
  * @param flushed how much WAL the servers have flushed, also those that do not respond
  */
 public record LeaderView(
-    long leaseNanos, long version, boolean served, long oldest, long unarchived, Obstacle obstacle, boolean mayRestart,
-    Map<Integer, Server> servers, Map<Integer, LastingState> states, FlushedWal flushed) {
-  /** The leader has not answered. */
-  public static final LeaderView NONE =
-      new LeaderView(0, Long.MAX_VALUE, false, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(), FlushedWal.NONE);
+        long leaseNanos,
+        long version,
+        boolean served,
+        long oldest,
+        long unarchived,
+        Obstacle obstacle,
+        boolean mayRestart,
+        Map<Integer, Server> servers,
+        Map<Integer, LastingState> states,
+        FlushedWal flushed) {
+    /** The leader has not answered. */
+    public static final LeaderView NONE =
+            new LeaderView(0, Long.MAX_VALUE, false, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(), FlushedWal.NONE);
 
-  /**
-   * A server.
-   *
-   * @param end the position of the end of its WAL
-   * @param promotable see {@link ServerReport}; false while it is outdated
-   * @param diverged whether it needs other files before it can follow the primary
-   * @param faulty whether it has a {@link ServerReport.Fault}, so that its promotion could fail
-   */
-  public record Server(long end, boolean promotable, boolean diverged, boolean faulty, int priority) {}
+    /**
+     * A server.
+     *
+     * @param end the position of the end of its WAL
+     * @param promotable see {@link ServerReport}; false while it is outdated
+     * @param diverged whether it needs other files before it can follow the primary
+     * @param faulty whether it has a {@link ServerReport.Fault}, so that its promotion could fail
+     */
+    public record Server(long end, boolean promotable, boolean diverged, boolean faulty, int priority) {}
 
-  /**
-   * What a server does.
-   *
-   * @param sinceMillis since when, in milliseconds since 1970, by the clock of the leader at that time; {@link #UNKNOWN} if unknown
-   * @param before the state before that; {@link ServerState#UNKNOWN} if unknown
-   */
-  public record LastingState(ServerState state, long sinceMillis, ServerState before) {
-    /** The time is not known. */
-    public static final long UNKNOWN = -1;
-  }
+    /**
+     * What a server does.
+     *
+     * @param sinceMillis since when, in milliseconds since 1970, by the clock of the leader at that time;
+     *     {@link #UNKNOWN} if unknown
+     * @param before the state before that; {@link ServerState#UNKNOWN} if unknown
+     */
+    public record LastingState(ServerState state, long sinceMillis, ServerState before) {
+        /** The time is not known. */
+        public static final long UNKNOWN = -1;
+    }
 
-  public LeaderView {
-    servers = Map.copyOf(servers);
-    states = Map.copyOf(states);
-  }
+    public LeaderView {
+        servers = Map.copyOf(servers);
+        states = Map.copyOf(states);
+    }
 
-  /** The binary format of the answer. */
-  public ByteBuffer encode() {
-    final WireWriter out = new WireWriter().i64(leaseNanos).i64(version).flag(served).i64(oldest).i64(unarchived);
-    obstacle.encode(out);
-    out.flag(mayRestart)
-        .byNode(
-            servers,
-            (all, server) ->
-                all.i64(server.end()).flag(server.promotable()).flag(server.diverged()).flag(server.faulty()).i32(server.priority()))
-        .byNode(states, (all, lasting) -> all.text(lasting.state().word()).i64(lasting.sinceMillis()).text(lasting.before().word()));
-    return flushed.encode(out).done();
-  }
+    /** The binary format of the answer. */
+    public ByteBuffer encode() {
+        final WireWriter out = new WireWriter()
+                .i64(leaseNanos)
+                .i64(version)
+                .flag(served)
+                .i64(oldest)
+                .i64(unarchived);
+        obstacle.encode(out);
+        out.flag(mayRestart)
+                .byNode(
+                        servers,
+                        (all, server) -> all.i64(server.end())
+                                .flag(server.promotable())
+                                .flag(server.diverged())
+                                .flag(server.faulty())
+                                .i32(server.priority()))
+                .byNode(
+                        states,
+                        (all, lasting) -> all.text(lasting.state().word())
+                                .i64(lasting.sinceMillis())
+                                .text(lasting.before().word()));
+        return flushed.encode(out).done();
+    }
 
-  /**
-   * Decodes an answer.
-   *
-   * @throws PgraftException if the bytes are malformed
-   */
-  public static LeaderView decode(ByteBuffer bytes) throws PgraftException {
-    final WireReader in = new WireReader(bytes.duplicate(), "answer of the leader");
-    final LeaderView view =
-        new LeaderView(
-            in.i64(), in.i64(), in.flag(), in.i64(), in.i64(), Obstacle.decode(in), in.flag(),
-            in.byNode(server -> new Server(server.i64(), server.flag(), server.flag(), server.flag(), server.i32())),
-            in.byNode(state -> new LastingState(ServerState.of(state.text()), state.i64(), ServerState.of(state.text()))),
-            FlushedWal.decode(in));
-    in.end();
-    return view;
-  }
+    /**
+     * Decodes an answer.
+     *
+     * @throws PgraftException if the bytes are malformed
+     */
+    public static LeaderView decode(ByteBuffer bytes) throws PgraftException {
+        final WireReader in = new WireReader(bytes.duplicate(), "answer of the leader");
+        final LeaderView view = new LeaderView(
+                in.i64(),
+                in.i64(),
+                in.flag(),
+                in.i64(),
+                in.i64(),
+                Obstacle.decode(in),
+                in.flag(),
+                in.byNode(
+                        server -> new Server(server.i64(), server.flag(), server.flag(), server.flag(), server.i32())),
+                in.byNode(state ->
+                        new LastingState(ServerState.of(state.text()), state.i64(), ServerState.of(state.text()))),
+                FlushedWal.decode(in));
+        in.end();
+        return view;
+    }
 }

@@ -7,39 +7,40 @@ import org.pgraft.command.WireWriter;
 /**
  * Why a server, or the whole cluster, does not work normally, and what an operator can do. Immutable.
  *
- * @param cause a clause without a period. One at the end is removed, because the clause can end with a hint of PostgreSQL
+ * @param cause a clause without a period. One at the end is removed, because the clause can end with a hint of
+ *     PostgreSQL
  * @param hint full sentences with the command that helps; empty if everything works
  */
 public record Obstacle(String cause, String hint) {
-  /** Everything works. */
-  public static final Obstacle NONE = new Obstacle("", "");
+    /** Everything works. */
+    public static final Obstacle NONE = new Obstacle("", "");
 
-  /** Stands for the name of the server in the hints of constants. */
-  private static final String SERVER = "{server}";
+    /** Stands for the name of the server in the hints of constants. */
+    private static final String SERVER = "{server}";
 
-  public Obstacle {
-    cause = cause.endsWith(".") ? cause.substring(0, cause.length() - 1) : cause;
-  }
+    public Obstacle {
+        cause = cause.endsWith(".") ? cause.substring(0, cause.length() - 1) : cause;
+    }
 
-  public boolean isNone() {
-    return cause.isEmpty();
-  }
+    public boolean isNone() {
+        return cause.isEmpty();
+    }
 
-  /** Returns the obstacle of a server with this name. */
-  public Obstacle of(String server) {
-    return new Obstacle(cause, hint.replace(SERVER, server));
-  }
+    /** Returns the obstacle of a server with this name. */
+    public Obstacle of(String server) {
+        return new Obstacle(cause, hint.replace(SERVER, server));
+    }
 
-  /** The text for the server log. */
-  public String text() {
-    return hint.isEmpty() ? cause : cause + ". " + hint;
-  }
+    /** The text for the server log. */
+    public String text() {
+        return hint.isEmpty() ? cause : cause + ". " + hint;
+    }
 
-  void encode(WireWriter out) {
-    out.text(cause).text(hint);
-  }
+    void encode(WireWriter out) {
+        out.text(cause).text(hint);
+    }
 
-  static Obstacle decode(WireReader in) throws PgraftException {
-    return new Obstacle(in.text(), in.text());
-  }
+    static Obstacle decode(WireReader in) throws PgraftException {
+        return new Obstacle(in.text(), in.text());
+    }
 }

@@ -12,44 +12,47 @@ import java.util.Set;
  * @param copies node ids of the servers that shall replace their data by a copy of the primary
  */
 public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> copies) {
-  /** Whether another server may be promoted if the primary fails. The order is that of the binary format. */
-  public enum Mode {
-    ACTIVE,
-    /** No other server is promoted. */
-    PAUSED,
-    /** As {@link #PAUSED}, and the servers may start without pgraft. */
-    DISABLED,
-    /** As {@link #PAUSED}, until the primary does not start without pgraft any more. Otherwise there could be two primaries. */
-    RESUMING
-  }
-
-  /** No requests. */
-  public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of());
-
-  public Orders {
-    copies = Set.copyOf(copies);
-  }
-
-  /** Whether other servers may not be promoted. */
-  public boolean paused() {
-    return mode != Mode.ACTIVE;
-  }
-
-  public Orders withMode(Mode wanted) {
-    return new Orders(wanted, successor, acceptLoss, copies);
-  }
-
-  public Orders withSuccessor(int node, boolean mayLose) {
-    return new Orders(mode, node, mayLose, copies);
-  }
-
-  public Orders withCopy(int node, boolean wanted) {
-    final Set<Integer> changed = new HashSet<>(copies);
-    if (wanted) {
-      changed.add(node);
-    } else {
-      changed.remove(node);
+    /** Whether another server may be promoted if the primary fails. The order is that of the binary format. */
+    public enum Mode {
+        ACTIVE,
+        /** No other server is promoted. */
+        PAUSED,
+        /** As {@link #PAUSED}, and the servers may start without pgraft. */
+        DISABLED,
+        /**
+         * As {@link #PAUSED}, until the primary does not start without pgraft any more. Otherwise there could be two
+         * primaries.
+         */
+        RESUMING
     }
-    return new Orders(mode, successor, acceptLoss, changed);
-  }
+
+    /** No requests. */
+    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of());
+
+    public Orders {
+        copies = Set.copyOf(copies);
+    }
+
+    /** Whether other servers may not be promoted. */
+    public boolean paused() {
+        return mode != Mode.ACTIVE;
+    }
+
+    public Orders withMode(Mode wanted) {
+        return new Orders(wanted, successor, acceptLoss, copies);
+    }
+
+    public Orders withSuccessor(int node, boolean mayLose) {
+        return new Orders(mode, node, mayLose, copies);
+    }
+
+    public Orders withCopy(int node, boolean wanted) {
+        final Set<Integer> changed = new HashSet<>(copies);
+        if (wanted) {
+            changed.add(node);
+        } else {
+            changed.remove(node);
+        }
+        return new Orders(mode, successor, acceptLoss, changed);
+    }
 }

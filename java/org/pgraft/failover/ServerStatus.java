@@ -26,159 +26,226 @@ import org.pgraft.failover.PrimaryDecision.Cluster;
  * @param priority its priority in elections, {@link #UNKNOWN} if unknown or for a witness
  */
 public record ServerStatus(
-    int node,
-    String name,
-    String address,
-    Role role,
-    Condition condition,
-    long sinceMillis,
-    WalEnd end,
-    long lagBytes,
-    Optional<Boolean> synchronous,
-    int priority) {
-  /** A number that is not known. */
-  public static final int UNKNOWN = -1;
+        int node,
+        String name,
+        String address,
+        Role role,
+        Condition condition,
+        long sinceMillis,
+        WalEnd end,
+        long lagBytes,
+        Optional<Boolean> synchronous,
+        int priority) {
+    /** A number that is not known. */
+    public static final int UNKNOWN = -1;
 
-  private static final int NULL = 2;
+    private static final int NULL = 2;
 
-  /** The role of a server; in the order of the wire codes. */
-  public enum Role {
-    UNKNOWN,
-    PRIMARY,
-    STANDBY,
-    WITNESS
-  }
-
-  /**
-   * Returns the status of all members, ordered by node id.
-   *
-   * @param names the names of the nodes
-   * @param failures why the last request to a node has failed; {@link Obstacle#NONE} if it has not
-   */
-  public static List<ServerStatus> of(
-      FailoverState state, Cluster cluster, IntFunction<String> names, IntFunction<Obstacle> failures) {
-    final Obstacle noPrimary = NoPrimary.explain(state, cluster, names);
-    return cluster.members().stream().sorted().map(node -> of(node, state, cluster, names, failures, noPrimary)).toList();
-  }
-
-  private static ServerStatus of(
-      int node, FailoverState state, Cluster cluster, IntFunction<String> names, IntFunction<Obstacle> failures, Obstacle noPrimary) {
-    final ServerReport server = cluster.reports().get(node);
-    final String name = names.apply(node);
-    final boolean counts = state.isSynchronous(node);
-    if (server == null) {
-      final Obstacle silence = silent(failures.apply(node), node == state.primary() && noPrimary.isNone());
-      return new ServerStatus(
-          node, name, "", Role.UNKNOWN, new Condition(ServerState.UNREACHABLE, silence.of(name)), UNKNOWN, WalEnd.EMPTY, UNKNOWN,
-          Optional.of(counts), UNKNOWN);
+    /** The role of a server; in the order of the wire codes. */
+    public enum Role {
+        UNKNOWN,
+        PRIMARY,
+        STANDBY,
+        WITNESS
     }
-    if (server.member().isWitness()) {
-      return new ServerStatus(
-          node, name, server.member().address(), Role.WITNESS, server.condition().of(name), UNKNOWN, WalEnd.EMPTY, UNKNOWN,
-          Optional.of(counts), UNKNOWN);
+
+    /**
+     * Returns the status of all members, ordered by node id.
+     *
+     * @param names the names of the nodes
+     * @param failures why the last request to a node has failed; {@link Obstacle#NONE} if it has not
+     */
+    public static List<ServerStatus> of(
+            FailoverState state, Cluster cluster, IntFunction<String> names, IntFunction<Obstacle> failures) {
+        final Obstacle noPrimary = NoPrimary.explain(state, cluster, names);
+        return cluster.members().stream()
+                .sorted()
+                .map(node -> of(node, state, cluster, names, failures, noPrimary))
+                .toList();
     }
-    final ServerReport primary = cluster.reports().get(state.primary());
-    final boolean leads = server == primary && server.leads(state.epoch());
-    final Condition condition =
-        noPrimary.isNone() || server.hasOwnObstacle()
-            ? condition(server, primary, state, names).of(name)
-            : new Condition(ServerState.WAITING, new Obstacle("no primary: " + noPrimary.cause(), noPrimary.hint()));
-    return new ServerStatus(
-        node, name, server.member().address(), leads ? Role.PRIMARY : Role.STANDBY, condition, UNKNOWN, server.end(),
-        primary == null || !state.contains(server) ? UNKNOWN
-            : Math.max(0, primary.end().position() - server.end().position()),
-        leads ? Optional.empty() : Optional.of(counts), server.member().priority());
-  }
 
-  /** A server that does not respond can run, but without a working engine. */
-  private static Obstacle silent(Obstacle failure, boolean leased) {
-    return new Obstacle(
-        "does not respond" + (failure.isNone() ? "" : ": " + failure.cause()),
-        (leased ? "Wait a few seconds until its lease has expired. Another server can then take over. " : "")
-            + "Start PostgreSQL on {server} if it is down. " + (failure.isNone() ? Errors.RUN_DOCTOR : failure.hint()));
-  }
-
-  /** Operators wait for "streaming" after they have ordered a new copy, so a server with an open order never has this state. */
-  private static Condition condition(ServerReport server, ServerReport primary, FailoverState state, IntFunction<String> names) {
-    final Orders orders = state.orders();
-    final Condition reported = server.condition();
-    final Obstacle found = reported.obstacle();
-    return switch (reported.state()) {
-      case RUNNING -> orders.paused() ? new Condition(ServerState.RUNNING, paused(orders, found)) : reported;
-      case PROMOTING -> {
-        final Promotion last = state.promotions().get(state.promotions().size() - 1);
-        final String hint =
-            "It was elected at " + Instant.ofEpochMilli(last.atMillis()).truncatedTo(ChronoUnit.SECONDS) + ". After "
-                + state.promotionSeconds() + " s, another server with the same data is promoted instead, if there is one. " + found.hint();
-        yield new Condition(ServerState.PROMOTING, new Obstacle(found.cause(), hint));
-      }
-      case STREAMING -> {
-        if (orders.copies().contains(server.node())) {
-          yield new Condition(
-              ServerState.WAITING,
-              new Obstacle("waiting for a new copy of the primary", Activity.STILL_COUNTING.condition().obstacle().hint()));
+    private static ServerStatus of(
+            int node,
+            FailoverState state,
+            Cluster cluster,
+            IntFunction<String> names,
+            IntFunction<Obstacle> failures,
+            Obstacle noPrimary) {
+        final ServerReport server = cluster.reports().get(node);
+        final String name = names.apply(node);
+        final boolean counts = state.isSynchronous(node);
+        if (server == null) {
+            final Obstacle silence = silent(failures.apply(node), node == state.primary() && noPrimary.isNone());
+            return new ServerStatus(
+                    node,
+                    name,
+                    "",
+                    Role.UNKNOWN,
+                    new Condition(ServerState.UNREACHABLE, silence.of(name)),
+                    UNKNOWN,
+                    WalEnd.EMPTY,
+                    UNKNOWN,
+                    Optional.of(counts),
+                    UNKNOWN);
         }
-        final boolean connected = primary != null && primary.serving().standbys().containsKey(server.node());
-        final Condition connecting = PostgresErrors.replication("", names.apply(state.primary()));
-        yield connected ? reported : found.isNone() ? connecting : new Condition(connecting.state(), found);
-      }
-      default -> reported;
-    };
-  }
-
-  private static Obstacle paused(Orders orders, Obstacle found) {
-    final String pause = orders.mode() == Orders.Mode.DISABLED ? "failover is disabled" : "failover is paused";
-    return new Obstacle(
-        found.isNone() ? pause : found.cause() + "; " + pause,
-        (found.hint() + " No other server takes over. To change that, run SELECT pgraft_failover_resume().").strip());
-  }
-
-  /** Returns the same server, with the time at which its state began. If it does not respond, its state before that can be the reason. */
-  public ServerStatus lasting(LastingState known) {
-    final boolean restarts = condition.state() == ServerState.UNREACHABLE && known.before().endsWithRestart();
-    final Condition shown = restarts ? new Condition(condition.state(), restarting(known.before())) : condition;
-    return new ServerStatus(node, name, address, role, shown, known.sinceMillis(), end, lagBytes, synchronous, priority);
-  }
-
-  private Obstacle restarting(ServerState before) {
-    return new Obstacle(
-        condition.obstacle().cause() + "; its last state was " + before.word(),
-        "Wait until " + name + " has restarted. This can take minutes. Its server log shows what it does. If it does not run, start it.");
-  }
-
-  /**
-   * Appends the binary format: node (4), name, address, role (1), state, detail, hint, since when (8), timeline (8), LSN (8), lag (8),
-   * synchronous (1, 2 for null), priority (4).
-   */
-  public void encode(WireWriter out) {
-    condition.encode(out.i32(node).text(name).text(address).u8(role.ordinal()));
-    out.i64(sinceMillis).i64(end.epoch()).i64(end.position()).i64(lagBytes).u8(synchronous.map(counts -> counts ? 1 : 0).orElse(NULL))
-        .i32(priority);
-  }
-
-  /** Decodes the leader's response with all servers: number (2), then {@link #encode}. Empty if it contains no such list. */
-  public static Optional<List<ServerStatus>> decodeAll(ByteBuffer response) {
-    if (!Responses.isOk(response)) {
-      return Optional.empty();
+        if (server.member().isWitness()) {
+            return new ServerStatus(
+                    node,
+                    name,
+                    server.member().address(),
+                    Role.WITNESS,
+                    server.condition().of(name),
+                    UNKNOWN,
+                    WalEnd.EMPTY,
+                    UNKNOWN,
+                    Optional.of(counts),
+                    UNKNOWN);
+        }
+        final ServerReport primary = cluster.reports().get(state.primary());
+        final boolean leads = server == primary && server.leads(state.epoch());
+        final Condition condition = noPrimary.isNone() || server.hasOwnObstacle()
+                ? condition(server, primary, state, names).of(name)
+                : new Condition(
+                        ServerState.WAITING, new Obstacle("no primary: " + noPrimary.cause(), noPrimary.hint()));
+        return new ServerStatus(
+                node,
+                name,
+                server.member().address(),
+                leads ? Role.PRIMARY : Role.STANDBY,
+                condition,
+                UNKNOWN,
+                server.end(),
+                primary == null || !state.contains(server)
+                        ? UNKNOWN
+                        : Math.max(0, primary.end().position() - server.end().position()),
+                leads ? Optional.empty() : Optional.of(counts),
+                server.member().priority());
     }
-    final WireReader in = new WireReader(Responses.body(response), "status of the servers");
-    try {
-      final List<ServerStatus> servers = in.list(ServerStatus::decode);
-      in.end();
-      return Optional.of(servers);
-    } catch (PgraftException e) {
-      // A leader of another version can use another format.
-      return Optional.empty();
+
+    /** A server that does not respond can run, but without a working engine. */
+    private static Obstacle silent(Obstacle failure, boolean leased) {
+        return new Obstacle(
+                "does not respond" + (failure.isNone() ? "" : ": " + failure.cause()),
+                (leased ? "Wait a few seconds until its lease has expired. Another server can then take over. " : "")
+                        + "Start PostgreSQL on {server} if it is down. "
+                        + (failure.isNone() ? Errors.RUN_DOCTOR : failure.hint()));
     }
-  }
 
-  private static ServerStatus decode(WireReader in) throws PgraftException {
-    return new ServerStatus(
-        in.i32(), in.text(), in.text(), in.constant(Role.values(), Role.UNKNOWN), Condition.decode(in), in.i64(),
-        new WalEnd(in.i64(), in.i64()), in.i64(), synchronous(in.u8()), in.i32());
-  }
+    /**
+     * Operators wait for "streaming" after they have ordered a new copy, so a server with an open order never has this
+     * state.
+     */
+    private static Condition condition(
+            ServerReport server, ServerReport primary, FailoverState state, IntFunction<String> names) {
+        final Orders orders = state.orders();
+        final Condition reported = server.condition();
+        final Obstacle found = reported.obstacle();
+        return switch (reported.state()) {
+            case RUNNING -> orders.paused() ? new Condition(ServerState.RUNNING, paused(orders, found)) : reported;
+            case PROMOTING -> {
+                final Promotion last = state.promotions().get(state.promotions().size() - 1);
+                final String hint = "It was elected at "
+                        + Instant.ofEpochMilli(last.atMillis()).truncatedTo(ChronoUnit.SECONDS) + ". After "
+                        + state.promotionSeconds()
+                        + " s, another server with the same data is promoted instead, if there is one. " + found.hint();
+                yield new Condition(ServerState.PROMOTING, new Obstacle(found.cause(), hint));
+            }
+            case STREAMING -> {
+                if (orders.copies().contains(server.node())) {
+                    yield new Condition(
+                            ServerState.WAITING,
+                            new Obstacle(
+                                    "waiting for a new copy of the primary",
+                                    Activity.STILL_COUNTING
+                                            .condition()
+                                            .obstacle()
+                                            .hint()));
+                }
+                final boolean connected =
+                        primary != null && primary.serving().standbys().containsKey(server.node());
+                final Condition connecting = PostgresErrors.replication("", names.apply(state.primary()));
+                yield connected ? reported : found.isNone() ? connecting : new Condition(connecting.state(), found);
+            }
+            default -> reported;
+        };
+    }
 
-  private static Optional<Boolean> synchronous(int code) {
-    return code == NULL ? Optional.empty() : Optional.of(code == 1);
-  }
+    private static Obstacle paused(Orders orders, Obstacle found) {
+        final String pause = orders.mode() == Orders.Mode.DISABLED ? "failover is disabled" : "failover is paused";
+        return new Obstacle(
+                found.isNone() ? pause : found.cause() + "; " + pause,
+                (found.hint() + " No other server takes over. To change that, run SELECT pgraft_failover_resume().")
+                        .strip());
+    }
+
+    /**
+     * Returns the same server, with the time at which its state began. If it does not respond, its state before that
+     * can be the reason.
+     */
+    public ServerStatus lasting(LastingState known) {
+        final boolean restarts =
+                condition.state() == ServerState.UNREACHABLE && known.before().endsWithRestart();
+        final Condition shown = restarts ? new Condition(condition.state(), restarting(known.before())) : condition;
+        return new ServerStatus(
+                node, name, address, role, shown, known.sinceMillis(), end, lagBytes, synchronous, priority);
+    }
+
+    private Obstacle restarting(ServerState before) {
+        return new Obstacle(
+                condition.obstacle().cause() + "; its last state was " + before.word(),
+                "Wait until " + name
+                        + " has restarted. This can take minutes. Its server log shows what it does. If it does not"
+                        + " run, start it.");
+    }
+
+    /**
+     * Appends the binary format: node (4), name, address, role (1), state, detail, hint, since when (8), timeline (8),
+     * LSN (8), lag (8), synchronous (1, 2 for null), priority (4).
+     */
+    public void encode(WireWriter out) {
+        condition.encode(out.i32(node).text(name).text(address).u8(role.ordinal()));
+        out.i64(sinceMillis)
+                .i64(end.epoch())
+                .i64(end.position())
+                .i64(lagBytes)
+                .u8(synchronous.map(counts -> counts ? 1 : 0).orElse(NULL))
+                .i32(priority);
+    }
+
+    /**
+     * Decodes the leader's response with all servers: number (2), then {@link #encode}. Empty if it contains no such
+     * list.
+     */
+    public static Optional<List<ServerStatus>> decodeAll(ByteBuffer response) {
+        if (!Responses.isOk(response)) {
+            return Optional.empty();
+        }
+        final WireReader in = new WireReader(Responses.body(response), "status of the servers");
+        try {
+            final List<ServerStatus> servers = in.list(ServerStatus::decode);
+            in.end();
+            return Optional.of(servers);
+        } catch (PgraftException e) {
+            // A leader of another version can use another format.
+            return Optional.empty();
+        }
+    }
+
+    private static ServerStatus decode(WireReader in) throws PgraftException {
+        return new ServerStatus(
+                in.i32(),
+                in.text(),
+                in.text(),
+                in.constant(Role.values(), Role.UNKNOWN),
+                Condition.decode(in),
+                in.i64(),
+                new WalEnd(in.i64(), in.i64()),
+                in.i64(),
+                synchronous(in.u8()),
+                in.i32());
+    }
+
+    private static Optional<Boolean> synchronous(int code) {
+        return code == NULL ? Optional.empty() : Optional.of(code == 1);
+    }
 }

@@ -1,9 +1,10 @@
 /**
- * Failover of the PostgreSQL primary: who is the primary, which standbys count for durability, and when a standby may be
- * promoted.
+ * Failover of the PostgreSQL primary: who is the primary, which standbys count for durability, and when a standby may
+ * be promoted.
  *
- * <p>{@link org.pgraft.failover.Rules} contains every decision as a pure function. A model in the tests checks them in every
- * order of events, so change the model first when the protocol changes. {@code docs/architecture.md} describes the protocol.
+ * <p>{@link org.pgraft.failover.Rules} contains every decision as a pure function. A model in the tests checks them in
+ * every order of events, so change the model first when the protocol changes. {@code docs/architecture.md} describes
+ * the protocol.
  *
  * <p>Uses {@code command} and {@code config}.
  *

@@ -5,36 +5,37 @@ import org.pgraft.common.EventKind;
 import org.pgraft.common.EventSink;
 
 /**
- * Reports changes of the Raft leader. Ratis notifies the engine of a new leader, but not of its loss. The engine detects
- * that when it regularly calls {@link #check}. A shorter time without a leader is not reported.
+ * Reports changes of the Raft leader. Ratis notifies the engine of a new leader, but not of its loss. The engine
+ * detects that when it regularly calls {@link #check}. A shorter time without a leader is not reported.
  *
  * <p>Thread-safe. The leader is read while the monitor is held, so that the last event shows the latest state.
  */
 public final class LeaderEvents {
-  private final EventSink eventSink;
-  private int reported;
-  private long term;
+    private final EventSink eventSink;
+    private int reported;
+    private long term;
 
-  public LeaderEvents(EventSink eventSink) {
-    this.eventSink = eventSink;
-  }
-
-  /** Called when Ratis has reported a leader. */
-  public synchronized void elected(int node, long ofTerm) {
-    if (node == reported && ofTerm == term) {
-      return;
+    public LeaderEvents(EventSink eventSink) {
+        this.eventSink = eventSink;
     }
-    reported = node;
-    term = ofTerm;
-    eventSink.report(EventKind.LEADER_CHANGED, "node " + node + " leads in term " + ofTerm);
-  }
 
-  /** Checks whether there still is a leader. */
-  public synchronized void check(IntSupplier leader) {
-    if (reported != 0 && leader.getAsInt() == 0) {
-      eventSink.report(
-          EventKind.LEADER_CHANGED, "there is no leader; the last one was node " + reported + " in term " + term);
-      reported = 0;
+    /** Called when Ratis has reported a leader. */
+    public synchronized void elected(int node, long ofTerm) {
+        if (node == reported && ofTerm == term) {
+            return;
+        }
+        reported = node;
+        term = ofTerm;
+        eventSink.report(EventKind.LEADER_CHANGED, "node " + node + " leads in term " + ofTerm);
     }
-  }
+
+    /** Checks whether there still is a leader. */
+    public synchronized void check(IntSupplier leader) {
+        if (reported != 0 && leader.getAsInt() == 0) {
+            eventSink.report(
+                    EventKind.LEADER_CHANGED,
+                    "there is no leader; the last one was node " + reported + " in term " + term);
+            reported = 0;
+        }
+    }
 }

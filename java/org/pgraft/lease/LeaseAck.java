@@ -8,6 +8,6 @@ package org.pgraft.lease;
  *     lease of a lower term is based on a later message
  */
 public record LeaseAck(long term, long earlierNanos) {
-  /** The answer of a server that is not the voter, or that does not participate yet. There is no leader of term 0. */
-  static final LeaseAck NONE = new LeaseAck(0, 0);
+    /** The answer of a server that is not the voter, or that does not participate yet. There is no leader of term 0. */
+    static final LeaseAck NONE = new LeaseAck(0, 0);
 }

@@ -4,44 +4,44 @@ import java.util.function.LongSupplier;
 import org.pgraft.common.BootClock;
 
 /**
- * Confirms this node's term as a voter, in each response to a log message and to a lease request. It records when it last
- * confirmed a lower term. No lease of a lower term can be based on a later message. From that, a new leader learns how long
- * the lease of its predecessor can still be valid.
+ * Confirms this node's term as a voter, in each response to a log message and to a lease request. It records when it
+ * last confirmed a lower term. No lease of a lower term can be based on a later message. From that, a new leader learns
+ * how long the lease of its predecessor can still be valid.
  *
  * <p>Thread-safe. The monitor covers reading the term and recording the time. So no lower term is confirmed after a
  * higher one, and the recorded time includes all confirmations.
  */
 public final class LeaseVoter {
-  private final BootClock clock;
-  private long term;
-  private long lastNanos;
-  private long earlierNanos;
+    private final BootClock clock;
+    private long term;
+    private long lastNanos;
+    private long earlierNanos;
 
-  /** Confirmations before the start are unknown, so the time of the start counts as the last one. */
-  public LeaseVoter(BootClock clock) {
-    this.clock = clock;
-    this.lastNanos = clock.nanos();
-    this.earlierNanos = lastNanos;
-  }
-
-  /** Like {@link #confirm(LongSupplier, long)}, for a message that has just arrived. */
-  public LeaseAck confirm(LongSupplier currentTerm) {
-    return confirm(currentTerm, clock.nanos());
-  }
-
-  /**
-   * Confirms the current term. The response must not leave before.
-   *
-   * @param currentTerm reads the term; must not block
-   * @param receivedNanos when the message arrived. The response can be much later if this node waits for its disk.
-   */
-  public synchronized LeaseAck confirm(LongSupplier currentTerm, long receivedNanos) {
-    final long current = currentTerm.getAsLong();
-    if (current > term) {
-      earlierNanos = lastNanos;
+    /** Confirmations before the start are unknown, so the time of the start counts as the last one. */
+    public LeaseVoter(BootClock clock) {
+        this.clock = clock;
+        this.lastNanos = clock.nanos();
+        this.earlierNanos = lastNanos;
     }
-    term = current;
-    lastNanos = Math.max(lastNanos, receivedNanos);
-    return new LeaseAck(current, earlierNanos);
-  }
+
+    /** Like {@link #confirm(LongSupplier, long)}, for a message that has just arrived. */
+    public LeaseAck confirm(LongSupplier currentTerm) {
+        return confirm(currentTerm, clock.nanos());
+    }
+
+    /**
+     * Confirms the current term. The response must not leave before.
+     *
+     * @param currentTerm reads the term; must not block
+     * @param receivedNanos when the message arrived. The response can be much later if this node waits for its disk.
+     */
+    public synchronized LeaseAck confirm(LongSupplier currentTerm, long receivedNanos) {
+        final long current = currentTerm.getAsLong();
+        if (current > term) {
+            earlierNanos = lastNanos;
+        }
+        term = current;
+        lastNanos = Math.max(lastNanos, receivedNanos);
+        return new LeaseAck(current, earlierNanos);
+    }
 }

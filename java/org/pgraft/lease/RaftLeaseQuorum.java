@@ -27,173 +27,185 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects {@link LeaderLease} to the Raft group, the other members and the store. The answer to a lease request contains the term of
- * the member and the id of its directory.
+ * Connects {@link LeaderLease} to the Raft group, the other members and the store. The answer to a lease request
+ * contains the term of the member and the id of its directory.
  *
  * <p>Most methods are called with the monitor of {@link LeaderLease} held, so nothing blocks.
  */
 public final class RaftLeaseQuorum implements LeaseQuorum {
-  private static final Logger LOG = LoggerFactory.getLogger(RaftLeaseQuorum.class);
-  private static final int DIRECTORY_BYTES = 2 * Long.BYTES;
-  private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Logger LOG = LoggerFactory.getLogger(RaftLeaseQuorum.class);
+    private static final int DIRECTORY_BYTES = 2 * Long.BYTES;
+    private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private final int self;
-  private final UUID cluster;
-  private final RaftGroup raft;
-  private final PeerClients clients;
-  private final Supplier<Optional<Store>> store;
-  private final Function<Request, CompletableFuture<ByteBuffer>> log;
-  private final LogStall stall;
-  private final BootClock clock;
-  private final PeerStatusTable statusTable;
-  private final LeaseVoter leaseVoter;
-  private final Executor requests;
+    private final int self;
+    private final UUID cluster;
+    private final RaftGroup raft;
+    private final PeerClients clients;
+    private final Supplier<Optional<Store>> store;
+    private final Function<Request, CompletableFuture<ByteBuffer>> log;
+    private final LogStall stall;
+    private final BootClock clock;
+    private final PeerStatusTable statusTable;
+    private final LeaseVoter leaseVoter;
+    private final Executor requests;
 
-  /**
-   * @param log appends an entry of the engine as the Raft leader, with or without the lease
-   * @param requests sends lease requests
-   */
-  public RaftLeaseQuorum(
-      int self,
-      UUID cluster,
-      RaftGroup raft,
-      PeerClients clients,
-      Supplier<Optional<Store>> store,
-      Function<Request, CompletableFuture<ByteBuffer>> log,
-      LogStall stall,
-      BootClock clock,
-      PeerStatusTable statusTable,
-      LeaseVoter leaseVoter,
-      Executor requests) {
-    this.self = self;
-    this.cluster = cluster;
-    this.raft = raft;
-    this.clients = clients;
-    this.store = store;
-    this.log = log;
-    this.stall = stall;
-    this.clock = clock;
-    this.statusTable = statusTable;
-    this.leaseVoter = leaseVoter;
-    this.requests = requests;
-  }
-
-  @Override
-  public long readyTerm() {
-    return raft.readyTerm();
-  }
-
-  @Override
-  public List<Set<Integer>> configurations() {
-    return raft.configurations();
-  }
-
-  @Override
-  public LeaseAck confirmOwn() {
-    return leaseVoter.confirm(raft::currentTerm);
-  }
-
-  @Override
-  public long votersChangedNanos() {
-    return raft.votersChangedNanos();
-  }
-
-  @Override
-  public void sendHeartbeats() {
-    raft.sendHeartbeats();
-  }
-
-  @Override
-  public CompletableFuture<LeaseAck> confirm(int node, long timeoutNanos) {
-    return CompletableFuture.supplyAsync(() -> ask(node, timeoutNanos), requests).thenCompose(Function.identity());
-  }
-
-  private CompletableFuture<LeaseAck> ask(int node, long timeoutNanos) {
-    statusTable.asked(node, clock.nanos());
-    final byte[] request = new PeerMessage(PeerMessage.Kind.LEASE, cluster, self, ByteBuffer.allocate(0)).encode();
-    return raft.addressOf(node)
-        .map(address -> clients.callOnStream(address, request, timeoutNanos).thenApply(bytes -> decodeAck(node, address, bytes)))
-        .orElseGet(
-            () -> CompletableFuture.failedFuture(new IllegalStateException("node " + node + " has no address")));
-  }
-
-  private LeaseAck decodeAck(int node, InetSocketAddress address, byte[] bytes) {
-    try {
-      final PeerMessage.Answer answer = PeerMessage.Answer.decode(bytes);
-      final long now = clock.nanos();
-      if (answer.verdict() != PeerMessage.Verdict.ANSWERED) {
-        final ByteBuffer rest = answer.body().duplicate();
-        LOG.debug("node {} rejected a lease request: {}", node, PeerMessage.text(rest));
-        hasDirectory(node, rest, now);
-        // The node can have missed changes of the members, and would ask only former ones whether it may participate.
-        clients.callOnStream(address, KnownPeers.announcement(cluster, self, raft.members()), ANNOUNCEMENT_NANOS);
-        return LeaseAck.NONE;
-      }
-      final ByteBuffer in = answer.body();
-      final LeaseAck ack = new LeaseAck(in.getLong(), now - in.getLong());
-      return hasDirectory(node, in, now) ? ack : LeaseAck.NONE;
-    } catch (PeerMessage.MalformedException | BufferUnderflowException e) {
-      throw new IllegalStateException("node " + node + " sent a malformed answer to a lease request", e);
+    /**
+     * @param log appends an entry of the engine as the Raft leader, with or without the lease
+     * @param requests sends lease requests
+     */
+    public RaftLeaseQuorum(
+            int self,
+            UUID cluster,
+            RaftGroup raft,
+            PeerClients clients,
+            Supplier<Optional<Store>> store,
+            Function<Request, CompletableFuture<ByteBuffer>> log,
+            LogStall stall,
+            BootClock clock,
+            PeerStatusTable statusTable,
+            LeaseVoter leaseVoter,
+            Executor requests) {
+        this.self = self;
+        this.cluster = cluster;
+        this.raft = raft;
+        this.clients = clients;
+        this.store = store;
+        this.log = log;
+        this.stall = stall;
+        this.clock = clock;
+        this.statusTable = statusTable;
+        this.leaseVoter = leaseVoter;
+        this.requests = requests;
     }
-  }
 
-  /**
-   * Checks the directory of the member. A server with another directory does not know the votes of the member. So it can
-   * neither confirm a lease nor count as the member.
-   *
-   * @param rest the rest of an answer: the directory, or nothing if the member did not read the request
-   */
-  private boolean hasDirectory(int node, ByteBuffer rest, long now) {
-    if (!rest.hasRemaining()) {
-      return true;
+    @Override
+    public long readyTerm() {
+        return raft.readyTerm();
     }
-    final UUID directory = new UUID(rest.getLong(), rest.getLong());
-    if (store.get().flatMap(open -> open.member(node)).filter(known -> known.isAnother(directory)).isEmpty()) {
-      return true;
+
+    @Override
+    public List<Set<Integer>> configurations() {
+        return raft.configurations();
     }
-    statusTable.reinstalled(node, now);
-    return false;
-  }
 
-  /**
-   * The answer of a node that does not participate yet. It does not know whether it has voted, so it cannot confirm a
-   * lease.
-   */
-  public static PeerMessage.Answer refusal(int self, UUID directory) {
-    final byte[] reason = ("node " + self + " does not participate yet").getBytes(StandardCharsets.UTF_8);
-    final ByteBuffer body = ByteBuffer.allocate(Integer.BYTES + reason.length + DIRECTORY_BYTES);
-    PeerMessage.putText(body, reason);
-    return new PeerMessage.Answer(PeerMessage.Verdict.REFUSED, put(body, directory).flip());
-  }
+    @Override
+    public LeaseAck confirmOwn() {
+        return leaseVoter.confirm(raft::currentTerm);
+    }
 
-  private static ByteBuffer put(ByteBuffer out, UUID directory) {
-    return out.putLong(directory.getMostSignificantBits()).putLong(directory.getLeastSignificantBits());
-  }
+    @Override
+    public long votersChangedNanos() {
+        return raft.votersChangedNanos();
+    }
 
-  /** Encodes the answer to a lease request. The clocks of two nodes have different origins, so the time is sent as an age. */
-  public static PeerMessage.Answer answer(LeaseAck ack, long nowNanos, UUID directory) {
-    final ByteBuffer body = ByteBuffer.allocate(2 * Long.BYTES + DIRECTORY_BYTES);
-    body.putLong(ack.term()).putLong(nowNanos - ack.earlierNanos());
-    return new PeerMessage.Answer(PeerMessage.Verdict.ANSWERED, put(body, directory).flip());
-  }
+    @Override
+    public void sendHeartbeats() {
+        raft.sendHeartbeats();
+    }
 
-  @Override
-  public Optional<LeaderLeaseRecord> lastAcquired() {
-    return store.get().flatMap(Store::lease);
-  }
+    @Override
+    public CompletableFuture<LeaseAck> confirm(int node, long timeoutNanos) {
+        return CompletableFuture.supplyAsync(() -> ask(node, timeoutNanos), requests)
+                .thenCompose(Function.identity());
+    }
 
-  @Override
-  public CompletableFuture<Boolean> acquire(long term, long leaseMillis) {
-    return log.apply(new Request.Acquire(self, term, leaseMillis)).thenApply(Responses::isOk);
-  }
+    private CompletableFuture<LeaseAck> ask(int node, long timeoutNanos) {
+        statusTable.asked(node, clock.nanos());
+        final byte[] request = new PeerMessage(PeerMessage.Kind.LEASE, cluster, self, ByteBuffer.allocate(0)).encode();
+        return raft.addressOf(node)
+                .map(address -> clients.callOnStream(address, request, timeoutNanos)
+                        .thenApply(bytes -> decodeAck(node, address, bytes)))
+                .orElseGet(() ->
+                        CompletableFuture.failedFuture(new IllegalStateException("node " + node + " has no address")));
+    }
 
-  @Override
-  public CompletableFuture<Boolean> release(long term) {
-    return log.apply(new Request.Release(self, term)).thenApply(Responses::isOk);
-  }
+    private LeaseAck decodeAck(int node, InetSocketAddress address, byte[] bytes) {
+        try {
+            final PeerMessage.Answer answer = PeerMessage.Answer.decode(bytes);
+            final long now = clock.nanos();
+            if (answer.verdict() != PeerMessage.Verdict.ANSWERED) {
+                final ByteBuffer rest = answer.body().duplicate();
+                LOG.debug("node {} rejected a lease request: {}", node, PeerMessage.text(rest));
+                hasDirectory(node, rest, now);
+                // The node can have missed changes of the members, and would ask only former ones whether it may
+                // participate.
+                clients.callOnStream(
+                        address, KnownPeers.announcement(cluster, self, raft.members()), ANNOUNCEMENT_NANOS);
+                return LeaseAck.NONE;
+            }
+            final ByteBuffer in = answer.body();
+            final LeaseAck ack = new LeaseAck(in.getLong(), now - in.getLong());
+            return hasDirectory(node, in, now) ? ack : LeaseAck.NONE;
+        } catch (PeerMessage.MalformedException | BufferUnderflowException e) {
+            throw new IllegalStateException("node " + node + " sent a malformed answer to a lease request", e);
+        }
+    }
 
-  @Override
-  public boolean logIsStalled() {
-    return raft.log().map(log -> stall.stalled(raft, log, clock.nanos())).orElse(true);
-  }
+    /**
+     * Checks the directory of the member. A server with another directory does not know the votes of the member. So it
+     * can neither confirm a lease nor count as the member.
+     *
+     * @param rest the rest of an answer: the directory, or nothing if the member did not read the request
+     */
+    private boolean hasDirectory(int node, ByteBuffer rest, long now) {
+        if (!rest.hasRemaining()) {
+            return true;
+        }
+        final UUID directory = new UUID(rest.getLong(), rest.getLong());
+        if (store.get()
+                .flatMap(open -> open.member(node))
+                .filter(known -> known.isAnother(directory))
+                .isEmpty()) {
+            return true;
+        }
+        statusTable.reinstalled(node, now);
+        return false;
+    }
+
+    /**
+     * The answer of a node that does not participate yet. It does not know whether it has voted, so it cannot confirm a
+     * lease.
+     */
+    public static PeerMessage.Answer refusal(int self, UUID directory) {
+        final byte[] reason = ("node " + self + " does not participate yet").getBytes(StandardCharsets.UTF_8);
+        final ByteBuffer body = ByteBuffer.allocate(Integer.BYTES + reason.length + DIRECTORY_BYTES);
+        PeerMessage.putText(body, reason);
+        return new PeerMessage.Answer(
+                PeerMessage.Verdict.REFUSED, put(body, directory).flip());
+    }
+
+    private static ByteBuffer put(ByteBuffer out, UUID directory) {
+        return out.putLong(directory.getMostSignificantBits()).putLong(directory.getLeastSignificantBits());
+    }
+
+    /**
+     * Encodes the answer to a lease request. The clocks of two nodes have different origins, so the time is sent as an
+     * age.
+     */
+    public static PeerMessage.Answer answer(LeaseAck ack, long nowNanos, UUID directory) {
+        final ByteBuffer body = ByteBuffer.allocate(2 * Long.BYTES + DIRECTORY_BYTES);
+        body.putLong(ack.term()).putLong(nowNanos - ack.earlierNanos());
+        return new PeerMessage.Answer(
+                PeerMessage.Verdict.ANSWERED, put(body, directory).flip());
+    }
+
+    @Override
+    public Optional<LeaderLeaseRecord> lastAcquired() {
+        return store.get().flatMap(Store::lease);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> acquire(long term, long leaseMillis) {
+        return log.apply(new Request.Acquire(self, term, leaseMillis)).thenApply(Responses::isOk);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> release(long term) {
+        return log.apply(new Request.Release(self, term)).thenApply(Responses::isOk);
+    }
+
+    @Override
+    public boolean logIsStalled() {
+        return raft.log().map(log -> stall.stalled(raft, log, clock.nanos())).orElse(true);
+    }
 }

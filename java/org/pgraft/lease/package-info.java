@@ -3,8 +3,8 @@
  *
  * <p>Uses {@code peer}, {@code raft} and {@code store}. For TTL leases of keys, see {@code engine.Lessor}.
  *
- * <p>Threads: the event loop of the log sends heartbeats and renews the lease. Another thread sends lease requests. State is
- * guarded by the monitor of {@link org.pgraft.lease.LeaderLease}.
+ * <p>Threads: the event loop of the log sends heartbeats and renews the lease. Another thread sends lease requests.
+ * State is guarded by the monitor of {@link org.pgraft.lease.LeaderLease}.
  *
  * <p>Start reading at {@link org.pgraft.lease.LeaderLease}, after "Leader lease" in {@code docs/architecture.md}.
  */

@@ -3,8 +3,8 @@
  *
  * <p>Uses {@code proposal}, {@code lease}, {@code bootstrap} and what is below them.
  *
- * <p>Threads: changes run on the leader, on the threads that complete a step. Nothing blocks, except the leadership transfer before
- * a shutdown.
+ * <p>Threads: changes run on the leader, on the threads that complete a step. Nothing blocks, except the leadership
+ * transfer before a shutdown.
  *
  * <p>Start reading at {@link org.pgraft.membership.Membership}.
  */

@@ -12,47 +12,46 @@ import java.util.function.Supplier;
  * <p>Thread-safe.
  */
 final class BearerToken {
-  /** The response to a request that is not accepted. */
-  static final PageResponse CHALLENGE =
-      PageResponse.of(PageResponse.UNAUTHORIZED)
-          .with("WWW-Authenticate", "Bearer realm=\"pgraft\"")
-          .with("WWW-Authenticate", "Basic realm=\"pgraft\"");
+    /** The response to a request that is not accepted. */
+    static final PageResponse CHALLENGE = PageResponse.of(PageResponse.UNAUTHORIZED)
+            .with("WWW-Authenticate", "Bearer realm=\"pgraft\"")
+            .with("WWW-Authenticate", "Basic realm=\"pgraft\"");
 
-  private static final String BEARER = "Bearer ";
-  private static final String BASIC = "Basic ";
+    private static final String BEARER = "Bearer ";
+    private static final String BASIC = "Basic ";
 
-  private final Supplier<String> token;
+    private final Supplier<String> token;
 
-  /** @param token the current token; empty to accept all requests */
-  BearerToken(Supplier<String> token) {
-    this.token = token;
-  }
-
-  boolean accepts(PageRequest request) {
-    final String wanted = token.get();
-    return wanted.isEmpty() || isSame(tokenIn(request.authorization()), wanted);
-  }
-
-  /** The token in a header; empty if there is none. */
-  private static String tokenIn(String header) {
-    if (header.startsWith(BEARER)) {
-      return header.substring(BEARER.length());
+    /** @param token the current token; empty to accept all requests */
+    BearerToken(Supplier<String> token) {
+        this.token = token;
     }
-    if (!header.startsWith(BASIC)) {
-      return "";
-    }
-    try {
-      final byte[] pair = Base64.getDecoder().decode(header.substring(BASIC.length()));
-      final String text = new String(pair, StandardCharsets.UTF_8);
-      return text.substring(text.indexOf(':') + 1);
-    } catch (IllegalArgumentException e) {
-      // The header is malformed.
-      return "";
-    }
-  }
 
-  /** Compares in constant time, so that the response time reveals nothing about the token. */
-  private static boolean isSame(String shown, String wanted) {
-    return MessageDigest.isEqual(shown.getBytes(StandardCharsets.UTF_8), wanted.getBytes(StandardCharsets.UTF_8));
-  }
+    boolean accepts(PageRequest request) {
+        final String wanted = token.get();
+        return wanted.isEmpty() || isSame(tokenIn(request.authorization()), wanted);
+    }
+
+    /** The token in a header; empty if there is none. */
+    private static String tokenIn(String header) {
+        if (header.startsWith(BEARER)) {
+            return header.substring(BEARER.length());
+        }
+        if (!header.startsWith(BASIC)) {
+            return "";
+        }
+        try {
+            final byte[] pair = Base64.getDecoder().decode(header.substring(BASIC.length()));
+            final String text = new String(pair, StandardCharsets.UTF_8);
+            return text.substring(text.indexOf(':') + 1);
+        } catch (IllegalArgumentException e) {
+            // The header is malformed.
+            return "";
+        }
+    }
+
+    /** Compares in constant time, so that the response time reveals nothing about the token. */
+    private static boolean isSame(String shown, String wanted) {
+        return MessageDigest.isEqual(shown.getBytes(StandardCharsets.UTF_8), wanted.getBytes(StandardCharsets.UTF_8));
+    }
 }

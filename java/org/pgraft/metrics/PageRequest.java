@@ -11,4 +11,4 @@ import java.util.Map;
  * @param accept the header with this name; empty if there is none
  */
 record PageRequest(
-    String method, String path, Map<String, List<String>> parameters, String authorization, String accept) {}
+        String method, String path, Map<String, List<String>> parameters, String authorization, String accept) {}

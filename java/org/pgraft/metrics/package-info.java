@@ -3,7 +3,8 @@
  *
  * <p>Uses no other package.
  *
- * <p>Threads: one for the connections and the health checks, and a pool for the other pages. Latencies are counted on any thread.
+ * <p>Threads: one for the connections and the health checks, and a pool for the other pages. Latencies are counted on
+ * any thread.
  *
  * <p>Start reading at {@link org.pgraft.metrics.MetricsServer}.
  */

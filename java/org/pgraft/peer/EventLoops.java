@@ -21,82 +21,81 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.DefaultThreadFactory
  * one. The node would then accept no connections, or not serve some of them, without any error.
  *
  * <p>Ratis and gRPC do not expose these threads, so they are identified by name. Those of the Ratis server
- * ({@code 1-server-workers--thread1}) and of the log's transport live as long as the server. The threads of gRPC belong to a
- * group ({@code grpc-default-worker-ELG-3-1} is the first thread of the third group). An unused group ends as a whole. So a
- * thread has failed if it has ended while others of its group are alive. The threads are listed only after another one has
- * started, because an idle engine calls this class several times per second.
+ * ({@code 1-server-workers--thread1}) and of the log's transport live as long as the server. The threads of gRPC belong
+ * to a group ({@code grpc-default-worker-ELG-3-1} is the first thread of the third group). An unused group ends as a
+ * whole. So a thread has failed if it has ended while others of its group are alive. The threads are listed only after
+ * another one has started, because an idle engine calls this class several times per second.
  *
  * <p>Not thread-safe; called on the worker's main thread.
  */
 public final class EventLoops implements BooleanSupplier {
-  private static final Pattern SERVER_THREAD = Pattern.compile("-(boss|server-workers|client-workers|log)-.*thread");
-  private static final String GROUP_THREAD = "-ELG-";
+    private static final Pattern SERVER_THREAD = Pattern.compile("-(boss|server-workers|client-workers|log)-.*thread");
+    private static final String GROUP_THREAD = "-ELG-";
 
-  /** Allows for threads that start while they are counted. */
-  private static final int SPARE = 16;
+    /** Allows for threads that start while they are counted. */
+    private static final int SPARE = 16;
 
-  /** Starts one network thread, of the same type as those of gRPC and Ratis. */
-  public static EventLoopGroup start(String name) {
-    final ThreadFactory threads = new DefaultThreadFactory(name, true);
-    return Epoll.isAvailable() ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
-  }
-
-  private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-  private final Set<Thread> serverThreads = new HashSet<>();
-  private final Map<Thread, String> groupThreads = new HashMap<>();
-  private long startedThreads;
-
-  @Override
-  public boolean getAsBoolean() {
-    final long started = threads.getTotalStartedThreadCount();
-    if (started != startedThreads) {
-      startedThreads = started;
-      find();
+    /** Starts one network thread, of the same type as those of gRPC and Ratis. */
+    public static EventLoopGroup start(String name) {
+        final ThreadFactory threads = new DefaultThreadFactory(name, true);
+        return Epoll.isAvailable() ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
     }
-    if (!areAlive(groupThreads.keySet())) {
-      removeEndedGroups();
-    }
-    return areAlive(serverThreads) && areAlive(groupThreads.keySet());
-  }
 
-  private static boolean areAlive(Set<Thread> threads) {
-    for (Thread thread : threads) {
-      if (!thread.isAlive()) {
-        return false;
-      }
-    }
-    return true;
-  }
+    private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+    private final Set<Thread> serverThreads = new HashSet<>();
+    private final Map<Thread, String> groupThreads = new HashMap<>();
+    private long startedThreads;
 
-  private void removeEndedGroups() {
-    final Set<String> activeGroups = new HashSet<>();
-    groupThreads.forEach(
-        (thread, group) -> {
-          if (thread.isAlive()) {
-            activeGroups.add(group);
-          }
+    @Override
+    public boolean getAsBoolean() {
+        final long started = threads.getTotalStartedThreadCount();
+        if (started != startedThreads) {
+            startedThreads = started;
+            find();
+        }
+        if (!areAlive(groupThreads.keySet())) {
+            removeEndedGroups();
+        }
+        return areAlive(serverThreads) && areAlive(groupThreads.keySet());
+    }
+
+    private static boolean areAlive(Set<Thread> threads) {
+        for (Thread thread : threads) {
+            if (!thread.isAlive()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void removeEndedGroups() {
+        final Set<String> activeGroups = new HashSet<>();
+        groupThreads.forEach((thread, group) -> {
+            if (thread.isAlive()) {
+                activeGroups.add(group);
+            }
         });
-    groupThreads.values().retainAll(activeGroups);
-  }
-
-  private void find() {
-    for (Thread thread : all()) {
-      final String name = thread.getName();
-      if (SERVER_THREAD.matcher(name).find()) {
-        serverThreads.add(thread);
-      } else if (name.contains(GROUP_THREAD)) {
-        groupThreads.putIfAbsent(thread, name.substring(0, name.lastIndexOf('-')));
-      }
+        groupThreads.values().retainAll(activeGroups);
     }
-  }
 
-  private static Thread[] all() {
-    ThreadGroup root = Thread.currentThread().getThreadGroup();
-    while (root.getParent() != null) {
-      root = root.getParent();
+    private void find() {
+        for (Thread thread : all()) {
+            final String name = thread.getName();
+            if (SERVER_THREAD.matcher(name).find()) {
+                serverThreads.add(thread);
+            } else if (name.contains(GROUP_THREAD)) {
+                groupThreads.putIfAbsent(thread, name.substring(0, name.lastIndexOf('-')));
+            }
+        }
     }
-    // activeCount() is an estimate. Threads that start meanwhile are found by the next check.
-    final Thread[] threads = new Thread[root.activeCount() + SPARE];
-    return Arrays.copyOf(threads, root.enumerate(threads));
-  }
+
+    private static Thread[] all() {
+        ThreadGroup root = Thread.currentThread().getThreadGroup();
+        while (root.getParent() != null) {
+            root = root.getParent();
+        }
+        // activeCount() is an estimate. Threads that start meanwhile are found by the next check.
+        final Thread[] threads = new Thread[root.activeCount() + SPARE];
+        return Arrays.copyOf(threads, root.enumerate(threads));
+    }
 }

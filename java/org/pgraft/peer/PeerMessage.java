@@ -8,8 +8,8 @@ import java.util.UUID;
 
 /**
  * The messages between members over {@link PeerService}. A request consists of version (1 byte), kind (1 byte), cluster
- * id (16 bytes), node id of the sender (4 bytes) and body. A response consists of version (1 byte), verdict (1 byte) and
- * body. Numbers are big-endian. A text is a length (4 bytes) followed by UTF-8.
+ * id (16 bytes), node id of the sender (4 bytes) and body. A response consists of version (1 byte), verdict (1 byte)
+ * and body. Numbers are big-endian. A text is a length (4 bytes) followed by UTF-8.
  *
  * @param kind type of the request
  * @param cluster id of the sender's cluster
@@ -17,177 +17,185 @@ import java.util.UUID;
  * @param body the rest, positioned at its first byte
  */
 public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
-  static final byte VERSION = 1;
-  private static final int HEADER_BYTES = 1 + 1 + 16 + 4;
+    static final byte VERSION = 1;
+    private static final int HEADER_BYTES = 1 + 1 + 16 + 4;
 
-  /** Length of the id of a directory. */
-  public static final int ID_BYTES = 16;
+    /** Length of the id of a directory. */
+    public static final int ID_BYTES = 16;
 
-  /** Type of a request. */
-  public enum Kind {
-    /** Handshake: identifies the receiver, and returns what it knows about the sender. */
-    HELLO(1),
-    /** Asks the receiver to join the sender's cluster. */
-    JOIN(2),
-    /** Asks for the receiver's term and directory, to renew the leader lease. */
-    LEASE(3),
-    /** Proposes a batch to the leader. */
-    FORWARD(4),
-    /** Sends a read or an administrative request to the leader. */
-    EXECUTE(5),
-    /** Asks for the list of members. From a leader to a node that does not participate yet, it contains that list. */
-    MEMBERS(6),
-    /** Reports that the disk of the sender is slow. */
-    SLOW_DISK(7);
+    /** Type of a request. */
+    public enum Kind {
+        /** Handshake: identifies the receiver, and returns what it knows about the sender. */
+        HELLO(1),
+        /** Asks the receiver to join the sender's cluster. */
+        JOIN(2),
+        /** Asks for the receiver's term and directory, to renew the leader lease. */
+        LEASE(3),
+        /** Proposes a batch to the leader. */
+        FORWARD(4),
+        /** Sends a read or an administrative request to the leader. */
+        EXECUTE(5),
+        /**
+         * Asks for the list of members. From a leader to a node that does not participate yet, it contains that list.
+         */
+        MEMBERS(6),
+        /** Reports that the disk of the sender is slow. */
+        SLOW_DISK(7);
 
-    private final byte code;
+        private final byte code;
 
-    Kind(int code) {
-      this.code = (byte) code;
-    }
-
-    private static Optional<Kind> of(byte code) {
-      for (Kind kind : values()) {
-        if (kind.code == code) {
-          return Optional.of(kind);
+        Kind(int code) {
+            this.code = (byte) code;
         }
-      }
-      return Optional.empty();
-    }
-  }
 
-  /** Type of a response. */
-  public enum Verdict {
-    /** The body contains the result. */
-    ANSWERED(0),
+        private static Optional<Kind> of(byte code) {
+            for (Kind kind : values()) {
+                if (kind.code == code) {
+                    return Optional.of(kind);
+                }
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Type of a response. */
+    public enum Verdict {
+        /** The body contains the result. */
+        ANSWERED(0),
+        /**
+         * Rejected without any effect, because the receiver does not have the leader lease. The sender may try another
+         * node.
+         */
+        NOT_LEADER(1),
+        /** The request may have been executed, or may still be. To find out, repeat the same batch. */
+        UNKNOWN(2),
+        /** Permanently rejected. The body contains the reason as a text. */
+        REFUSED(3);
+
+        private final byte code;
+
+        Verdict(int code) {
+            this.code = (byte) code;
+        }
+
+        private static Verdict of(byte code) {
+            for (Verdict verdict : values()) {
+                if (verdict.code == code) {
+                    return verdict;
+                }
+            }
+            return UNKNOWN;
+        }
+    }
+
     /**
-     * Rejected without any effect, because the receiver does not have the leader lease. The sender may try another node.
+     * A response.
+     *
+     * @param verdict type of the response
+     * @param body the rest, positioned at its first byte
      */
-    NOT_LEADER(1),
-    /** The request may have been executed, or may still be. To find out, repeat the same batch. */
-    UNKNOWN(2),
-    /** Permanently rejected. The body contains the reason as a text. */
-    REFUSED(3);
-
-    private final byte code;
-
-    Verdict(int code) {
-      this.code = (byte) code;
-    }
-
-    private static Verdict of(byte code) {
-      for (Verdict verdict : values()) {
-        if (verdict.code == code) {
-          return verdict;
+    public record Answer(Verdict verdict, ByteBuffer body) {
+        public byte[] encode() {
+            final ByteBuffer out = ByteBuffer.allocate(2 + body.remaining());
+            out.put(VERSION).put(verdict.code).put(body.duplicate());
+            return out.array();
         }
-      }
-      return UNKNOWN;
-    }
-  }
 
-  /**
-   * A response.
-   *
-   * @param verdict type of the response
-   * @param body the rest, positioned at its first byte
-   */
-  public record Answer(Verdict verdict, ByteBuffer body) {
+        public static Answer of(Verdict verdict) {
+            return new Answer(verdict, ByteBuffer.allocate(0));
+        }
+
+        public static Answer refused(String reason) {
+            final byte[] text = reason.getBytes(StandardCharsets.UTF_8);
+            return new Answer(
+                    Verdict.REFUSED,
+                    ByteBuffer.allocate(4 + text.length)
+                            .putInt(text.length)
+                            .put(text)
+                            .flip());
+        }
+
+        /** The reason of a rejection. */
+        public String reason() {
+            return text(body.duplicate());
+        }
+
+        /** @throws MalformedException if the bytes are not a response of this version */
+        public static Answer decode(byte[] bytes) throws MalformedException {
+            if (bytes.length < 2 || bytes[0] != VERSION) {
+                throw new MalformedException("malformed response from a member");
+            }
+            final Answer answer = new Answer(
+                    Verdict.of(bytes[1]),
+                    ByteBuffer.wrap(bytes, 2, bytes.length - 2).slice());
+            if (answer.verdict() == Verdict.REFUSED) {
+                requireText(answer.body());
+            }
+            return answer;
+        }
+
+        private static void requireText(ByteBuffer body) throws MalformedException {
+            try {
+                text(body.duplicate());
+            } catch (BufferUnderflowException e) {
+                throw new MalformedException("malformed reason in the response from a member");
+            }
+        }
+    }
+
+    /** The bytes cannot be decoded. The message had no effect. */
+    public static final class MalformedException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        MalformedException(String message) {
+            super(message);
+        }
+    }
+
     public byte[] encode() {
-      final ByteBuffer out = ByteBuffer.allocate(2 + body.remaining());
-      out.put(VERSION).put(verdict.code).put(body.duplicate());
-      return out.array();
+        final ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + body.remaining());
+        out.put(VERSION).put(kind.code);
+        out.putLong(cluster.getMostSignificantBits()).putLong(cluster.getLeastSignificantBits());
+        out.putInt(from).put(body.duplicate());
+        return out.array();
     }
 
-    public static Answer of(Verdict verdict) {
-      return new Answer(verdict, ByteBuffer.allocate(0));
+    /** @throws MalformedException if the bytes are not a request of this version */
+    public static PeerMessage decode(byte[] bytes) throws MalformedException {
+        if (bytes.length < HEADER_BYTES || bytes[0] != VERSION) {
+            throw new MalformedException("malformed message on the peer port");
+        }
+        final ByteBuffer in = ByteBuffer.wrap(bytes);
+        in.get();
+        final byte code = in.get();
+        final Kind kind = Kind.of(code)
+                .orElseThrow(() -> new MalformedException("message of unknown type " + code + " on the peer port"));
+        return new PeerMessage(kind, new UUID(in.getLong(), in.getLong()), in.getInt(), in.slice());
     }
 
-    public static Answer refused(String reason) {
-      final byte[] text = reason.getBytes(StandardCharsets.UTF_8);
-      return new Answer(Verdict.REFUSED, ByteBuffer.allocate(4 + text.length).putInt(text.length).put(text).flip());
+    /** Reads a text. Throws {@link BufferUnderflowException} if it is malformed. */
+    public static String text(ByteBuffer in) {
+        final int length = in.getInt();
+        if (length < 0 || length > in.remaining()) {
+            throw new BufferUnderflowException();
+        }
+        final byte[] bytes = new byte[length];
+        in.get(bytes);
+        return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** The reason of a rejection. */
-    public String reason() {
-      return text(body.duplicate());
+    /** Writes a text. */
+    public static void putText(ByteBuffer out, byte[] utf8) {
+        out.putInt(utf8.length).put(utf8);
     }
 
-    /** @throws MalformedException if the bytes are not a response of this version */
-    public static Answer decode(byte[] bytes) throws MalformedException {
-      if (bytes.length < 2 || bytes[0] != VERSION) {
-        throw new MalformedException("malformed response from a member");
-      }
-      final Answer answer = new Answer(Verdict.of(bytes[1]), ByteBuffer.wrap(bytes, 2, bytes.length - 2).slice());
-      if (answer.verdict() == Verdict.REFUSED) {
-        requireText(answer.body());
-      }
-      return answer;
+    /** Reads the id of a directory at the end of a message; empty if the sender knows none. */
+    public static Optional<UUID> lastId(ByteBuffer in) {
+        return in.hasRemaining() ? Optional.of(new UUID(in.getLong(), in.getLong())) : Optional.empty();
     }
 
-    private static void requireText(ByteBuffer body) throws MalformedException {
-      try {
-        text(body.duplicate());
-      } catch (BufferUnderflowException e) {
-        throw new MalformedException("malformed reason in the response from a member");
-      }
+    /** Writes the id of a directory at the end of a message. */
+    public static void putLastId(ByteBuffer out, Optional<UUID> id) {
+        id.ifPresent(known -> out.putLong(known.getMostSignificantBits()).putLong(known.getLeastSignificantBits()));
     }
-  }
-
-  /** The bytes cannot be decoded. The message had no effect. */
-  public static final class MalformedException extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    MalformedException(String message) {
-      super(message);
-    }
-  }
-
-  public byte[] encode() {
-    final ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + body.remaining());
-    out.put(VERSION).put(kind.code);
-    out.putLong(cluster.getMostSignificantBits()).putLong(cluster.getLeastSignificantBits());
-    out.putInt(from).put(body.duplicate());
-    return out.array();
-  }
-
-  /** @throws MalformedException if the bytes are not a request of this version */
-  public static PeerMessage decode(byte[] bytes) throws MalformedException {
-    if (bytes.length < HEADER_BYTES || bytes[0] != VERSION) {
-      throw new MalformedException("malformed message on the peer port");
-    }
-    final ByteBuffer in = ByteBuffer.wrap(bytes);
-    in.get();
-    final byte code = in.get();
-    final Kind kind =
-        Kind.of(code)
-            .orElseThrow(
-                () -> new MalformedException("message of unknown type " + code + " on the peer port"));
-    return new PeerMessage(kind, new UUID(in.getLong(), in.getLong()), in.getInt(), in.slice());
-  }
-
-  /** Reads a text. Throws {@link BufferUnderflowException} if it is malformed. */
-  public static String text(ByteBuffer in) {
-    final int length = in.getInt();
-    if (length < 0 || length > in.remaining()) {
-      throw new BufferUnderflowException();
-    }
-    final byte[] bytes = new byte[length];
-    in.get(bytes);
-    return new String(bytes, StandardCharsets.UTF_8);
-  }
-
-  /** Writes a text. */
-  public static void putText(ByteBuffer out, byte[] utf8) {
-    out.putInt(utf8.length).put(utf8);
-  }
-
-  /** Reads the id of a directory at the end of a message; empty if the sender knows none. */
-  public static Optional<UUID> lastId(ByteBuffer in) {
-    return in.hasRemaining() ? Optional.of(new UUID(in.getLong(), in.getLong())) : Optional.empty();
-  }
-
-  /** Writes the id of a directory at the end of a message. */
-  public static void putLastId(ByteBuffer out, Optional<UUID> id) {
-    id.ifPresent(known -> out.putLong(known.getMostSignificantBits()).putLong(known.getLeastSignificantBits()));
-  }
 }

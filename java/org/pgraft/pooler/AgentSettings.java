@@ -21,30 +21,39 @@ import java.util.Properties;
  * @param maxLag a standby is used only if it has all commits that are older than this
  */
 record AgentSettings(
-    String name, List<Address> servers, String database, String user, String password, String serverCa,
-    int writePort, int readPort, Duration maxLag) {
-  /** Reads a file in the format of {@link Properties}. */
-  static AgentSettings read(Path file) throws IOException {
-    final Properties values = new Properties();
-    try (Reader text = Files.newBufferedReader(file)) {
-      values.load(text);
+        String name,
+        List<Address> servers,
+        String database,
+        String user,
+        String password,
+        String serverCa,
+        int writePort,
+        int readPort,
+        Duration maxLag) {
+    /** Reads a file in the format of {@link Properties}. */
+    static AgentSettings read(Path file) throws IOException {
+        final Properties values = new Properties();
+        try (Reader text = Files.newBufferedReader(file)) {
+            values.load(text);
+        }
+        return new AgentSettings(
+                value(values, "name"),
+                Arrays.stream(value(values, "servers").split(" +"))
+                        .map(Address::parse)
+                        .toList(),
+                value(values, "database"),
+                value(values, "user"),
+                value(values, "password"),
+                value(values, "server_ca"),
+                Integer.parseInt(value(values, "port")),
+                Integer.parseInt(value(values, "read_port")),
+                Duration.ofSeconds(Long.parseLong(value(values, "max_lag"))));
     }
-    return new AgentSettings(
-        value(values, "name"),
-        Arrays.stream(value(values, "servers").split(" +")).map(Address::parse).toList(),
-        value(values, "database"),
-        value(values, "user"),
-        value(values, "password"),
-        value(values, "server_ca"),
-        Integer.parseInt(value(values, "port")),
-        Integer.parseInt(value(values, "read_port")),
-        Duration.ofSeconds(Long.parseLong(value(values, "max_lag"))));
-  }
 
-  private static String value(Properties values, String name) throws IOException {
-    if (!values.containsKey(name)) {
-      throw new IOException("the setting \"" + name + "\" is missing");
+    private static String value(Properties values, String name) throws IOException {
+        if (!values.containsKey(name)) {
+            throw new IOException("the setting \"" + name + "\" is missing");
+        }
+        return values.getProperty(name).strip();
     }
-    return values.getProperty(name).strip();
-  }
 }

@@ -9,138 +9,156 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The commands of PgBouncer's administration console. They fail if PgBouncer has restarted since the constructor. Not thread-safe. */
+/**
+ * The commands of PgBouncer's administration console. They fail if PgBouncer has restarted since the constructor. Not
+ * thread-safe.
+ */
 final class Console implements Closeable {
-  private final Path path;
-  private final ConsoleSocket socket;
+    private final Path path;
+    private final ConsoleSocket socket;
 
-  /** The connection for the next pause, which must not wait for a login after a crash. */
-  private ConsoleSocket spare;
+    /** The connection for the next pause, which must not wait for a login after a crash. */
+    private ConsoleSocket spare;
 
-  /** The connections of PgBouncer to servers: in a login, in a transaction, and in a transaction on a server of an earlier route. */
-  record Servers(long starting, long active, long obsolete) {}
+    /**
+     * The connections of PgBouncer to servers: in a login, in a transaction, and in a transaction on a server of an
+     * earlier route.
+     */
+    record Servers(long starting, long active, long obsolete) {}
 
-  /** The clients of one role in one database, and their connections to servers. */
-  record Pool(String name, int waitingClients, Duration longestWait, boolean connected, boolean loggingIn) {
-    boolean lacksConnections() {
-      return waitingClients > 0 && !connected;
-    }
-  }
-
-  Console(Path path) throws IOException {
-    this.path = path;
-    this.socket = new ConsoleSocket(path);
-    try {
-      this.spare = new ConsoleSocket(path);
-    } catch (IOException e) {
-      socket.close();
-      throw e;
-    }
-  }
-
-  /** Holds back new transactions. PAUSE would answer only when no transaction is open, so it uses a separate connection. */
-  void pause() throws IOException {
-    try (ConsoleSocket used = spare) {
-      used.sendLast("PAUSE");
-    }
-    spare = new ConsoleSocket(path);
-  }
-
-  /**
-   * Until the next {@link #resume}, PgBouncer accepts no client and reads no further request. Unlike in a pause, it logs in to servers
-   * for the clients that wait.
-   *
-   * @param paused whether PgBouncer is known to be paused; it would log a needless RESUME as an error
-   */
-  void suspend(boolean paused) throws IOException {
-    try (ConsoleSocket other = new ConsoleSocket(path)) {
-      if (paused) {
-        other.sendLast("RESUME", "SUSPEND");
-      } else {
-        other.sendLast("SUSPEND", "RESUME", "SUSPEND");
-      }
-    }
-  }
-
-  void resume() throws IOException {
-    try {
-      socket.query("RESUME");
-    } catch (ConsoleSocket.Rejected e) {
-      if (!e.getMessage().contains("not paused")) {
-        throw e;
-      }
-    }
-  }
-
-  void reload() throws IOException {
-    socket.query("RELOAD");
-  }
-
-  /** Until the next {@link #reload}, pools that have a connection to a server open no other one. */
-  void stopGrowth() throws IOException {
-    socket.query("SET default_pool_size = 1");
-  }
-
-  /** Returns a text such as "PgBouncer 1.24.1". */
-  String version() throws IOException {
-    return socket.query("SHOW VERSION").get(0).get("version");
-  }
-
-  List<Pool> pools() throws IOException {
-    return socket.query("SHOW POOLS").stream()
-        .map(pool -> new Pool(
-            "role \"" + pool.get("user") + "\" in database \"" + pool.get("database") + "\"",
-            Integer.parseInt(pool.get("cl_waiting")),
-            Duration.ofSeconds(Long.parseLong(pool.get("maxwait")), 1000 * Long.parseLong(pool.get("maxwait_us"))),
-            Stream.of("sv_active", "sv_idle", "sv_used", "sv_tested").anyMatch(column -> !pool.get(column).equals("0")),
-            !pool.get("sv_login").equals("0")))
-        .toList();
-  }
-
-  /** Returns the values of all settings. */
-  Map<String, String> settings() throws IOException {
-    final Map<String, String> values = new HashMap<>();
-    socket.query("SHOW CONFIG").forEach(row -> values.put(row.get("key"), row.get("value")));
-    return values;
-  }
-
-  /** Clients that have waited for more seconds than this get an error. Lasts until the next {@link #reload}. */
-  void limitWaits(String seconds) throws IOException {
-    socket.query("SET query_wait_timeout = '" + seconds + "'");
-  }
-
-  /** Disconnects the clients that have a transaction on a server of an earlier route. Does nothing before PgBouncer 1.24. */
-  void endObsoleteTransactions() throws IOException {
-    final List<String> clients = socket.query("SHOW SERVERS").stream()
-        .filter(server -> server.get("close_needed").equals("1"))
-        .map(server -> server.get("link"))
-        .toList();
-    for (Map<String, String> client : socket.query("SHOW CLIENTS")) {
-      if (client.containsKey("id") && clients.contains(client.get("ptr"))) {
-        try {
-          socket.query("KILL_CLIENT " + client.get("id"));
-        } catch (ConsoleSocket.Rejected e) {
-          // The client has left meanwhile.
+    /** The clients of one role in one database, and their connections to servers. */
+    record Pool(String name, int waitingClients, Duration longestWait, boolean connected, boolean loggingIn) {
+        boolean lacksConnections() {
+            return waitingClients > 0 && !connected;
         }
-      }
     }
-  }
 
-  Servers servers() throws IOException {
-    final List<Map<String, String>> all = socket.query("SHOW SERVERS");
-    final List<Map<String, String>> active = all.stream().filter(server -> server.get("state").equals("active")).toList();
-    return new Servers(
-        all.stream().filter(server -> server.get("state").equals("new")).count(),
-        active.size(),
-        active.stream().filter(server -> server.get("close_needed").equals("1")).count());
-  }
-
-  @Override
-  public void close() {
-    try (socket) {
-      spare.close();
-    } catch (IOException e) {
-      // The connection is closed because it has failed, and that error was reported.
+    Console(Path path) throws IOException {
+        this.path = path;
+        this.socket = new ConsoleSocket(path);
+        try {
+            this.spare = new ConsoleSocket(path);
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
     }
-  }
+
+    /**
+     * Holds back new transactions. PAUSE would answer only when no transaction is open, so it uses a separate
+     * connection.
+     */
+    void pause() throws IOException {
+        try (ConsoleSocket used = spare) {
+            used.sendLast("PAUSE");
+        }
+        spare = new ConsoleSocket(path);
+    }
+
+    /**
+     * Until the next {@link #resume}, PgBouncer accepts no client and reads no further request. Unlike in a pause, it
+     * logs in to servers for the clients that wait.
+     *
+     * @param paused whether PgBouncer is known to be paused; it would log a needless RESUME as an error
+     */
+    void suspend(boolean paused) throws IOException {
+        try (ConsoleSocket other = new ConsoleSocket(path)) {
+            if (paused) {
+                other.sendLast("RESUME", "SUSPEND");
+            } else {
+                other.sendLast("SUSPEND", "RESUME", "SUSPEND");
+            }
+        }
+    }
+
+    void resume() throws IOException {
+        try {
+            socket.query("RESUME");
+        } catch (ConsoleSocket.Rejected e) {
+            if (!e.getMessage().contains("not paused")) {
+                throw e;
+            }
+        }
+    }
+
+    void reload() throws IOException {
+        socket.query("RELOAD");
+    }
+
+    /** Until the next {@link #reload}, pools that have a connection to a server open no other one. */
+    void stopGrowth() throws IOException {
+        socket.query("SET default_pool_size = 1");
+    }
+
+    /** Returns a text such as "PgBouncer 1.24.1". */
+    String version() throws IOException {
+        return socket.query("SHOW VERSION").get(0).get("version");
+    }
+
+    List<Pool> pools() throws IOException {
+        return socket.query("SHOW POOLS").stream()
+                .map(pool -> new Pool(
+                        "role \"" + pool.get("user") + "\" in database \"" + pool.get("database") + "\"",
+                        Integer.parseInt(pool.get("cl_waiting")),
+                        Duration.ofSeconds(
+                                Long.parseLong(pool.get("maxwait")), 1000 * Long.parseLong(pool.get("maxwait_us"))),
+                        Stream.of("sv_active", "sv_idle", "sv_used", "sv_tested")
+                                .anyMatch(column -> !pool.get(column).equals("0")),
+                        !pool.get("sv_login").equals("0")))
+                .toList();
+    }
+
+    /** Returns the values of all settings. */
+    Map<String, String> settings() throws IOException {
+        final Map<String, String> values = new HashMap<>();
+        socket.query("SHOW CONFIG").forEach(row -> values.put(row.get("key"), row.get("value")));
+        return values;
+    }
+
+    /** Clients that have waited for more seconds than this get an error. Lasts until the next {@link #reload}. */
+    void limitWaits(String seconds) throws IOException {
+        socket.query("SET query_wait_timeout = '" + seconds + "'");
+    }
+
+    /**
+     * Disconnects the clients that have a transaction on a server of an earlier route. Does nothing before PgBouncer
+     * 1.24.
+     */
+    void endObsoleteTransactions() throws IOException {
+        final List<String> clients = socket.query("SHOW SERVERS").stream()
+                .filter(server -> server.get("close_needed").equals("1"))
+                .map(server -> server.get("link"))
+                .toList();
+        for (Map<String, String> client : socket.query("SHOW CLIENTS")) {
+            if (client.containsKey("id") && clients.contains(client.get("ptr"))) {
+                try {
+                    socket.query("KILL_CLIENT " + client.get("id"));
+                } catch (ConsoleSocket.Rejected e) {
+                    // The client has left meanwhile.
+                }
+            }
+        }
+    }
+
+    Servers servers() throws IOException {
+        final List<Map<String, String>> all = socket.query("SHOW SERVERS");
+        final List<Map<String, String>> active = all.stream()
+                .filter(server -> server.get("state").equals("active"))
+                .toList();
+        return new Servers(
+                all.stream().filter(server -> server.get("state").equals("new")).count(),
+                active.size(),
+                active.stream()
+                        .filter(server -> server.get("close_needed").equals("1"))
+                        .count());
+    }
+
+    @Override
+    public void close() {
+        try (socket) {
+            spare.close();
+        } catch (IOException e) {
+            // The connection is closed because it has failed, and that error was reported.
+        }
+    }
 }

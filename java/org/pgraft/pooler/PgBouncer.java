@@ -18,227 +18,245 @@ import java.util.stream.Collectors;
 import org.pgraft.pooler.Console.Pool;
 
 /**
- * Makes one PgBouncer follow a route. Each call compares what it shall do with what it does, so the agent and PgBouncer can restart at
- * any time. The servers are in a file that PgBouncer's configuration includes.
+ * Makes one PgBouncer follow a route. Each call compares what it shall do with what it does, so the agent and PgBouncer
+ * can restart at any time. The servers are in a file that PgBouncer's configuration includes.
  *
  * <p>Not thread-safe.
  */
 final class PgBouncer {
-  private static final Pattern LINE = Pattern.compile("\\* = host=(\\S+) port=(\\d+)\n");
-  private static final long LOGINS_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Pattern LINE = Pattern.compile("\\* = host=(\\S+) port=(\\d+)\n");
+    private static final long LOGINS_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** As {@code server_connect_timeout}. After {@code suspend_timeout}, which is 10 seconds, PgBouncer would disconnect waiting clients. */
-  private static final long FIRST_LOGINS_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /**
+     * As {@code server_connect_timeout}. After {@code suspend_timeout}, which is 10 seconds, PgBouncer would disconnect
+     * waiting clients.
+     */
+    private static final long FIRST_LOGINS_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** PgBouncer looks for clients that have waited too long three times per second. */
-  private static final Duration TIMEOUT_CHECK = Duration.ofMillis(500);
+    /** PgBouncer looks for clients that have waited too long three times per second. */
+    private static final Duration TIMEOUT_CHECK = Duration.ofMillis(500);
 
-  private final RefusedPools refused = new RefusedPools();
-  private final Path socket;
-  private final Path file;
-  private final Log log;
-  private final boolean forWrites;
+    private final RefusedPools refused = new RefusedPools();
+    private final Path socket;
+    private final Path file;
+    private final Log log;
+    private final boolean forWrites;
 
-  private List<Address> servers = List.of();
+    private List<Address> servers = List.of();
 
-  /** Whether the servers have changed since PgBouncer has last read the file. */
-  private boolean replaced;
+    /** Whether the servers have changed since PgBouncer has last read the file. */
+    private boolean replaced;
 
-  /** Null while there is no connection. The following fields belong to the connection. */
-  private Console console;
+    /** Null while there is no connection. The following fields belong to the connection. */
+    private Console console;
 
-  private String version;
+    private String version;
 
-  /** The route that PgBouncer follows; null if unknown. */
-  private List<Address> applied;
+    /** The route that PgBouncer follows; null if unknown. */
+    private List<Address> applied;
 
-  /**
-   * What a PgBouncer does.
-   *
-   * @param paused null until the agent has paused or resumed it
-   * @param drained whether it has no transaction on the server that closes, and starts none
-   */
-  record Status(String version, Boolean paused, int waitingClients, boolean drained) {}
+    /**
+     * What a PgBouncer does.
+     *
+     * @param paused null until the agent has paused or resumed it
+     * @param drained whether it has no transaction on the server that closes, and starts none
+     */
+    record Status(String version, Boolean paused, int waitingClients, boolean drained) {}
 
-  private interface Condition {
-    boolean holds() throws IOException;
-  }
-
-  /**
-   * @param forWrites whether it leads to the primary
-   * @param directory contains the Unix socket, and the file with the servers
-   */
-  PgBouncer(boolean forWrites, int port, Path directory) throws IOException {
-    final String name = forWrites ? "writes" : "reads";
-    this.forWrites = forWrites;
-    this.socket = directory.resolve(".s.PGSQL." + port);
-    this.file = directory.resolve(name + ".servers");
-    this.log = new Log(name);
-    final Matcher line = LINE.matcher(Files.exists(file) ? Files.readString(file) : "");
-    if (line.matches()) {
-      servers = Arrays.stream(line.group(1).split(",")).map(host -> new Address(host, Integer.parseInt(line.group(2)))).toList();
+    private interface Condition {
+        boolean holds() throws IOException;
     }
-  }
 
-  /** The servers that PgBouncer uses, or has used before its pause. */
-  List<Address> servers() {
-    return servers;
-  }
-
-  /**
-   * Sends new transactions to these servers, or holds them back if there is none. After an error, the next call tries again.
-   *
-   * @param urgent whether a server that is in use has failed, so that logins in progress may never end
-   */
-  void follow(List<Address> route, boolean urgent) {
-    try {
-      if (!route.isEmpty() && !route.equals(servers)) {
-        write(route);
-      }
-      // PgBouncer starts when the file exists.
-      if (!route.equals(applied) && !servers.isEmpty()) {
-        apply(route, urgent);
-      }
-    } catch (IOException e) {
-      failed(e);
+    /**
+     * @param forWrites whether it leads to the primary
+     * @param directory contains the Unix socket, and the file with the servers
+     */
+    PgBouncer(boolean forWrites, int port, Path directory) throws IOException {
+        final String name = forWrites ? "writes" : "reads";
+        this.forWrites = forWrites;
+        this.socket = directory.resolve(".s.PGSQL." + port);
+        this.file = directory.resolve(name + ".servers");
+        this.log = new Log(name);
+        final Matcher line = LINE.matcher(Files.exists(file) ? Files.readString(file) : "");
+        if (line.matches()) {
+            servers = Arrays.stream(line.group(1).split(","))
+                    .map(host -> new Address(host, Integer.parseInt(line.group(2))))
+                    .toList();
+        }
     }
-  }
 
-  /** PgBouncer accepts an empty file, and would then refuse all clients. So the file is replaced in one step. */
-  private void write(List<Address> route) throws IOException {
-    final Path next = file.resolveSibling(file.getFileName() + ".new");
-    final String hosts = route.stream().map(Address::host).collect(Collectors.joining(","));
-    Files.writeString(next, "* = host=" + hosts + " port=" + route.get(0).port() + "\n");
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
-    servers = route;
-    replaced = true;
-  }
-
-  private void apply(List<Address> route, boolean urgent) throws IOException {
-    connect();
-    refused.clear();
-    if (!urgent) {
-      awaitLogins();
+    /** The servers that PgBouncer uses, or has used before its pause. */
+    List<Address> servers() {
+        return servers;
     }
-    if (route.isEmpty()) {
-      console.pause();
-    } else {
-      console.reload();
-      console.suspend(List.of().equals(applied));
-      // They cannot commit any more. On a frozen server, they would keep their places in the pool.
-      if (forWrites && replaced) {
-        console.endObsoleteTransactions();
-      }
-      replaced = false;
-      awaitFirstLogins();
-      console.resume();
+
+    /**
+     * Sends new transactions to these servers, or holds them back if there is none. After an error, the next call tries
+     * again.
+     *
+     * @param urgent whether a server that is in use has failed, so that logins in progress may never end
+     */
+    void follow(List<Address> route, boolean urgent) {
+        try {
+            if (!route.isEmpty() && !route.equals(servers)) {
+                write(route);
+            }
+            // PgBouncer starts when the file exists.
+            if (!route.equals(applied) && !servers.isEmpty()) {
+                apply(route, urgent);
+            }
+        } catch (IOException e) {
+            failed(e);
+        }
     }
-    applied = route;
-    log.change(route.isEmpty() ? "new transactions wait" : "new transactions use " + route);
-  }
 
-  /** PAUSE and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next login succeeds. */
-  private void awaitLogins() throws IOException {
-    console.stopGrowth();
-    waitWhile(() -> console.servers().starting() > 0, LOGINS_NANOS);
-  }
-
-  /** The last login of a pool can have failed with the old server. Only a successful one makes PgBouncer stop refusing its clients. */
-  private void awaitFirstLogins() throws IOException {
-    waitWhile(
-        () -> observePools().stream().anyMatch(pool -> pool.lacksConnections() && !refused.contains(pool)),
-        FIRST_LOGINS_NANOS);
-  }
-
-  private List<Pool> observePools() throws IOException {
-    final List<Pool> pools = console.pools();
-    refused.see(pools, System.nanoTime());
-    return pools;
-  }
-
-  /**
-   * Sends an error to the clients that wait in pools whose logins fail. PgBouncer has no command for the clients of one
-   * pool. So this lowers {@code query_wait_timeout} for a moment, but not below the waits in other pools.
-   *
-   * @param working a server that has just answered. If logins fail because it is down, clients wait for the failover
-   */
-  void endRefusedWaits(Address working) {
-    if (applied == null || !applied.contains(working)) {
-      return;
+    /** PgBouncer accepts an empty file, and would then refuse all clients. So the file is replaced in one step. */
+    private void write(List<Address> route) throws IOException {
+        final Path next = file.resolveSibling(file.getFileName() + ".new");
+        final String hosts = route.stream().map(Address::host).collect(Collectors.joining(","));
+        Files.writeString(next, "* = host=" + hosts + " port=" + route.get(0).port() + "\n");
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+        servers = route;
+        replaced = true;
     }
-    try {
-      final List<Pool> pools = observePools();
-      final Duration limit = pools.stream().filter(pool -> !refused.contains(pool)).map(Pool::longestWait)
-          .reduce(Duration.ZERO, (one, other) -> one.compareTo(other) > 0 ? one : other)
-          .plus(TIMEOUT_CHECK.multipliedBy(2));
-      final Optional<Pool> first = pools.stream().filter(pool -> pool.longestWait().compareTo(limit) > 0).findFirst();
-      if (first.isPresent()) {
-        endWaits(first.get(), limit);
-      }
-    } catch (IOException e) {
-      failed(e);
-    }
-  }
 
-  private void endWaits(Pool pool, Duration limit) throws IOException {
-    final Map<String, String> settings = console.settings();
-    // With these limits, a pool can also lack connections because other pools have them all.
-    if (!settings.get("max_db_connections").equals("0") || !settings.get("max_user_connections").equals("0")) {
-      return;
+    private void apply(List<Address> route, boolean urgent) throws IOException {
+        connect();
+        refused.clear();
+        if (!urgent) {
+            awaitLogins();
+        }
+        if (route.isEmpty()) {
+            console.pause();
+        } else {
+            console.reload();
+            console.suspend(List.of().equals(applied));
+            // They cannot commit any more. On a frozen server, they would keep their places in the pool.
+            if (forWrites && replaced) {
+                console.endObsoleteTransactions();
+            }
+            replaced = false;
+            awaitFirstLogins();
+            console.resume();
+        }
+        applied = route;
+        log.change(route.isEmpty() ? "new transactions wait" : "new transactions use " + route);
     }
-    log.change("the logins of " + pool.name() + " fail, so waiting clients get an error");
-    console.limitWaits(Double.toString(limit.toMillis() / 1000.0));
-    waitWhile(() -> observePools().stream().anyMatch(refused::contains), TIMEOUT_CHECK.toNanos());
-    console.limitWaits(settings.get("query_wait_timeout"));
-  }
 
-  private static void waitWhile(Condition condition, long limitNanos) throws IOException {
-    final long begin = System.nanoTime();
-    while (condition.holds() && System.nanoTime() - begin < limitNanos) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+    /**
+     * PAUSE and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next
+     * login succeeds.
+     */
+    private void awaitLogins() throws IOException {
+        console.stopGrowth();
+        waitWhile(() -> console.servers().starting() > 0, LOGINS_NANOS);
     }
-  }
 
-  /**
-   * Returns nothing if PgBouncer does not answer.
-   *
-   * @param closing the server for {@link Status#drained}, if one waits for that
-   */
-  Optional<Status> status(Optional<Address> closing) {
-    if (servers.isEmpty()) {
-      return Optional.empty();
+    /**
+     * The last login of a pool can have failed with the old server. Only a successful one makes PgBouncer stop refusing
+     * its clients.
+     */
+    private void awaitFirstLogins() throws IOException {
+        waitWhile(
+                () -> observePools().stream().anyMatch(pool -> pool.lacksConnections() && !refused.contains(pool)),
+                FIRST_LOGINS_NANOS);
     }
-    try {
-      connect();
-      final Boolean paused = applied == null ? null : applied.isEmpty();
-      final int waiting = observePools().stream().mapToInt(Pool::waitingClients).sum();
-      return Optional.of(new Status(version, paused, waiting, closing.isPresent() && isDrained(closing.get())));
-    } catch (IOException e) {
-      failed(e);
-      return Optional.empty();
-    }
-  }
 
-  private boolean isDrained(Address server) throws IOException {
-    final Console.Servers open = console.servers();
-    return servers.contains(server) ? List.of().equals(applied) && open.active() == 0 : open.obsolete() == 0;
-  }
-
-  private void connect() throws IOException {
-    if (console == null) {
-      console = new Console(socket);
-      version = console.version();
+    private List<Pool> observePools() throws IOException {
+        final List<Pool> pools = console.pools();
+        refused.see(pools, System.nanoTime());
+        return pools;
     }
-  }
 
-  /** A PgBouncer that has restarted is not paused any more. */
-  private void failed(IOException error) {
-    final boolean starting = version == null && error instanceof SocketException;
-    log.change(starting ? "waiting for PgBouncer to start" : "could not control PgBouncer: " + error.getMessage());
-    if (console != null) {
-      console.close();
+    /**
+     * Sends an error to the clients that wait in pools whose logins fail. PgBouncer has no command for the clients of
+     * one pool. So this lowers {@code query_wait_timeout} for a moment, but not below the waits in other pools.
+     *
+     * @param working a server that has just answered. If logins fail because it is down, clients wait for the failover
+     */
+    void endRefusedWaits(Address working) {
+        if (applied == null || !applied.contains(working)) {
+            return;
+        }
+        try {
+            final List<Pool> pools = observePools();
+            final Duration limit = pools.stream()
+                    .filter(pool -> !refused.contains(pool))
+                    .map(Pool::longestWait)
+                    .reduce(Duration.ZERO, (one, other) -> one.compareTo(other) > 0 ? one : other)
+                    .plus(TIMEOUT_CHECK.multipliedBy(2));
+            final Optional<Pool> first = pools.stream()
+                    .filter(pool -> pool.longestWait().compareTo(limit) > 0)
+                    .findFirst();
+            if (first.isPresent()) {
+                endWaits(first.get(), limit);
+            }
+        } catch (IOException e) {
+            failed(e);
+        }
     }
-    console = null;
-    applied = null;
-  }
+
+    private void endWaits(Pool pool, Duration limit) throws IOException {
+        final Map<String, String> settings = console.settings();
+        // With these limits, a pool can also lack connections because other pools have them all.
+        if (!settings.get("max_db_connections").equals("0")
+                || !settings.get("max_user_connections").equals("0")) {
+            return;
+        }
+        log.change("the logins of " + pool.name() + " fail, so waiting clients get an error");
+        console.limitWaits(Double.toString(limit.toMillis() / 1000.0));
+        waitWhile(() -> observePools().stream().anyMatch(refused::contains), TIMEOUT_CHECK.toNanos());
+        console.limitWaits(settings.get("query_wait_timeout"));
+    }
+
+    private static void waitWhile(Condition condition, long limitNanos) throws IOException {
+        final long begin = System.nanoTime();
+        while (condition.holds() && System.nanoTime() - begin < limitNanos) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    /**
+     * Returns nothing if PgBouncer does not answer.
+     *
+     * @param closing the server for {@link Status#drained}, if one waits for that
+     */
+    Optional<Status> status(Optional<Address> closing) {
+        if (servers.isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            connect();
+            final Boolean paused = applied == null ? null : applied.isEmpty();
+            final int waiting =
+                    observePools().stream().mapToInt(Pool::waitingClients).sum();
+            return Optional.of(new Status(version, paused, waiting, closing.isPresent() && isDrained(closing.get())));
+        } catch (IOException e) {
+            failed(e);
+            return Optional.empty();
+        }
+    }
+
+    private boolean isDrained(Address server) throws IOException {
+        final Console.Servers open = console.servers();
+        return servers.contains(server) ? List.of().equals(applied) && open.active() == 0 : open.obsolete() == 0;
+    }
+
+    private void connect() throws IOException {
+        if (console == null) {
+            console = new Console(socket);
+            version = console.version();
+        }
+    }
+
+    /** A PgBouncer that has restarted is not paused any more. */
+    private void failed(IOException error) {
+        final boolean starting = version == null && error instanceof SocketException;
+        log.change(starting ? "waiting for PgBouncer to start" : "could not control PgBouncer: " + error.getMessage());
+        if (console != null) {
+            console.close();
+        }
+        console = null;
+        applied = null;
+    }
 }

@@ -16,32 +16,34 @@ import org.pgraft.pooler.Console.Pool;
  * <p>No I/O, and the time is a parameter. Not thread-safe.
  */
 final class RefusedPools {
-  private static final long REFUSED_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final long REFUSED_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** The last observation of a pool that lacks connections, and the time that it has spent between logins. */
-  private record Seen(long nanos, boolean loggingIn, long total) {}
+    /** The last observation of a pool that lacks connections, and the time that it has spent between logins. */
+    private record Seen(long nanos, boolean loggingIn, long total) {}
 
-  private Map<String, Seen> seen = Map.of();
+    private Map<String, Seen> seen = Map.of();
 
-  /** Records the present state of all pools. */
-  void see(List<Pool> pools, long now) {
-    final Map<String, Seen> next = new HashMap<>();
-    for (Pool pool : pools) {
-      if (pool.lacksConnections()) {
-        final Seen last = seen.getOrDefault(pool.name(), new Seen(now, true, 0));
-        final long added = last.loggingIn() || pool.loggingIn() ? 0 : now - last.nanos();
-        next.put(pool.name(), new Seen(now, pool.loggingIn(), last.total() + added));
-      }
+    /** Records the present state of all pools. */
+    void see(List<Pool> pools, long now) {
+        final Map<String, Seen> next = new HashMap<>();
+        for (Pool pool : pools) {
+            if (pool.lacksConnections()) {
+                final Seen last = seen.getOrDefault(pool.name(), new Seen(now, true, 0));
+                final long added = last.loggingIn() || pool.loggingIn() ? 0 : now - last.nanos();
+                next.put(pool.name(), new Seen(now, pool.loggingIn(), last.total() + added));
+            }
+        }
+        seen = next;
     }
-    seen = next;
-  }
 
-  /** Forgets all observations, because they were made with another server, or during a pause. */
-  void clear() {
-    seen = Map.of();
-  }
+    /** Forgets all observations, because they were made with another server, or during a pause. */
+    void clear() {
+        seen = Map.of();
+    }
 
-  boolean contains(Pool pool) {
-    return pool.lacksConnections() && seen.containsKey(pool.name()) && seen.get(pool.name()).total() >= REFUSED_NANOS;
-  }
+    boolean contains(Pool pool) {
+        return pool.lacksConnections()
+                && seen.containsKey(pool.name())
+                && seen.get(pool.name()).total() >= REFUSED_NANOS;
+    }
 }

@@ -10,86 +10,103 @@ import java.util.Optional;
 import org.pgraft.pooler.ServerView.State;
 
 /**
- * Decides which servers receive writes and reads. An empty list of servers means that clients must wait. No list at all means that
- * the agent does not know enough yet: its start must not disturb a PgBouncer that works, nor resume one that is paused.
+ * Decides which servers receive writes and reads. An empty list of servers means that clients must wait. No list at all
+ * means that the agent does not know enough yet: its start must not disturb a PgBouncer that works, nor resume one that
+ * is paused.
  *
  * <p>No I/O, and the time is a parameter. Not thread-safe.
  */
 final class Routes {
-  /** The WAL position of the primary at a time. */
-  private record Position(long nanos, long lsn) {}
+    /** The WAL position of the primary at a time. */
+    private record Position(long nanos, long lsn) {}
 
-  private final Map<Address, ServerView> views = new LinkedHashMap<>();
-  private final Deque<Position> positions = new ArrayDeque<>();
+    private final Map<Address, ServerView> views = new LinkedHashMap<>();
+    private final Deque<Position> positions = new ArrayDeque<>();
 
-  /** The state in the last answer of each server, also if its connection has failed since. */
-  private final Map<Address, State> answered = new HashMap<>();
+    /** The state in the last answer of each server, also if its connection has failed since. */
+    private final Map<Address, State> answered = new HashMap<>();
 
-  private final long maxLagNanos;
-  private final int standbysMax;
+    private final long maxLagNanos;
+    private final int standbysMax;
 
-  /** @param standbysMax number of standbys that can share the reads */
-  Routes(List<Address> servers, long maxLagNanos, int standbysMax) {
-    servers.forEach(server -> views.put(server, ServerView.withoutAnswer(State.NOT_ASKED)));
-    this.maxLagNanos = maxLagNanos;
-    this.standbysMax = standbysMax;
-  }
-
-  void see(Address server, ServerView view, long now) {
-    views.put(server, view);
-    if (view.timeline() != 0) {
-      answered.put(server, view.state());
+    /** @param standbysMax number of standbys that can share the reads */
+    Routes(List<Address> servers, long maxLagNanos, int standbysMax) {
+        servers.forEach(server -> views.put(server, ServerView.withoutAnswer(State.NOT_ASKED)));
+        this.maxLagNanos = maxLagNanos;
+        this.standbysMax = standbysMax;
     }
-    if (primary().equals(Optional.of(server))) {
-      positions.addLast(new Position(now, view.lsn()));
+
+    void see(Address server, ServerView view, long now) {
+        views.put(server, view);
+        if (view.timeline() != 0) {
+            answered.put(server, view.state());
+        }
+        if (primary().equals(Optional.of(server))) {
+            positions.addLast(new Position(now, view.lsn()));
+        }
+        positions.removeIf(position -> now - position.nanos() > maxLagNanos);
     }
-    positions.removeIf(position -> now - position.nanos() > maxLagNanos);
-  }
 
-  /** The last answer of a primary that has lost its network is outdated as soon as another server has a later timeline. */
-  Optional<Address> primary() {
-    final long latest = views.values().stream().mapToLong(ServerView::timeline).max().orElseThrow();
-    return views.keySet().stream()
-        .filter(server -> state(server) == State.PRIMARY && views.get(server).timeline() == latest)
-        .findFirst();
-  }
-
-  State state(Address server) {
-    return views.containsKey(server) ? views.get(server).state() : State.UNREACHABLE;
-  }
-
-  /** @param current the servers that receive writes now, or did before the pause */
-  Optional<List<Address>> forWrites(List<Address> current) {
-    if (primary().isPresent()) {
-      return primary().map(List::of);
+    /**
+     * The last answer of a primary that has lost its network is outdated as soon as another server has a later
+     * timeline.
+     */
+    Optional<Address> primary() {
+        final long latest =
+                views.values().stream().mapToLong(ServerView::timeline).max().orElseThrow();
+        return views.keySet().stream()
+                .filter(server ->
+                        state(server) == State.PRIMARY && views.get(server).timeline() == latest)
+                .findFirst();
     }
-    if (current.stream().anyMatch(server -> state(server) == State.NOT_ASKED)) {
-      return Optional.empty();
-    }
-    // A problem of the agent must not stop applications.
-    return Optional.of(current.stream()
-        .filter(server -> state(server) == State.DENIED && answered.getOrDefault(server, State.PRIMARY) == State.PRIMARY)
-        .toList());
-  }
 
-  /**
-   * @param current the servers that receive reads now, or did before the pause
-   * @param writes the result of {@link #forWrites}
-   */
-  Optional<List<Address>> forReads(List<Address> current, Optional<List<Address>> writes) {
-    final boolean starting = views.keySet().stream().anyMatch(server -> state(server) == State.NOT_ASKED);
-    if (starting && current.stream().map(this::state).allMatch(List.of(State.NOT_ASKED, State.PRIMARY, State.STANDBY)::contains)) {
-      return Optional.empty();
+    State state(Address server) {
+        return views.containsKey(server) ? views.get(server).state() : State.UNREACHABLE;
     }
-    final List<Address> standbys = views.keySet().stream().filter(this::isRecentStandby).toList();
-    // PgBouncer accepts several hosts, but only one port.
-    return standbys.isEmpty()
-        ? writes
-        : Optional.of(standbys.stream().filter(each -> each.port() == standbys.get(0).port()).limit(standbysMax).toList());
-  }
 
-  /** Whether a standby has replayed what the primary had at some time within the maximum lag. */
-  private boolean isRecentStandby(Address server) {
-    return state(server) == State.STANDBY && positions.stream().anyMatch(position -> position.lsn() <= views.get(server).lsn());
-  }
+    /** @param current the servers that receive writes now, or did before the pause */
+    Optional<List<Address>> forWrites(List<Address> current) {
+        if (primary().isPresent()) {
+            return primary().map(List::of);
+        }
+        if (current.stream().anyMatch(server -> state(server) == State.NOT_ASKED)) {
+            return Optional.empty();
+        }
+        // A problem of the agent must not stop applications.
+        return Optional.of(current.stream()
+                .filter(server ->
+                        state(server) == State.DENIED && answered.getOrDefault(server, State.PRIMARY) == State.PRIMARY)
+                .toList());
+    }
+
+    /**
+     * @param current the servers that receive reads now, or did before the pause
+     * @param writes the result of {@link #forWrites}
+     */
+    Optional<List<Address>> forReads(List<Address> current, Optional<List<Address>> writes) {
+        final boolean starting = views.keySet().stream().anyMatch(server -> state(server) == State.NOT_ASKED);
+        if (starting
+                && current.stream()
+                        .map(this::state)
+                        .allMatch(List.of(State.NOT_ASKED, State.PRIMARY, State.STANDBY)::contains)) {
+            return Optional.empty();
+        }
+        final List<Address> standbys =
+                views.keySet().stream().filter(this::isRecentStandby).toList();
+        // PgBouncer accepts several hosts, but only one port.
+        return standbys.isEmpty()
+                ? writes
+                : Optional.of(standbys.stream()
+                        .filter(each -> each.port() == standbys.get(0).port())
+                        .limit(standbysMax)
+                        .toList());
+    }
+
+    /** Whether a standby has replayed what the primary had at some time within the maximum lag. */
+    private boolean isRecentStandby(Address server) {
+        return state(server) == State.STANDBY
+                && positions.stream()
+                        .anyMatch(
+                                position -> position.lsn() <= views.get(server).lsn());
+    }
 }

@@ -12,99 +12,108 @@ import java.util.Properties;
 import org.pgraft.pooler.ServerView.State;
 
 /**
- * Asks one server for its state, again and again, and passes the answers to the {@link Router}. A session on a standby continues when
- * that is promoted, so no time is lost for a login.
+ * Asks one server for its state, again and again, and passes the answers to the {@link Router}. A session on a standby
+ * continues when that is promoted, so no time is lost for a login.
  *
  * <p>Runs on its own thread.
  */
 final class ServerSession {
-  /** Time between two checks whether the open transactions have ended. */
-  private static final long DRAIN_MILLIS = 5;
+    /** Time between two checks whether the open transactions have ended. */
+    private static final long DRAIN_MILLIS = 5;
 
-  /** Time between two attempts to connect, without and with a primary. Each failed attempt can be a line in the server log. */
-  private static final long URGENT_RETRY_MILLIS = 100;
+    /**
+     * Time between two attempts to connect, without and with a primary. Each failed attempt can be a line in the server
+     * log.
+     */
+    private static final long URGENT_RETRY_MILLIS = 100;
 
-  private static final long RETRY_MILLIS = 1000;
+    private static final long RETRY_MILLIS = 1000;
 
-  private final Address server;
-  private final AgentSettings settings;
-  private final Router router;
-  private final Log log;
+    private final Address server;
+    private final AgentSettings settings;
+    private final Router router;
+    private final Log log;
 
-  ServerSession(Address server, AgentSettings settings, Router router) {
-    this.server = server;
-    this.settings = settings;
-    this.router = router;
-    this.log = new Log(server.toString());
-  }
-
-  /** Never returns normally. */
-  void run() throws InterruptedException {
-    while (true) {
-      try (Connection connection = connect()) {
-        poll(connection);
-      } catch (SQLException e) {
-        router.see(server, ServerView.withoutAnswer(isDenial(e) ? State.DENIED : State.UNREACHABLE));
-        log.change(e.getMessage());
-      }
-      for (long waited = 0; waited == 0 || waited < RETRY_MILLIS && router.hasPrimary(); waited += URGENT_RETRY_MILLIS) {
-        Thread.sleep(URGENT_RETRY_MILLIS);
-      }
+    ServerSession(Address server, AgentSettings settings, Router router) {
+        this.server = server;
+        this.settings = settings;
+        this.router = router;
+        this.log = new Log(server.toString());
     }
-  }
 
-  /** The classes of SQLSTATE for logins, missing databases and schemas, privileges and functions, and too many connections. */
-  private static boolean isDenial(SQLException error) {
-    return String.valueOf(error.getSQLState()).matches("(28|3D|3F|42)...|53300|55000");
-  }
-
-  private Connection connect() throws SQLException {
-    final Properties login = new Properties();
-    login.setProperty("user", settings.user());
-    login.setProperty("password", settings.password());
-    login.setProperty("ApplicationName", "pgraft_pooler");
-    // Otherwise the driver sends commands after the login.
-    login.setProperty("assumeMinServerVersion", "15");
-    login.setProperty("gssEncMode", "disable");
-    login.setProperty("connectTimeout", "2");
-    // A server answers once per second.
-    login.setProperty("socketTimeout", "3");
-    // If this machine is lost, switchovers must not wait for it until TCP gives up. The owner of the database can
-    // create operators in all schemas except pg_catalog.
-    login.setProperty("options", "-c idle_session_timeout=10s -c search_path=pg_catalog,pg_temp");
-    if (!settings.serverCa().isEmpty()) {
-      login.setProperty("sslmode", "verify-full");
-      login.setProperty("sslrootcert", settings.serverCa());
-    }
-    return DriverManager.getConnection(
-        "jdbc:postgresql://" + server + "/" + URLEncoder.encode(settings.database(), StandardCharsets.UTF_8), login);
-  }
-
-  private void poll(Connection connection) throws SQLException, InterruptedException {
-    try (PreparedStatement poll = connection.prepareStatement(
-        "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
-      Router.Report report = new Router.Report(false, null, null, null);
-      String known = null;
-      while (true) {
-        poll.setString(1, settings.name());
-        poll.setString(2, known);
-        poll.setBoolean(3, report.drained());
-        poll.setString(4, report.version());
-        poll.setObject(5, report.paused(), Types.BOOLEAN);
-        poll.setObject(6, report.waitingClients(), Types.INTEGER);
-        final ServerView view;
-        try (ResultSet answer = poll.executeQuery()) {
-          answer.next();
-          known = answer.getString(1);
-          view = new ServerView(State.of(known), answer.getLong(2), answer.getLong(3));
+    /** Never returns normally. */
+    void run() throws InterruptedException {
+        while (true) {
+            try (Connection connection = connect()) {
+                poll(connection);
+            } catch (SQLException e) {
+                router.see(server, ServerView.withoutAnswer(isDenial(e) ? State.DENIED : State.UNREACHABLE));
+                log.change(e.getMessage());
+            }
+            for (long waited = 0;
+                    waited == 0 || waited < RETRY_MILLIS && router.hasPrimary();
+                    waited += URGENT_RETRY_MILLIS) {
+                Thread.sleep(URGENT_RETRY_MILLIS);
+            }
         }
-        report = router.see(server, view);
-        log.change(known);
-        if (view.state() == State.CLOSING && !report.drained()) {
-          Thread.sleep(DRAIN_MILLIS);
-          known = null;
-        }
-      }
     }
-  }
+
+    /**
+     * The classes of SQLSTATE for logins, missing databases and schemas, privileges and functions, and too many
+     * connections.
+     */
+    private static boolean isDenial(SQLException error) {
+        return String.valueOf(error.getSQLState()).matches("(28|3D|3F|42)...|53300|55000");
+    }
+
+    private Connection connect() throws SQLException {
+        final Properties login = new Properties();
+        login.setProperty("user", settings.user());
+        login.setProperty("password", settings.password());
+        login.setProperty("ApplicationName", "pgraft_pooler");
+        // Otherwise the driver sends commands after the login.
+        login.setProperty("assumeMinServerVersion", "15");
+        login.setProperty("gssEncMode", "disable");
+        login.setProperty("connectTimeout", "2");
+        // A server answers once per second.
+        login.setProperty("socketTimeout", "3");
+        // If this machine is lost, switchovers must not wait for it until TCP gives up. The owner of the database can
+        // create operators in all schemas except pg_catalog.
+        login.setProperty("options", "-c idle_session_timeout=10s -c search_path=pg_catalog,pg_temp");
+        if (!settings.serverCa().isEmpty()) {
+            login.setProperty("sslmode", "verify-full");
+            login.setProperty("sslrootcert", settings.serverCa());
+        }
+        return DriverManager.getConnection(
+                "jdbc:postgresql://" + server + "/" + URLEncoder.encode(settings.database(), StandardCharsets.UTF_8),
+                login);
+    }
+
+    private void poll(Connection connection) throws SQLException, InterruptedException {
+        try (PreparedStatement poll = connection.prepareStatement(
+                "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
+            Router.Report report = new Router.Report(false, null, null, null);
+            String known = null;
+            while (true) {
+                poll.setString(1, settings.name());
+                poll.setString(2, known);
+                poll.setBoolean(3, report.drained());
+                poll.setString(4, report.version());
+                poll.setObject(5, report.paused(), Types.BOOLEAN);
+                poll.setObject(6, report.waitingClients(), Types.INTEGER);
+                final ServerView view;
+                try (ResultSet answer = poll.executeQuery()) {
+                    answer.next();
+                    known = answer.getString(1);
+                    view = new ServerView(State.of(known), answer.getLong(2), answer.getLong(3));
+                }
+                report = router.see(server, view);
+                log.change(known);
+                if (view.state() == State.CLOSING && !report.drained()) {
+                    Thread.sleep(DRAIN_MILLIS);
+                    known = null;
+                }
+            }
+        }
+    }
 }

@@ -7,31 +7,31 @@ package org.pgraft.pooler;
  * @param lsn the WAL position that a primary has flushed, or a standby has replayed
  */
 record ServerView(State state, long timeline, long lsn) {
-  /** The states of {@code pgraft_pooler_poll()}, and those without an answer. */
-  enum State {
-    PRIMARY,
-    STANDBY,
-    CLOSING,
-    UNAVAILABLE,
-    /** The agent has just started. */
-    NOT_ASKED,
-    /** The connection has failed. */
-    UNREACHABLE,
-    /** The server runs, but does not let the agent ask, for example because somebody has dropped the extension. */
-    DENIED;
+    /** The states of {@code pgraft_pooler_poll()}, and those without an answer. */
+    enum State {
+        PRIMARY,
+        STANDBY,
+        CLOSING,
+        UNAVAILABLE,
+        /** The agent has just started. */
+        NOT_ASKED,
+        /** The connection has failed. */
+        UNREACHABLE,
+        /** The server runs, but does not let the agent ask, for example because somebody has dropped the extension. */
+        DENIED;
 
-    /** A later version of pgraft can have more states. */
-    static State of(String word) {
-      return switch (word) {
-        case "primary" -> PRIMARY;
-        case "standby" -> STANDBY;
-        case "closing" -> CLOSING;
-        default -> UNAVAILABLE;
-      };
+        /** A later version of pgraft can have more states. */
+        static State of(String word) {
+            return switch (word) {
+                case "primary" -> PRIMARY;
+                case "standby" -> STANDBY;
+                case "closing" -> CLOSING;
+                default -> UNAVAILABLE;
+            };
+        }
     }
-  }
 
-  static ServerView withoutAnswer(State state) {
-    return new ServerView(state, 0, 0);
-  }
+    static ServerView withoutAnswer(State state) {
+        return new ServerView(state, 0, 0);
+    }
 }

@@ -5,6 +5,7 @@
  *
  * <p>Threads: the event loop of the log owns the queue. Callers add requests from any thread.
  *
- * <p>Start reading at {@link org.pgraft.proposal.ProposalQueue}; {@link org.pgraft.proposal.LeaderLog} reaches the leader.
+ * <p>Start reading at {@link org.pgraft.proposal.ProposalQueue}; {@link org.pgraft.proposal.LeaderLog} reaches the
+ * leader.
  */
 package org.pgraft.proposal;

@@ -22,271 +22,275 @@ import org.pgraft.disk.CorruptFileException;
 /**
  * Applies log entries in a write transaction.
  *
- * <p>The result depends only on the entry and the state before it, never on a clock, a random value or the local node. So
- * all nodes have the same state after each entry. An invalid or rejected request has an error as its response, the same on
- * all nodes. Any other failure is an exception: the transaction must then not be committed, and this object must not be used
- * again.
+ * <p>The result depends only on the entry and the state before it, never on a clock, a random value or the local node.
+ * So all nodes have the same state after each entry. An invalid or rejected request has an error as its response, the
+ * same on all nodes. Any other failure is an exception: the transaction must then not be committed, and this object
+ * must not be used again.
  *
  * <p>Not thread-safe; apply thread only.
  */
 final class Applier {
-  /** Records checked for pruning with each entry, in addition to two for each record that the entry wrote. */
-  private static final int PRUNED_PER_ENTRY = 256;
+    /** Records checked for pruning with each entry, in addition to two for each record that the entry wrote. */
+    private static final int PRUNED_PER_ENTRY = 256;
 
-  /** Records checked for pruning with an entry that compacts. */
-  private static final int PRUNED_PER_COMPACTION = 20_000;
+    /** Records checked for pruning with an entry that compacts. */
+    private static final int PRUNED_PER_COMPACTION = 20_000;
 
-  /** Bytes of the batch result that are reserved for each request. */
-  private static final int SHORT_RESPONSE_BYTES = 512;
+    /** Bytes of the batch result that are reserved for each request. */
+    private static final int SHORT_RESPONSE_BYTES = 512;
 
-  private final Tables tables;
-  private final Counters counters;
-  private final Dedupe dedupe;
-  private final MemberTable members;
-  private final LeaderLeaseTable leaderLease;
-  private final FailoverTable failover;
-  private final TtlLeases ttlLeases;
-  private final KeyGrants keyGrants;
-  private final Scratch scratch = new Scratch();
+    private final Tables tables;
+    private final Counters counters;
+    private final Dedupe dedupe;
+    private final MemberTable members;
+    private final LeaderLeaseTable leaderLease;
+    private final FailoverTable failover;
+    private final TtlLeases ttlLeases;
+    private final KeyGrants keyGrants;
+    private final Scratch scratch = new Scratch();
 
-  Applier(
-      Tables tables,
-      Counters counters,
-      Dedupe dedupe,
-      MemberTable members,
-      LeaderLeaseTable leaderLease,
-      FailoverTable failover,
-      TtlLeases ttlLeases,
-      KeyGrants keyGrants) {
-    this.tables = tables;
-    this.counters = counters;
-    this.dedupe = dedupe;
-    this.members = members;
-    this.leaderLease = leaderLease;
-    this.failover = failover;
-    this.ttlLeases = ttlLeases;
-    this.keyGrants = keyGrants;
-  }
-
-  /** Applies one entry. The caller writes the applied position. Several entries can have the same transaction. */
-  BatchResult apply(Txn<ByteBuffer> txn, LogPosition at, ByteBuffer entry) {
-    final Batch batch;
-    try {
-      batch = Batch.decode(entry);
-    } catch (PgraftException e) {
-      return new BatchResult(at.index(), at.term(), List.of(Responses.error(e.failure())));
+    Applier(
+            Tables tables,
+            Counters counters,
+            Dedupe dedupe,
+            MemberTable members,
+            LeaderLeaseTable leaderLease,
+            FailoverTable failover,
+            TtlLeases ttlLeases,
+            KeyGrants keyGrants) {
+        this.tables = tables;
+        this.counters = counters;
+        this.dedupe = dedupe;
+        this.members = members;
+        this.leaderLease = leaderLease;
+        this.failover = failover;
+        this.ttlLeases = ttlLeases;
+        this.keyGrants = keyGrants;
     }
-    if (members.retired(batch.node(), batch.start())) {
-      return tooOld(batch, at);
-    }
-    return switch (dedupe.check(txn, batch)) {
-      case REPEATED -> storedResult(txn, batch);
-      case TOO_OLD -> tooOld(batch, at);
-      case NEW -> {
-        final BatchResult result = new BatchResult(at.index(), at.term(), new Run(txn, at, batch).responses());
-        if (!members.retired(batch.node(), batch.start())) {
-          dedupe.store(txn, batch, result.encode());
+
+    /** Applies one entry. The caller writes the applied position. Several entries can have the same transaction. */
+    BatchResult apply(Txn<ByteBuffer> txn, LogPosition at, ByteBuffer entry) {
+        final Batch batch;
+        try {
+            batch = Batch.decode(entry);
+        } catch (PgraftException e) {
+            return new BatchResult(at.index(), at.term(), List.of(Responses.error(e.failure())));
         }
-        yield result;
-      }
-    };
-  }
-
-  private BatchResult storedResult(Txn<ByteBuffer> txn, Batch batch) {
-    final ByteBuffer stored = dedupe.result(txn, batch);
-    final ByteBuffer copy = ByteBuffer.allocate(stored.remaining()).put(stored).flip();
-    try {
-      return BatchResult.decode(copy);
-    } catch (PgraftException e) {
-      throw CorruptFileException.unchecked("the stored result of a batch is invalid");
+        if (members.retired(batch.node(), batch.start())) {
+            return tooOld(batch, at);
+        }
+        return switch (dedupe.check(txn, batch)) {
+            case REPEATED -> storedResult(txn, batch);
+            case TOO_OLD -> tooOld(batch, at);
+            case NEW -> {
+                final BatchResult result = new BatchResult(at.index(), at.term(), new Run(txn, at, batch).responses());
+                if (!members.retired(batch.node(), batch.start())) {
+                    dedupe.store(txn, batch, result.encode());
+                }
+                yield result;
+            }
+        };
     }
-  }
 
-  private static BatchResult tooOld(Batch batch, LogPosition at) {
-    final ByteBuffer unknown =
-        Responses.error(
-            new Failure(
+    private BatchResult storedResult(Txn<ByteBuffer> txn, Batch batch) {
+        final ByteBuffer stored = dedupe.result(txn, batch);
+        final ByteBuffer copy =
+                ByteBuffer.allocate(stored.remaining()).put(stored).flip();
+        try {
+            return BatchResult.decode(copy);
+        } catch (PgraftException e) {
+            throw CorruptFileException.unchecked("the stored result of a batch is invalid");
+        }
+    }
+
+    private static BatchResult tooOld(Batch batch, LogPosition at) {
+        final ByteBuffer unknown = Responses.error(new Failure(
                 SqlState.OUTCOME_UNKNOWN,
                 "the outcome of the request is unknown",
                 "The request was proposed again, but its first result is no longer stored. It may have been applied.",
                 ""));
-    final List<ByteBuffer> responses = new ArrayList<>(batch.requests().size());
-    batch.requests().forEach(request -> responses.add(unknown.duplicate()));
-    return new BatchResult(at.index(), at.term(), responses);
-  }
-
-  @FunctionalInterface
-  private interface Change {
-    void apply() throws PgraftException;
-  }
-
-  /** The state while one entry is applied. */
-  private final class Run {
-    private final Txn<ByteBuffer> txn;
-    private final LogPosition at;
-    private final Batch batch;
-    private final KeySpace keys;
-    private final LeaseChanges ttlLeaseChanges;
-    private final GrantChanges grants;
-    private final Quota quota;
-    private int bytesLeft;
-    private long toPrune = PRUNED_PER_ENTRY;
-
-    Run(Txn<ByteBuffer> txn, LogPosition at, Batch batch) {
-      this.txn = txn;
-      this.at = at;
-      this.batch = batch;
-      this.keys = new KeySpace(tables, txn, scratch, counters, ttlLeases);
-      this.ttlLeaseChanges = new LeaseChanges(txn, keys, ttlLeases, counters, batch.timeMillis());
-      this.grants = new GrantChanges(txn, keyGrants, counters);
-      this.quota = new Quota(keys, counters);
+        final List<ByteBuffer> responses = new ArrayList<>(batch.requests().size());
+        batch.requests().forEach(request -> responses.add(unknown.duplicate()));
+        return new BatchResult(at.index(), at.term(), responses);
     }
 
-    List<ByteBuffer> responses() {
-      final List<ByteBuffer> requests = batch.requests();
-      final List<ByteBuffer> responses = new ArrayList<>(requests.size());
-      bytesLeft = Limits.BATCH_RESULT_BYTES_MAX - requests.size() * SHORT_RESPONSE_BYTES;
-      try (keys) {
-        for (ByteBuffer request : requests) {
-          final ByteBuffer response = respond(request);
-          bytesLeft -= Math.max(0, response.remaining() - SHORT_RESPONSE_BYTES);
-          responses.add(response);
+    @FunctionalInterface
+    private interface Change {
+        void apply() throws PgraftException;
+    }
+
+    /** The state while one entry is applied. */
+    private final class Run {
+        private final Txn<ByteBuffer> txn;
+        private final LogPosition at;
+        private final Batch batch;
+        private final KeySpace keys;
+        private final LeaseChanges ttlLeaseChanges;
+        private final GrantChanges grants;
+        private final Quota quota;
+        private int bytesLeft;
+        private long toPrune = PRUNED_PER_ENTRY;
+
+        Run(Txn<ByteBuffer> txn, LogPosition at, Batch batch) {
+            this.txn = txn;
+            this.at = at;
+            this.batch = batch;
+            this.keys = new KeySpace(tables, txn, scratch, counters, ttlLeases);
+            this.ttlLeaseChanges = new LeaseChanges(txn, keys, ttlLeases, counters, batch.timeMillis());
+            this.grants = new GrantChanges(txn, keyGrants, counters);
+            this.quota = new Quota(keys, counters);
         }
-        keys.prune(toPrune + 2 * keys.recordsWritten());
-        quota.trimHistory();
-      }
-      return responses;
-    }
 
-    private ByteBuffer respond(ByteBuffer bytes) {
-      try {
-        final Request request = grants.authorize(Requests.decode(bytes));
-        if (!(request.op() instanceof Op.Log op)) {
-          throw new PgraftException(SqlState.BAD_ARGUMENT, request.type() + " request is not allowed in the log");
+        List<ByteBuffer> responses() {
+            final List<ByteBuffer> requests = batch.requests();
+            final List<ByteBuffer> responses = new ArrayList<>(requests.size());
+            bytesLeft = Limits.BATCH_RESULT_BYTES_MAX - requests.size() * SHORT_RESPONSE_BYTES;
+            try (keys) {
+                for (ByteBuffer request : requests) {
+                    final ByteBuffer response = respond(request);
+                    bytesLeft -= Math.max(0, response.remaining() - SHORT_RESPONSE_BYTES);
+                    responses.add(response);
+                }
+                keys.prune(toPrune + 2 * keys.recordsWritten());
+                quota.trimHistory();
+            }
+            return responses;
         }
-        members.requireLevel(op, counters.levelUsed());
-        final ByteBuffer response = apply(op, request);
-        counters.useLevel(op.featureLevel());
-        return response;
-      } catch (PgraftException e) {
-        return Responses.error(e.failure());
-      }
-    }
 
-    private ByteBuffer apply(Op.Log op, Request request) throws PgraftException {
-      return switch (op) {
-        case PUT -> put((Request.Put) request);
-        case DELETE -> delete((Request.Delete) request);
-        case TXN -> transaction((Request.Txn) request);
-        case COMPACT -> compact(((Request.Compact) request).revision());
-        case RESET -> reset();
-        case LOG_APPEND -> append((Request.LogAppend) request);
-        case LEASE_GRANT -> ttlLeaseChanges.grant((LeaseRequest.Grant) request);
-        case LEASE_REVOKE -> ttlLeaseChanges.revoke((LeaseRequest.Revoke) request);
-        case KEY_GRANT -> changed(grants.grant((GrantRequest.Grant) request));
-        case KEY_REVOKE -> changed(grants.revoke((GrantRequest.Revoke) request));
-        case KEY_ENFORCE -> changed(grants.enforce((GrantRequest.Enforce) request));
-        case ACQUIRE -> internal(() -> leaderLease.acquire(txn, (Request.Acquire) request, at.term()));
-        case RELEASE -> internal(() -> leaderLease.release(txn, (Request.Release) request));
-        case NODE_START -> internal(() -> members.start(txn, (Request.NodeStart) request, counters.levelUsed()));
-        case NODE_REMOVED -> internal(() -> removeNode((Request.NodeRemoved) request));
-        case SET_QUOTA -> internal(() -> setQuota(((Request.SetQuota) request).bytes()));
-        case LEASE_EXPIRE -> internal(() -> ttlLeaseChanges.expire((LeaseRequest.Expire) request, at.term()));
-        case FAILOVER -> internal(() -> failover.change(txn, (FailoverRequest.Change) request));
-      };
-    }
-
-    /** Applies a request of the engine. The response is always the index of the entry. */
-    private ByteBuffer internal(Change change) throws PgraftException {
-      change.apply();
-      return Responses.number(at.index());
-    }
-
-    private ByteBuffer changed(boolean changed) {
-      return Responses.begin().flag(changed).done();
-    }
-
-    private void removeNode(Request.NodeRemoved removed) {
-      members.remove(txn, removed);
-      dedupe.removeNode(txn, removed.node());
-    }
-
-    private ByteBuffer put(Request.Put put) throws PgraftException {
-      ttlLeaseChanges.checkPut(put.lease());
-      quota.check(put.key(), put.value(), put.lease());
-      final long revision = counters.get(Counter.REVISION) + 1;
-      keys.put(put.key(), put.value(), put.lease(), revision, 0, batch.timeMillis());
-      counters.set(Counter.REVISION, revision);
-      return Responses.number(revision);
-    }
-
-    private ByteBuffer delete(Request.Delete delete) {
-      long revision = counters.get(Counter.REVISION);
-      final int deleted = keys.delete(delete.keys(), revision + 1, 0, batch.timeMillis());
-      if (deleted > 0) {
-        counters.set(Counter.REVISION, ++revision);
-      }
-      return Responses.begin().i64(revision).i64(deleted).done();
-    }
-
-    private ByteBuffer transaction(Request.Txn request) throws PgraftException {
-      final int bytesMax = Math.min(Limits.RESPONSE_BYTES_MAX, bytesLeft);
-      try {
-        return new Transaction(keys, ttlLeaseChanges, quota, counters, batch.timeMillis()).run(request, bytesMax);
-      } catch (PgraftException e) {
-        if (bytesMax < Limits.RESPONSE_BYTES_MAX && e.failure().sqlState().equals(SqlState.LIMIT_EXCEEDED)) {
-          throw new PgraftException(
-              SqlState.NOT_ACCEPTED,
-              "the combined results of concurrent requests are too long",
-              "This request did not change anything.",
-              "Retry the request.");
+        private ByteBuffer respond(ByteBuffer bytes) {
+            try {
+                final Request request = grants.authorize(Requests.decode(bytes));
+                if (!(request.op() instanceof Op.Log op)) {
+                    throw new PgraftException(
+                            SqlState.BAD_ARGUMENT, request.type() + " request is not allowed in the log");
+                }
+                members.requireLevel(op, counters.levelUsed());
+                final ByteBuffer response = apply(op, request);
+                counters.useLevel(op.featureLevel());
+                return response;
+            } catch (PgraftException e) {
+                return Responses.error(e.failure());
+            }
         }
-        throw e;
-      }
-    }
 
-    private ByteBuffer compact(long wanted) throws PgraftException {
-      final long newest = counters.get(Counter.REVISION);
-      final long target = wanted == 0 ? newest : wanted;
-      if (target < 0) {
-        throw new PgraftException(SqlState.BAD_ARGUMENT, "revision must not be negative");
-      }
-      if (wanted != 0) {
-        Revisions.checkCompactable(wanted, newest, counters.get(Counter.COMPACTED));
-      }
-      counters.set(Counter.COMPACTED, target);
-      toPrune = PRUNED_PER_COMPACTION;
-      return Responses.number(target);
-    }
+        private ByteBuffer apply(Op.Log op, Request request) throws PgraftException {
+            return switch (op) {
+                case PUT -> put((Request.Put) request);
+                case DELETE -> delete((Request.Delete) request);
+                case TXN -> transaction((Request.Txn) request);
+                case COMPACT -> compact(((Request.Compact) request).revision());
+                case RESET -> reset();
+                case LOG_APPEND -> append((Request.LogAppend) request);
+                case LEASE_GRANT -> ttlLeaseChanges.grant((LeaseRequest.Grant) request);
+                case LEASE_REVOKE -> ttlLeaseChanges.revoke((LeaseRequest.Revoke) request);
+                case KEY_GRANT -> changed(grants.grant((GrantRequest.Grant) request));
+                case KEY_REVOKE -> changed(grants.revoke((GrantRequest.Revoke) request));
+                case KEY_ENFORCE -> changed(grants.enforce((GrantRequest.Enforce) request));
+                case ACQUIRE -> internal(() -> leaderLease.acquire(txn, (Request.Acquire) request, at.term()));
+                case RELEASE -> internal(() -> leaderLease.release(txn, (Request.Release) request));
+                case NODE_START ->
+                    internal(() -> members.start(txn, (Request.NodeStart) request, counters.levelUsed()));
+                case NODE_REMOVED -> internal(() -> removeNode((Request.NodeRemoved) request));
+                case SET_QUOTA -> internal(() -> setQuota(((Request.SetQuota) request).bytes()));
+                case LEASE_EXPIRE -> internal(() -> ttlLeaseChanges.expire((LeaseRequest.Expire) request, at.term()));
+                case FAILOVER -> internal(() -> failover.change(txn, (FailoverRequest.Change) request));
+            };
+        }
 
-    private ByteBuffer reset() {
-      long revision = counters.get(Counter.REVISION);
-      long deleted = 0;
-      if (counters.get(Counter.KEYS) > 0) {
-        deleted = keys.clear(++revision);
-      }
-      return Responses.begin().i64(deleted).i64(revision).done();
-    }
+        /** Applies a request of the engine. The response is always the index of the entry. */
+        private ByteBuffer internal(Change change) throws PgraftException {
+            change.apply();
+            return Responses.number(at.index());
+        }
 
-    private ByteBuffer append(Request.LogAppend append) throws PgraftException {
-      if (batch.requests().size() != 1) {
-        throw new PgraftException(SqlState.BAD_ARGUMENT, "an append to the log must be the only request of its entry");
-      }
-      if (append.term() != Request.LogAppend.ANY_TERM && append.term() != at.term()) {
-        throw new PgraftException(
-            SqlState.WRONG_STATE,
-            "the entry was created for term " + append.term() + ", but the log is in term " + at.term(),
-            "All members reject the entry.",
-            "Read the current term with pgraft_get_term().");
-      }
-      return Responses.number(at.index());
-    }
+        private ByteBuffer changed(boolean changed) {
+            return Responses.begin().flag(changed).done();
+        }
 
-    private void setQuota(long bytes) throws PgraftException {
-      if (bytes <= 0) {
-        throw new PgraftException(SqlState.BAD_ARGUMENT, "quota must be positive");
-      }
-      counters.set(Counter.QUOTA, bytes);
+        private void removeNode(Request.NodeRemoved removed) {
+            members.remove(txn, removed);
+            dedupe.removeNode(txn, removed.node());
+        }
+
+        private ByteBuffer put(Request.Put put) throws PgraftException {
+            ttlLeaseChanges.checkPut(put.lease());
+            quota.check(put.key(), put.value(), put.lease());
+            final long revision = counters.get(Counter.REVISION) + 1;
+            keys.put(put.key(), put.value(), put.lease(), revision, 0, batch.timeMillis());
+            counters.set(Counter.REVISION, revision);
+            return Responses.number(revision);
+        }
+
+        private ByteBuffer delete(Request.Delete delete) {
+            long revision = counters.get(Counter.REVISION);
+            final int deleted = keys.delete(delete.keys(), revision + 1, 0, batch.timeMillis());
+            if (deleted > 0) {
+                counters.set(Counter.REVISION, ++revision);
+            }
+            return Responses.begin().i64(revision).i64(deleted).done();
+        }
+
+        private ByteBuffer transaction(Request.Txn request) throws PgraftException {
+            final int bytesMax = Math.min(Limits.RESPONSE_BYTES_MAX, bytesLeft);
+            try {
+                return new Transaction(keys, ttlLeaseChanges, quota, counters, batch.timeMillis())
+                        .run(request, bytesMax);
+            } catch (PgraftException e) {
+                if (bytesMax < Limits.RESPONSE_BYTES_MAX
+                        && e.failure().sqlState().equals(SqlState.LIMIT_EXCEEDED)) {
+                    throw new PgraftException(
+                            SqlState.NOT_ACCEPTED,
+                            "the combined results of concurrent requests are too long",
+                            "This request did not change anything.",
+                            "Retry the request.");
+                }
+                throw e;
+            }
+        }
+
+        private ByteBuffer compact(long wanted) throws PgraftException {
+            final long newest = counters.get(Counter.REVISION);
+            final long target = wanted == 0 ? newest : wanted;
+            if (target < 0) {
+                throw new PgraftException(SqlState.BAD_ARGUMENT, "revision must not be negative");
+            }
+            if (wanted != 0) {
+                Revisions.checkCompactable(wanted, newest, counters.get(Counter.COMPACTED));
+            }
+            counters.set(Counter.COMPACTED, target);
+            toPrune = PRUNED_PER_COMPACTION;
+            return Responses.number(target);
+        }
+
+        private ByteBuffer reset() {
+            long revision = counters.get(Counter.REVISION);
+            long deleted = 0;
+            if (counters.get(Counter.KEYS) > 0) {
+                deleted = keys.clear(++revision);
+            }
+            return Responses.begin().i64(deleted).i64(revision).done();
+        }
+
+        private ByteBuffer append(Request.LogAppend append) throws PgraftException {
+            if (batch.requests().size() != 1) {
+                throw new PgraftException(
+                        SqlState.BAD_ARGUMENT, "an append to the log must be the only request of its entry");
+            }
+            if (append.term() != Request.LogAppend.ANY_TERM && append.term() != at.term()) {
+                throw new PgraftException(
+                        SqlState.WRONG_STATE,
+                        "the entry was created for term " + append.term() + ", but the log is in term " + at.term(),
+                        "All members reject the entry.",
+                        "Read the current term with pgraft_get_term().");
+            }
+            return Responses.number(at.index());
+        }
+
+        private void setQuota(long bytes) throws PgraftException {
+            if (bytes <= 0) {
+                throw new PgraftException(SqlState.BAD_ARGUMENT, "quota must be positive");
+            }
+            counters.set(Counter.QUOTA, bytes);
+        }
     }
-  }
 }

@@ -10,28 +10,27 @@ import org.pgraft.command.KeyRange;
  * revision, mod revision, version and lease. Processors have instructions for both. Stateless.
  */
 final class Checksum {
-  private static final int NUMBERS_BYTES = 2 * Integer.BYTES + 4 * Long.BYTES;
+    private static final int NUMBERS_BYTES = 2 * Integer.BYTES + 4 * Long.BYTES;
 
-  private Checksum() {}
+    private Checksum() {}
 
-  static long of(Versions versions, long revision) {
-    final CRC32C high = new CRC32C();
-    final CRC32 low = new CRC32();
-    final ByteBuffer numbers = ByteBuffer.allocateDirect(NUMBERS_BYTES);
-    for (boolean found = versions.first(KeyRange.ALL, revision); found; found = versions.next()) {
-      numbers
-          .clear()
-          .putInt(versions.keyLength())
-          .putInt(versions.valueLength())
-          .putLong(versions.createRevision())
-          .putLong(versions.revision())
-          .putLong(versions.version())
-          .putLong(versions.lease());
-      high.update(numbers.flip());
-      low.update(numbers.rewind());
-      high.update(versions.keyAndValue());
-      low.update(versions.keyAndValue());
+    static long of(Versions versions, long revision) {
+        final CRC32C high = new CRC32C();
+        final CRC32 low = new CRC32();
+        final ByteBuffer numbers = ByteBuffer.allocateDirect(NUMBERS_BYTES);
+        for (boolean found = versions.first(KeyRange.ALL, revision); found; found = versions.next()) {
+            numbers.clear()
+                    .putInt(versions.keyLength())
+                    .putInt(versions.valueLength())
+                    .putLong(versions.createRevision())
+                    .putLong(versions.revision())
+                    .putLong(versions.version())
+                    .putLong(versions.lease());
+            high.update(numbers.flip());
+            low.update(numbers.rewind());
+            high.update(versions.keyAndValue());
+            low.update(versions.keyAndValue());
+        }
+        return high.getValue() << 32 | low.getValue();
     }
-    return high.getValue() << 32 | low.getValue();
-  }
 }

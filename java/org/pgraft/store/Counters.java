@@ -12,97 +12,99 @@ import org.pgraft.disk.CorruptFileException;
  * <p>Not thread-safe.
  */
 public final class Counters {
-  private static final Counter[] ALL = Counter.values();
+    private static final Counter[] ALL = Counter.values();
 
-  /** Shared by all threads, because LMDB only reads them. */
-  private static final ByteBuffer[] KEYS = new ByteBuffer[ALL.length];
+    /** Shared by all threads, because LMDB only reads them. */
+    private static final ByteBuffer[] KEYS = new ByteBuffer[ALL.length];
 
-  static {
-    for (Counter counter : ALL) {
-      KEYS[counter.ordinal()] = Tables.direct(counter.key().getBytes(StandardCharsets.US_ASCII));
+    static {
+        for (Counter counter : ALL) {
+            KEYS[counter.ordinal()] = Tables.direct(counter.key().getBytes(StandardCharsets.US_ASCII));
+        }
     }
-  }
 
-  private final long[] values = new long[ALL.length];
-  private final long[] stored = new long[ALL.length];
-  private final ByteBuffer value = ByteBuffer.allocateDirect(Long.BYTES);
+    private final long[] values = new long[ALL.length];
+    private final long[] stored = new long[ALL.length];
+    private final ByteBuffer value = ByteBuffer.allocateDirect(Long.BYTES);
 
-  long get(Counter counter) {
-    return values[counter.ordinal()];
-  }
-
-  void set(Counter counter, long number) {
-    values[counter.ordinal()] = number;
-  }
-
-  void add(Counter counter, long number) {
-    values[counter.ordinal()] += number;
-  }
-
-  /** Records that an operation of this feature level was applied. Nodes with a lower level are rejected from then on. */
-  void useLevel(int level) {
-    set(Counter.FORMAT, Math.max(levelUsed(), level));
-  }
-
-  /** The feature level that a node needs to read this store. It is also the version of the layout. */
-  int levelUsed() {
-    return (int) get(Counter.FORMAT);
-  }
-
-  public LogPosition position() {
-    return new LogPosition(get(Counter.APPLIED_TERM), get(Counter.APPLIED_INDEX));
-  }
-
-  /** Writes the values of an empty store. */
-  void create(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
-    for (Counter counter : ALL) {
-      write(txn, meta, counter.ordinal(), counter.initial());
+    long get(Counter counter) {
+        return values[counter.ordinal()];
     }
-  }
 
-  /**
-   * Reads all values.
-   *
-   * @throws CorruptFileException if a value is missing or the layout is not supported
-   */
-  public void load(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
-    for (Counter counter : ALL) {
-      final long number = read(txn, meta, counter);
-      values[counter.ordinal()] = number;
-      stored[counter.ordinal()] = number;
+    void set(Counter counter, long number) {
+        values[counter.ordinal()] = number;
     }
-    if (get(Counter.FORMAT) < Layout.FORMAT_FIRST || get(Counter.FORMAT) > Layout.FORMAT) {
-      throw CorruptFileException.unchecked(
-          "layout version " + get(Counter.FORMAT) + " is not supported; the newest supported version is " + Layout.FORMAT);
-    }
-  }
 
-  /**
-   * Reads one value.
-   *
-   * @throws CorruptFileException if it is missing
-   */
-  static long read(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta, Counter counter) {
-    final ByteBuffer found = meta.get(txn, KEYS[counter.ordinal()]);
-    if (found == null || found.remaining() != Long.BYTES) {
-      throw CorruptFileException.unchecked("counter \"" + counter.key() + "\" is missing");
+    void add(Counter counter, long number) {
+        values[counter.ordinal()] += number;
     }
-    return found.getLong(0);
-  }
 
-  /** Writes the changed values. */
-  void save(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
-    for (int i = 0; i < values.length; i++) {
-      if (values[i] != stored[i]) {
-        write(txn, meta, i, values[i]);
-      }
+    /**
+     * Records that an operation of this feature level was applied. Nodes with a lower level are rejected from then on.
+     */
+    void useLevel(int level) {
+        set(Counter.FORMAT, Math.max(levelUsed(), level));
     }
-  }
 
-  private void write(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta, int at, long number) {
-    value.putLong(0, number);
-    meta.put(txn, KEYS[at], value);
-    values[at] = number;
-    stored[at] = number;
-  }
+    /** The feature level that a node needs to read this store. It is also the version of the layout. */
+    int levelUsed() {
+        return (int) get(Counter.FORMAT);
+    }
+
+    public LogPosition position() {
+        return new LogPosition(get(Counter.APPLIED_TERM), get(Counter.APPLIED_INDEX));
+    }
+
+    /** Writes the values of an empty store. */
+    void create(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
+        for (Counter counter : ALL) {
+            write(txn, meta, counter.ordinal(), counter.initial());
+        }
+    }
+
+    /**
+     * Reads all values.
+     *
+     * @throws CorruptFileException if a value is missing or the layout is not supported
+     */
+    public void load(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
+        for (Counter counter : ALL) {
+            final long number = read(txn, meta, counter);
+            values[counter.ordinal()] = number;
+            stored[counter.ordinal()] = number;
+        }
+        if (get(Counter.FORMAT) < Layout.FORMAT_FIRST || get(Counter.FORMAT) > Layout.FORMAT) {
+            throw CorruptFileException.unchecked("layout version " + get(Counter.FORMAT)
+                    + " is not supported; the newest supported version is " + Layout.FORMAT);
+        }
+    }
+
+    /**
+     * Reads one value.
+     *
+     * @throws CorruptFileException if it is missing
+     */
+    static long read(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta, Counter counter) {
+        final ByteBuffer found = meta.get(txn, KEYS[counter.ordinal()]);
+        if (found == null || found.remaining() != Long.BYTES) {
+            throw CorruptFileException.unchecked("counter \"" + counter.key() + "\" is missing");
+        }
+        return found.getLong(0);
+    }
+
+    /** Writes the changed values. */
+    void save(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
+        for (int i = 0; i < values.length; i++) {
+            if (values[i] != stored[i]) {
+                write(txn, meta, i, values[i]);
+            }
+        }
+    }
+
+    private void write(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta, int at, long number) {
+        value.putLong(0, number);
+        meta.put(txn, KEYS[at], value);
+        values[at] = number;
+        stored[at] = number;
+    }
 }

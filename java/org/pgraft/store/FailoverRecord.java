@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
  * @param state the encoded state, read-only; do not change its position
  */
 public record FailoverRecord(long version, ByteBuffer state) {
-  /** Failover has never been used. */
-  public static final FailoverRecord NONE = new FailoverRecord(0, ByteBuffer.allocate(0).asReadOnlyBuffer());
+    /** Failover has never been used. */
+    public static final FailoverRecord NONE =
+            new FailoverRecord(0, ByteBuffer.allocate(0).asReadOnlyBuffer());
 }

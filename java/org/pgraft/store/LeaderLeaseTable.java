@@ -11,84 +11,85 @@ import org.pgraft.command.SqlState;
 import org.pgraft.disk.CorruptFileException;
 
 /**
- * The last acquisition of the leader lease: record "lease" of the table "meta", node (4), term (8), duration in milliseconds
- * (8), released (1).
+ * The last acquisition of the leader lease: record "lease" of the table "meta", node (4), term (8), duration in
+ * milliseconds (8), released (1).
  *
  * <p>Not thread-safe; apply thread only.
  */
 final class LeaderLeaseTable {
-  private static final int BYTES = 4 + 8 + 8 + 1;
+    private static final int BYTES = 4 + 8 + 8 + 1;
 
-  private final Dbi<ByteBuffer> table;
-  private final ByteBuffer key = Tables.direct("lease".getBytes(StandardCharsets.US_ASCII));
-  private Optional<LeaderLeaseRecord> last = Optional.empty();
+    private final Dbi<ByteBuffer> table;
+    private final ByteBuffer key = Tables.direct("lease".getBytes(StandardCharsets.US_ASCII));
+    private Optional<LeaderLeaseRecord> last = Optional.empty();
 
-  LeaderLeaseTable(Dbi<ByteBuffer> table) {
-    this.table = table;
-  }
-
-  void load(Txn<ByteBuffer> txn) {
-    final ByteBuffer found = table.get(txn, key);
-    if (found == null) {
-      return;
+    LeaderLeaseTable(Dbi<ByteBuffer> table) {
+        this.table = table;
     }
-    if (found.remaining() != BYTES) {
-      throw CorruptFileException.unchecked("the leader lease record is invalid");
+
+    void load(Txn<ByteBuffer> txn) {
+        final ByteBuffer found = table.get(txn, key);
+        if (found == null) {
+            return;
+        }
+        if (found.remaining() != BYTES) {
+            throw CorruptFileException.unchecked("the leader lease record is invalid");
+        }
+        last = Optional.of(
+                new LeaderLeaseRecord(found.getInt(0), found.getLong(4), found.getLong(12), found.get(20) != 0));
     }
-    last =
-        Optional.of(new LeaderLeaseRecord(found.getInt(0), found.getLong(4), found.getLong(12), found.get(20) != 0));
-  }
 
-  Optional<LeaderLeaseRecord> last() {
-    return last;
-  }
-
-  /** Deletes the record, as if the lease had never been acquired. */
-  void clear(Txn<ByteBuffer> txn) {
-    table.delete(txn, key);
-    last = Optional.empty();
-  }
-
-  /**
-   * Records an acquisition.
-   *
-   * @param entryTerm the term of its log entry
-   * @throws PgraftException if the node was no longer the leader of the current term
-   */
-  void acquire(Txn<ByteBuffer> txn, Request.Acquire request, long entryTerm) throws PgraftException {
-    if (request.term() != entryTerm) {
-      throw new PgraftException(
-          SqlState.WRONG_STATE,
-          "the leader lease was requested in term " + request.term() + ", but the log is in term " + entryTerm);
+    Optional<LeaderLeaseRecord> last() {
+        return last;
     }
-    if (request.leaseMillis() <= 0) {
-      throw new PgraftException(SqlState.BAD_ARGUMENT, "the duration of the leader lease must be positive");
-    }
-    write(txn, new LeaderLeaseRecord(request.node(), request.term(), request.leaseMillis(), false));
-  }
 
-  /**
-   * Records the release of the lease.
-   *
-   * @throws PgraftException if the last acquisition was another one
-   */
-  void release(Txn<ByteBuffer> txn, Request.Release request) throws PgraftException {
-    final LeaderLeaseRecord held = last.orElse(null);
-    if (held == null || held.node() != request.node() || held.term() != request.term()) {
-      throw new PgraftException(
-          SqlState.WRONG_STATE,
-          "the last acquisition of the leader lease was not by node " + request.node() + " in term " + request.term());
+    /** Deletes the record, as if the lease had never been acquired. */
+    void clear(Txn<ByteBuffer> txn) {
+        table.delete(txn, key);
+        last = Optional.empty();
     }
-    write(txn, new LeaderLeaseRecord(held.node(), held.term(), held.leaseMillis(), true));
-  }
 
-  private void write(Txn<ByteBuffer> txn, LeaderLeaseRecord lease) {
-    table
-        .reserve(txn, key, BYTES)
-        .putInt(0, lease.node())
-        .putLong(4, lease.term())
-        .putLong(12, lease.leaseMillis())
-        .put(20, (byte) (lease.released() ? 1 : 0));
-    last = Optional.of(lease);
-  }
+    /**
+     * Records an acquisition.
+     *
+     * @param entryTerm the term of its log entry
+     * @throws PgraftException if the node was no longer the leader of the current term
+     */
+    void acquire(Txn<ByteBuffer> txn, Request.Acquire request, long entryTerm) throws PgraftException {
+        if (request.term() != entryTerm) {
+            throw new PgraftException(
+                    SqlState.WRONG_STATE,
+                    "the leader lease was requested in term " + request.term() + ", but the log is in term "
+                            + entryTerm);
+        }
+        if (request.leaseMillis() <= 0) {
+            throw new PgraftException(SqlState.BAD_ARGUMENT, "the duration of the leader lease must be positive");
+        }
+        write(txn, new LeaderLeaseRecord(request.node(), request.term(), request.leaseMillis(), false));
+    }
+
+    /**
+     * Records the release of the lease.
+     *
+     * @throws PgraftException if the last acquisition was another one
+     */
+    void release(Txn<ByteBuffer> txn, Request.Release request) throws PgraftException {
+        final LeaderLeaseRecord held = last.orElse(null);
+        if (held == null || held.node() != request.node() || held.term() != request.term()) {
+            throw new PgraftException(
+                    SqlState.WRONG_STATE,
+                    "the last acquisition of the leader lease was not by node " + request.node() + " in term "
+                            + request.term());
+        }
+        write(txn, new LeaderLeaseRecord(held.node(), held.term(), held.leaseMillis(), true));
+    }
+
+    private void write(Txn<ByteBuffer> txn, LeaderLeaseRecord lease) {
+        table.reserve(txn, key, BYTES)
+                .putInt(0, lease.node())
+                .putLong(4, lease.term())
+                .putLong(12, lease.leaseMillis())
+                .put(20, (byte) (lease.released() ? 1 : 0));
+        last = Optional.of(lease);
+    }
 }

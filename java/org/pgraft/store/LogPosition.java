@@ -7,6 +7,6 @@ package org.pgraft.store;
  * @param index the index of the entry, starting at 0; -1 for {@link #NONE}
  */
 public record LogPosition(long term, long index) {
-  /** Before the first entry. */
-  public static final LogPosition NONE = new LogPosition(0, -1);
+    /** Before the first entry. */
+    public static final LogPosition NONE = new LogPosition(0, -1);
 }

@@ -13,35 +13,36 @@ import org.pgraft.command.Request;
  * @param name its name, may be empty
  * @param featureLevel the highest {@link org.pgraft.command.FeatureLevel} that it supports
  * @param removed whether it was removed from the cluster
- * @param retiredStart the last run with the previous directory, whose batches are rejected; {@link #NO_START} if there is
- *     none
+ * @param retiredStart the last run with the previous directory, whose batches are rejected; {@link #NO_START} if there
+ *     is none
  */
 public record MemberRecord(
-    int node,
-    UUID directory,
-    long start,
-    String host,
-    int port,
-    String name,
-    int featureLevel,
-    boolean removed,
-    long retiredStart) {
-  /** The number of no run. */
-  public static final long NO_START = -1;
+        int node,
+        UUID directory,
+        long start,
+        String host,
+        int port,
+        String name,
+        int featureLevel,
+        boolean removed,
+        long retiredStart) {
+    /** The number of no run. */
+    public static final long NO_START = -1;
 
-  /** The id of no directory. */
-  public static final UUID NO_DIRECTORY = new UUID(0, 0);
+    /** The id of no directory. */
+    public static final UUID NO_DIRECTORY = new UUID(0, 0);
 
-  static MemberRecord neverStarted(Request.NodeRemoved request) {
-    return new MemberRecord(request.node(), NO_DIRECTORY, NO_START, request.host(), request.port(), "", 0, false, NO_START);
-  }
+    static MemberRecord neverStarted(Request.NodeRemoved request) {
+        return new MemberRecord(
+                request.node(), NO_DIRECTORY, NO_START, request.host(), request.port(), "", 0, false, NO_START);
+    }
 
-  MemberRecord asRemoved() {
-    return new MemberRecord(node, directory, start, host, port, name, featureLevel, true, retiredStart);
-  }
+    MemberRecord asRemoved() {
+        return new MemberRecord(node, directory, start, host, port, name, featureLevel, true, retiredStart);
+    }
 
-  /** Whether a directory belongs to another server than this member. False if the member's directory is not known. */
-  public boolean isAnother(UUID other) {
-    return !removed && !directory.equals(NO_DIRECTORY) && !directory.equals(other);
-  }
+    /** Whether a directory belongs to another server than this member. False if the member's directory is not known. */
+    public boolean isAnother(UUID other) {
+        return !removed && !directory.equals(NO_DIRECTORY) && !directory.equals(other);
+    }
 }

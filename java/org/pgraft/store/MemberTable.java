@@ -19,208 +19,212 @@ import org.pgraft.command.WireWriter;
 import org.pgraft.disk.CorruptFileException;
 
 /**
- * All current and former members. Also decides whether a node that starts may participate: it must have its own directory,
- * in the latest state, and must not have been removed.
+ * All current and former members. Also decides whether a node that starts may participate: it must have its own
+ * directory, in the latest state, and must not have been removed.
  *
- * <p>Table "member": node (4) to node (4), directory (16), run (8), host, port (4), name, feature level (4), removed (1),
- * retired run (8).
+ * <p>Table "member": node (4) to node (4), directory (16), run (8), host, port (4), name, feature level (4), removed
+ * (1), retired run (8).
  *
  * <p>Not thread-safe; apply thread only.
  */
 final class MemberTable {
-  private final Dbi<ByteBuffer> table;
-  private final TreeMap<Integer, MemberRecord> members = new TreeMap<>();
-  private final ByteBuffer key = ByteBuffer.allocateDirect(Integer.BYTES);
-  private List<MemberRecord> all = List.of();
+    private final Dbi<ByteBuffer> table;
+    private final TreeMap<Integer, MemberRecord> members = new TreeMap<>();
+    private final ByteBuffer key = ByteBuffer.allocateDirect(Integer.BYTES);
+    private List<MemberRecord> all = List.of();
 
-  MemberTable(Dbi<ByteBuffer> table) {
-    this.table = table;
-  }
+    MemberTable(Dbi<ByteBuffer> table) {
+        this.table = table;
+    }
 
-  void load(Txn<ByteBuffer> txn) {
-    try (Cursor<ByteBuffer> cursor = table.openCursor(txn)) {
-      for (boolean found = cursor.first(); found; found = cursor.next()) {
-        final MemberRecord member = read(cursor.val());
+    void load(Txn<ByteBuffer> txn) {
+        try (Cursor<ByteBuffer> cursor = table.openCursor(txn)) {
+            for (boolean found = cursor.first(); found; found = cursor.next()) {
+                final MemberRecord member = read(cursor.val());
+                members.put(member.node(), member);
+            }
+        }
+        all = List.copyOf(members.values());
+    }
+
+    /** All records, in the order of their ids. Immutable. */
+    List<MemberRecord> all() {
+        return all;
+    }
+
+    /**
+     * Checks that every member supports an operation. Otherwise the stores of the members would diverge.
+     *
+     * @param levelUsed the feature level that the store already requires; {@link #start} rejects older members
+     * @throws PgraftException if a member runs an older version
+     */
+    void requireLevel(Op.Log op, int levelUsed) throws PgraftException {
+        if (op.featureLevel() <= levelUsed) {
+            return;
+        }
+        final Optional<MemberRecord> oldest = oldest();
+        if (oldest.isPresent() && oldest.get().featureLevel() < op.featureLevel()) {
+            throw new PgraftException(
+                    SqlState.NOT_SUPPORTED,
+                    "not every member of the cluster supports " + op.type() + " requests",
+                    "Node " + oldest.get().node() + " runs an older version of pgraft.",
+                    "Install the same version on every node and restart them one after the other.");
+        }
+    }
+
+    /** The registered member with the lowest feature level; empty if there is none. */
+    private Optional<MemberRecord> oldest() {
+        return all.stream()
+                .filter(member -> !member.removed())
+                .min(Comparator.comparingInt(MemberRecord::featureLevel));
+    }
+
+    /**
+     * Whether batches of a run must be rejected because its node was removed afterwards. The node may return with a new
+     * directory, whose runs are numbered from the start again.
+     */
+    boolean retired(int node, long start) {
+        final MemberRecord known = members.get(node);
+        return known != null && (start == known.retiredStart() || known.removed() && start == known.start());
+    }
+
+    /**
+     * Registers the start of a node. A node id keeps the address of its first registration.
+     *
+     * <p>A node with an older version may have skipped log entries that it does not know, before it was rejected. So
+     * its level is recorded, and its directory is rejected from then on, even with a newer version.
+     *
+     * @param levelUsed the feature level that the store requires
+     * @throws PgraftException if the node must not participate
+     */
+    void start(Txn<ByteBuffer> txn, Request.NodeStart request, int levelUsed) throws PgraftException {
+        final MemberRecord known = members.get(request.node());
+        final boolean tooOld = request.featureLevel() < levelUsed;
+        if (tooOld && (known == null || known.removed())) {
+            throw tooOld(request.node());
+        }
+        long retired = MemberRecord.NO_START;
+        if (known != null) {
+            check(known, request);
+            retired = known.removed() ? known.start() : known.retiredStart();
+            if (!known.removed() && known.featureLevel() < levelUsed) {
+                throw refused(
+                        "node " + request.node()
+                                + " was started with a version of pgraft that is too old for this cluster, and its"
+                                + " store may be incomplete",
+                        "Remove the node, and add it again with an empty pgraft directory.");
+            }
+        }
+        write(
+                txn,
+                new MemberRecord(
+                        request.node(),
+                        request.directory(),
+                        request.start(),
+                        known == null ? request.host() : known.host(),
+                        known == null ? request.port() : known.port(),
+                        request.name(),
+                        request.featureLevel(),
+                        false,
+                        retired));
+        if (tooOld) {
+            throw tooOld(request.node());
+        }
+    }
+
+    private static PgraftException tooOld(int node) {
+        return refused(
+                "node " + node + " runs a version of pgraft that is too old for this cluster",
+                "The cluster uses features of a later version, and the store of this node may be incomplete. Remove"
+                        + " the node, install the version of the other members, and add the node again with an empty"
+                        + " pgraft directory.");
+    }
+
+    private static void check(MemberRecord known, Request.NodeStart request) throws PgraftException {
+        final boolean same = known.directory().equals(request.directory());
+        if (known.removed()) {
+            if (same) {
+                throw refused(
+                        "node " + known.node() + " was removed from the cluster",
+                        "To add it again, give it an empty pgraft directory and run pgraft_add_node() on a member.");
+            }
+            return;
+        }
+        if (!same) {
+            throw refused(
+                    "node " + known.node() + " is registered with another pgraft directory",
+                    "Restore the node's own directory. " + replaceLost(known));
+        }
+        if (request.start() == known.start()) {
+            // A repeated registration of the same start: the response was lost.
+            return;
+        }
+        if (request.previous() != known.start()
+                && Incarnations.start(request.previous()) <= Incarnations.start(known.start())) {
+            throw refused(
+                    "the pgraft directory of node " + known.node()
+                            + " is an old copy: the cluster has registered start "
+                            + Incarnations.start(known.start()) + ", but the last start in the directory is "
+                            + Incarnations.start(request.previous()),
+                    "Restore the latest directory. " + replaceLost(known));
+        }
+    }
+
+    private static String replaceLost(MemberRecord known) {
+        return "If it is lost, start the node with an empty pgraft directory and run pgraft_replace_node("
+                + known.node() + ", " + known.node() + ", '" + known.host() + "', " + known.port()
+                + ") on another member.";
+    }
+
+    private static PgraftException refused(String message, String hint) {
+        return new PgraftException(SqlState.WRONG_STATE, message, "", hint);
+    }
+
+    /**
+     * Records the removal of a node. A node that never started is recorded too, so that a repeated removal finds it.
+     */
+    void remove(Txn<ByteBuffer> txn, Request.NodeRemoved request) {
+        final MemberRecord known = members.getOrDefault(request.node(), MemberRecord.neverStarted(request));
+        if (!known.removed()) {
+            write(txn, known.asRemoved());
+        }
+    }
+
+    private void write(Txn<ByteBuffer> txn, MemberRecord member) {
+        final ByteBuffer bytes = new WireWriter()
+                .i32(member.node())
+                .i64(member.directory().getMostSignificantBits())
+                .i64(member.directory().getLeastSignificantBits())
+                .i64(member.start())
+                .text(member.host())
+                .i32(member.port())
+                .text(member.name())
+                .i32(member.featureLevel())
+                .flag(member.removed())
+                .i64(member.retiredStart())
+                .done();
+        table.reserve(txn, key.putInt(0, member.node()), bytes.remaining()).put(bytes);
         members.put(member.node(), member);
-      }
+        all = List.copyOf(members.values());
     }
-    all = List.copyOf(members.values());
-  }
 
-  /** All records, in the order of their ids. Immutable. */
-  List<MemberRecord> all() {
-    return all;
-  }
-
-  /**
-   * Checks that every member supports an operation. Otherwise the stores of the members would diverge.
-   *
-   * @param levelUsed the feature level that the store already requires; {@link #start} rejects older members
-   * @throws PgraftException if a member runs an older version
-   */
-  void requireLevel(Op.Log op, int levelUsed) throws PgraftException {
-    if (op.featureLevel() <= levelUsed) {
-      return;
+    private static MemberRecord read(ByteBuffer bytes) {
+        final WireReader in = new WireReader(bytes, "member");
+        try {
+            final MemberRecord member = new MemberRecord(
+                    in.i32(),
+                    new UUID(in.i64(), in.i64()),
+                    in.i64(),
+                    in.text(),
+                    in.i32(),
+                    in.text(),
+                    in.i32(),
+                    in.flag(),
+                    in.i64());
+            in.end();
+            return member;
+        } catch (PgraftException e) {
+            throw CorruptFileException.unchecked("a member record is invalid");
+        }
     }
-    final Optional<MemberRecord> oldest = oldest();
-    if (oldest.isPresent() && oldest.get().featureLevel() < op.featureLevel()) {
-      throw new PgraftException(
-          SqlState.NOT_SUPPORTED,
-          "not every member of the cluster supports " + op.type() + " requests",
-          "Node " + oldest.get().node() + " runs an older version of pgraft.",
-          "Install the same version on every node and restart them one after the other.");
-    }
-  }
-
-  /** The registered member with the lowest feature level; empty if there is none. */
-  private Optional<MemberRecord> oldest() {
-    return all.stream()
-        .filter(member -> !member.removed())
-        .min(Comparator.comparingInt(MemberRecord::featureLevel));
-  }
-
-  /**
-   * Whether batches of a run must be rejected because its node was removed afterwards. The node may return with a new
-   * directory, whose runs are numbered from the start again.
-   */
-  boolean retired(int node, long start) {
-    final MemberRecord known = members.get(node);
-    return known != null && (start == known.retiredStart() || known.removed() && start == known.start());
-  }
-
-  /**
-   * Registers the start of a node. A node id keeps the address of its first registration.
-   *
-   * <p>A node with an older version may have skipped log entries that it does not know, before it was rejected. So its level
-   * is recorded, and its directory is rejected from then on, even with a newer version.
-   *
-   * @param levelUsed the feature level that the store requires
-   * @throws PgraftException if the node must not participate
-   */
-  void start(Txn<ByteBuffer> txn, Request.NodeStart request, int levelUsed) throws PgraftException {
-    final MemberRecord known = members.get(request.node());
-    final boolean tooOld = request.featureLevel() < levelUsed;
-    if (tooOld && (known == null || known.removed())) {
-      throw tooOld(request.node());
-    }
-    long retired = MemberRecord.NO_START;
-    if (known != null) {
-      check(known, request);
-      retired = known.removed() ? known.start() : known.retiredStart();
-      if (!known.removed() && known.featureLevel() < levelUsed) {
-        throw refused(
-            "node " + request.node() + " was started with a version of pgraft that is too old for this cluster, and its store"
-                + " may be incomplete",
-            "Remove the node, and add it again with an empty pgraft directory.");
-      }
-    }
-    write(
-        txn,
-        new MemberRecord(
-            request.node(),
-            request.directory(),
-            request.start(),
-            known == null ? request.host() : known.host(),
-            known == null ? request.port() : known.port(),
-            request.name(),
-            request.featureLevel(),
-            false,
-            retired));
-    if (tooOld) {
-      throw tooOld(request.node());
-    }
-  }
-
-  private static PgraftException tooOld(int node) {
-    return refused(
-        "node " + node + " runs a version of pgraft that is too old for this cluster",
-        "The cluster uses features of a later version, and the store of this node may be incomplete. Remove the node,"
-            + " install the version of the other members, and add the node again with an empty pgraft directory.");
-  }
-
-  private static void check(MemberRecord known, Request.NodeStart request) throws PgraftException {
-    final boolean same = known.directory().equals(request.directory());
-    if (known.removed()) {
-      if (same) {
-        throw refused(
-            "node " + known.node() + " was removed from the cluster",
-            "To add it again, give it an empty pgraft directory and run pgraft_add_node() on a member.");
-      }
-      return;
-    }
-    if (!same) {
-      throw refused(
-          "node " + known.node() + " is registered with another pgraft directory",
-          "Restore the node's own directory. " + replaceLost(known));
-    }
-    if (request.start() == known.start()) {
-      // A repeated registration of the same start: the response was lost.
-      return;
-    }
-    if (request.previous() != known.start()
-        && Incarnations.start(request.previous()) <= Incarnations.start(known.start())) {
-      throw refused(
-          "the pgraft directory of node " + known.node() + " is an old copy: the cluster has registered start "
-              + Incarnations.start(known.start()) + ", but the last start in the directory is "
-              + Incarnations.start(request.previous()),
-          "Restore the latest directory. " + replaceLost(known));
-    }
-  }
-
-  private static String replaceLost(MemberRecord known) {
-    return "If it is lost, start the node with an empty pgraft directory and run pgraft_replace_node(" + known.node() + ", "
-        + known.node() + ", '" + known.host() + "', " + known.port() + ") on another member.";
-  }
-
-  private static PgraftException refused(String message, String hint) {
-    return new PgraftException(SqlState.WRONG_STATE, message, "", hint);
-  }
-
-  /** Records the removal of a node. A node that never started is recorded too, so that a repeated removal finds it. */
-  void remove(Txn<ByteBuffer> txn, Request.NodeRemoved request) {
-    final MemberRecord known = members.getOrDefault(request.node(), MemberRecord.neverStarted(request));
-    if (!known.removed()) {
-      write(txn, known.asRemoved());
-    }
-  }
-
-  private void write(Txn<ByteBuffer> txn, MemberRecord member) {
-    final ByteBuffer bytes =
-        new WireWriter()
-            .i32(member.node())
-            .i64(member.directory().getMostSignificantBits())
-            .i64(member.directory().getLeastSignificantBits())
-            .i64(member.start())
-            .text(member.host())
-            .i32(member.port())
-            .text(member.name())
-            .i32(member.featureLevel())
-            .flag(member.removed())
-            .i64(member.retiredStart())
-            .done();
-    table.reserve(txn, key.putInt(0, member.node()), bytes.remaining()).put(bytes);
-    members.put(member.node(), member);
-    all = List.copyOf(members.values());
-  }
-
-  private static MemberRecord read(ByteBuffer bytes) {
-    final WireReader in = new WireReader(bytes, "member");
-    try {
-      final MemberRecord member =
-          new MemberRecord(
-              in.i32(),
-              new UUID(in.i64(), in.i64()),
-              in.i64(),
-              in.text(),
-              in.i32(),
-              in.text(),
-              in.i32(),
-              in.flag(),
-              in.i64());
-      in.end();
-      return member;
-    } catch (PgraftException e) {
-      throw CorruptFileException.unchecked("a member record is invalid");
-    }
-  }
 }

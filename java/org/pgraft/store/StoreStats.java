@@ -13,13 +13,13 @@ package org.pgraft.store;
  * @param deletes total number of deleted keys
  */
 public record StoreStats(
-    LogPosition position,
-    long revision,
-    long compactedRevision,
-    long keys,
-    long keyBytes,
-    long storedBytes,
-    long usedBytes,
-    long quota,
-    long puts,
-    long deletes) {}
+        LogPosition position,
+        long revision,
+        long compactedRevision,
+        long keys,
+        long keyBytes,
+        long storedBytes,
+        long usedBytes,
+        long quota,
+        long puts,
+        long deletes) {}

@@ -16,9 +16,9 @@ import org.pgraft.disk.CorruptFileException;
 /**
  * An open LMDB environment and its tables.
  *
- * <p>The environment is written without fsync, because the store can be rebuilt from the log (see {@code StoreDirectory}).
- * Read transactions are not bound to threads. Threads: one write transaction at a time and any number of reads; no other use
- * while the environment is closed or its map is resized.
+ * <p>The environment is written without fsync, because the store can be rebuilt from the log (see
+ * {@code StoreDirectory}). Read transactions are not bound to threads. Threads: one write transaction at a time and any
+ * number of reads; no other use while the environment is closed or its map is resized.
  *
  * @param meta counters and single records, by name
  * @param keys key to the positions of its versions, newest first
@@ -30,124 +30,126 @@ import org.pgraft.disk.CorruptFileException;
  * @param keyGrants the grants on keys
  */
 public record Tables(
-    Env<ByteBuffer> env,
-    Dbi<ByteBuffer> meta,
-    Dbi<ByteBuffer> keys,
-    Dbi<ByteBuffer> revisions,
-    Dbi<ByteBuffer> dedupe,
-    Dbi<ByteBuffer> members,
-    Dbi<ByteBuffer> leases,
-    Dbi<ByteBuffer> leaseKeys,
-    Dbi<ByteBuffer> keyGrants)
-    implements AutoCloseable {
-  /** The data file. */
-  public static final String DATA_FILE = "data.mdb";
+        Env<ByteBuffer> env,
+        Dbi<ByteBuffer> meta,
+        Dbi<ByteBuffer> keys,
+        Dbi<ByteBuffer> revisions,
+        Dbi<ByteBuffer> dedupe,
+        Dbi<ByteBuffer> members,
+        Dbi<ByteBuffer> leases,
+        Dbi<ByteBuffer> leaseKeys,
+        Dbi<ByteBuffer> keyGrants)
+        implements AutoCloseable {
+    /** The data file. */
+    public static final String DATA_FILE = "data.mdb";
 
-  /** The lock file, with a slot for each reader. */
-  public static final String LOCK_FILE = "lock.mdb";
+    /** The lock file, with a slot for each reader. */
+    public static final String LOCK_FILE = "lock.mdb";
 
-  // A reader slot takes one cache line (LMDB's MDB_reader). The header with two mutexes takes a few more (MDB_txninfo).
-  private static final int SLOT_BYTES = 64;
-  private static final int HEADER_SLOTS = 4;
-  private static final int PAGE_BYTES = 4096;
+    // A reader slot takes one cache line (LMDB's MDB_reader). The header with two mutexes takes a few more
+    // (MDB_txninfo).
+    private static final int SLOT_BYTES = 64;
+    private static final int HEADER_SLOTS = 4;
+    private static final int PAGE_BYTES = 4096;
 
-  private static final int TABLES_MAX = 9;
-  private static final int FILE_MODE = 0600;
+    private static final int TABLES_MAX = 9;
+    private static final int FILE_MODE = 0600;
 
-  /** @param isNew whether to create the tables */
-  private static Tables open(Env<ByteBuffer> env, boolean isNew) {
-    final DbiFlags[] flags = isNew ? new DbiFlags[] {MDB_CREATE} : new DbiFlags[0];
-    final Tables tables =
-        new Tables(
-            env,
-            env.openDbi("meta", flags),
-            isNew ? env.openDbi("key", MDB_CREATE, MDB_DUPSORT, MDB_DUPFIXED) : env.openDbi("key", MDB_DUPSORT, MDB_DUPFIXED),
-            env.openDbi("rev", flags),
-            env.openDbi("dedupe", flags),
-            env.openDbi("member", flags),
-            env.openDbi("lease", flags),
-            env.openDbi("lease_key", flags),
-            env.openDbi("key_grant", flags));
-    if (isNew) {
-      try (Txn<ByteBuffer> txn = env.txnWrite()) {
-        new Counters().create(txn, tables.meta());
-        txn.commit();
-      }
+    /** @param isNew whether to create the tables */
+    private static Tables open(Env<ByteBuffer> env, boolean isNew) {
+        final DbiFlags[] flags = isNew ? new DbiFlags[] {MDB_CREATE} : new DbiFlags[0];
+        final Tables tables = new Tables(
+                env,
+                env.openDbi("meta", flags),
+                isNew
+                        ? env.openDbi("key", MDB_CREATE, MDB_DUPSORT, MDB_DUPFIXED)
+                        : env.openDbi("key", MDB_DUPSORT, MDB_DUPFIXED),
+                env.openDbi("rev", flags),
+                env.openDbi("dedupe", flags),
+                env.openDbi("member", flags),
+                env.openDbi("lease", flags),
+                env.openDbi("lease_key", flags),
+                env.openDbi("key_grant", flags));
+        if (isNew) {
+            try (Txn<ByteBuffer> txn = env.txnWrite()) {
+                new Counters().create(txn, tables.meta());
+                txn.commit();
+            }
+        }
+        return tables;
     }
-    return tables;
-  }
 
-  /** Checks that the file contains all pages in use. A read beyond its end would crash the process. */
-  private static void requireAllPages(Env<ByteBuffer> env, Path file) {
-    final long needed = (env.info().lastPageNumber + 1) * env.stat().pageSize;
-    if (file.toFile().length() < needed) {
-      throw CorruptFileException.unchecked(
-          "file \"" + file + "\" has " + file.toFile().length() + " bytes, but " + needed + " are in use");
+    /** Checks that the file contains all pages in use. A read beyond its end would crash the process. */
+    private static void requireAllPages(Env<ByteBuffer> env, Path file) {
+        final long needed = (env.info().lastPageNumber + 1) * env.stat().pageSize;
+        if (file.toFile().length() < needed) {
+            throw CorruptFileException.unchecked(
+                    "file \"" + file + "\" has " + file.toFile().length() + " bytes, but " + needed + " are in use");
+        }
     }
-  }
 
-  /** Creates an environment in an empty directory. */
-  public static Tables create(Path directory, Store.Limits limits) {
-    return of(environment(directory, limits), directory.resolve(DATA_FILE), true);
-  }
+    /** Creates an environment in an empty directory. */
+    public static Tables create(Path directory, Store.Limits limits) {
+        return of(environment(directory, limits), directory.resolve(DATA_FILE), true);
+    }
 
-  /** Opens an existing environment. */
-  static Tables open(Path directory, Store.Limits limits) {
-    return of(environment(directory, limits), directory.resolve(DATA_FILE), false);
-  }
+    /** Opens an existing environment. */
+    static Tables open(Path directory, Store.Limits limits) {
+        return of(environment(directory, limits), directory.resolve(DATA_FILE), false);
+    }
 
-  /** Opens a single data file read-only and without a lock file. No other process or thread may use the file. */
-  public static Tables openCopy(Path file) {
-    return of(
-        Env.create()
-            .setMaxDbs(TABLES_MAX)
-            .setMapSize(file.toFile().length())
-            .open(
-                file.toFile(),
-                FILE_MODE,
-                EnvFlags.MDB_NOSUBDIR,
-                EnvFlags.MDB_RDONLY_ENV,
-                EnvFlags.MDB_NOLOCK,
-                EnvFlags.MDB_NOTLS),
-        file,
-        false);
-  }
+    /** Opens a single data file read-only and without a lock file. No other process or thread may use the file. */
+    public static Tables openCopy(Path file) {
+        return of(
+                Env.create()
+                        .setMaxDbs(TABLES_MAX)
+                        .setMapSize(file.toFile().length())
+                        .open(
+                                file.toFile(),
+                                FILE_MODE,
+                                EnvFlags.MDB_NOSUBDIR,
+                                EnvFlags.MDB_RDONLY_ENV,
+                                EnvFlags.MDB_NOLOCK,
+                                EnvFlags.MDB_NOTLS),
+                file,
+                false);
+    }
 
-  /** The size of a lock file with a slot for each reader, in whole pages. */
-  public static int lockBytes(Store.Limits limits) {
-    final int bytes = (limits.readersMax() + HEADER_SLOTS) * SLOT_BYTES;
-    return (bytes + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
-  }
+    /** The size of a lock file with a slot for each reader, in whole pages. */
+    public static int lockBytes(Store.Limits limits) {
+        final int bytes = (limits.readersMax() + HEADER_SLOTS) * SLOT_BYTES;
+        return (bytes + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
+    }
 
-  private static Env<ByteBuffer> environment(Path directory, Store.Limits limits) {
-    return Env.create()
-        .setMaxDbs(TABLES_MAX)
-        .setMapSize(limits.mapBytes())
-        .setMaxReaders(limits.readersMax())
-        .open(directory.toFile(), FILE_MODE, EnvFlags.MDB_NOSYNC, EnvFlags.MDB_NOTLS);
-  }
+    private static Env<ByteBuffer> environment(Path directory, Store.Limits limits) {
+        return Env.create()
+                .setMaxDbs(TABLES_MAX)
+                .setMapSize(limits.mapBytes())
+                .setMaxReaders(limits.readersMax())
+                .open(directory.toFile(), FILE_MODE, EnvFlags.MDB_NOSYNC, EnvFlags.MDB_NOTLS);
+    }
 
-  private static Tables of(Env<ByteBuffer> env, Path file, boolean isNew) {
-    boolean opened = false;
-    try {
-      requireAllPages(env, file);
-      final Tables tables = open(env, isNew);
-      opened = true;
-      return tables;
-    } finally {
-      if (!opened) {
+    private static Tables of(Env<ByteBuffer> env, Path file, boolean isNew) {
+        boolean opened = false;
+        try {
+            requireAllPages(env, file);
+            final Tables tables = open(env, isNew);
+            opened = true;
+            return tables;
+        } finally {
+            if (!opened) {
+                env.close();
+            }
+        }
+    }
+
+    /** Copies bytes to a direct buffer, which LMDB requires. */
+    static ByteBuffer direct(byte[] bytes) {
+        return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
+    }
+
+    @Override
+    public void close() {
         env.close();
-      }
     }
-  }
-
-  /** Copies bytes to a direct buffer, which LMDB requires. */
-  static ByteBuffer direct(byte[] bytes) {
-    return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
-  }
-
-  @Override
-  public void close() {
-    env.close();
-  }
 }

@@ -14,32 +14,35 @@ import java.util.Optional;
  * @param setting the setting that names the file
  */
 public record Expiry(String setting, Path file, Instant time) {
-  private static final Comparator<X509Certificate> BY_END = Comparator.comparing(X509Certificate::getNotAfter);
+    private static final Comparator<X509Certificate> BY_END = Comparator.comparing(X509Certificate::getNotAfter);
 
-  /** A chain expires with the first of its certificates. Empty for an empty chain. */
-  static Optional<Expiry> ofChain(String setting, Path file, List<X509Certificate> chain) {
-    return chain.stream().min(BY_END).map(first -> new Expiry(setting, file, first.getNotAfter().toInstant()));
-  }
-
-  /**
-   * Only the authorities that have signed the chain count, because a file can also contain former and unrelated ones.
-   * Of authorities with the same name, the one that expires last counts. Empty if none of them has signed it.
-   */
-  static Optional<Expiry> ofAuthorities(
-      String setting, Path file, List<X509Certificate> authorities, List<X509Certificate> chain) {
-    final List<X509Certificate> signers = new ArrayList<>();
-    final List<X509Certificate> signed = new ArrayList<>(chain);
-    for (int i = 0; i < signed.size(); i++) {
-      final X509Certificate certificate = signed.get(i);
-      authorities.stream()
-          .filter(authority -> authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()))
-          .max(BY_END)
-          .filter(signer -> !signers.contains(signer))
-          .ifPresent(signer -> {
-            signers.add(signer);
-            signed.add(signer);
-          });
+    /** A chain expires with the first of its certificates. Empty for an empty chain. */
+    static Optional<Expiry> ofChain(String setting, Path file, List<X509Certificate> chain) {
+        return chain.stream()
+                .min(BY_END)
+                .map(first -> new Expiry(setting, file, first.getNotAfter().toInstant()));
     }
-    return ofChain(setting, file, signers);
-  }
+
+    /**
+     * Only the authorities that have signed the chain count, because a file can also contain former and unrelated ones.
+     * Of authorities with the same name, the one that expires last counts. Empty if none of them has signed it.
+     */
+    static Optional<Expiry> ofAuthorities(
+            String setting, Path file, List<X509Certificate> authorities, List<X509Certificate> chain) {
+        final List<X509Certificate> signers = new ArrayList<>();
+        final List<X509Certificate> signed = new ArrayList<>(chain);
+        for (int i = 0; i < signed.size(); i++) {
+            final X509Certificate certificate = signed.get(i);
+            authorities.stream()
+                    .filter(authority ->
+                            authority.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()))
+                    .max(BY_END)
+                    .filter(signer -> !signers.contains(signer))
+                    .ifPresent(signer -> {
+                        signers.add(signer);
+                        signed.add(signer);
+                    });
+        }
+        return ofChain(setting, file, signers);
+    }
 }

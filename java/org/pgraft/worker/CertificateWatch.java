@@ -22,49 +22,50 @@ import org.pgraft.tls.ReplicationCertificates;
  * <p>Thread-safe.
  */
 final class CertificateWatch {
-  /** The view {@code pgraft.alarm_list} and the alert for Prometheus use the same time. */
-  private static final Duration NOTICE = Duration.ofDays(30);
+    /** The view {@code pgraft.alarm_list} and the alert for Prometheus use the same time. */
+    private static final Duration NOTICE = Duration.ofDays(30);
 
-  private final Credentials credentials;
-  private volatile List<Expiry> replication = List.of();
-  private volatile List<Expiry> metrics = List.of();
+    private final Credentials credentials;
+    private volatile List<Expiry> replication = List.of();
+    private volatile List<Expiry> metrics = List.of();
 
-  CertificateWatch(Credentials credentials) {
-    this.credentials = credentials;
-  }
+    CertificateWatch(Credentials credentials) {
+        this.credentials = credentials;
+    }
 
-  /** Reads the certificates of PostgreSQL. Called at the start and at each reload, when PostgreSQL reads them too. */
-  void read(Settings settings) {
-    replication = ReplicationCertificates.expiries(settings);
-  }
+    /** Reads the certificates of PostgreSQL. Called at the start and at each reload, when PostgreSQL reads them too. */
+    void read(Settings settings) {
+        replication = ReplicationCertificates.expiries(settings);
+    }
 
-  /** The metrics port uses this certificate from now on. */
-  void metricsUse(Expiry expiry) {
-    metrics = List.of(expiry);
-  }
+    /** The metrics port uses this certificate from now on. */
+    void metricsUse(Expiry expiry) {
+        metrics = List.of(expiry);
+    }
 
-  /** The certificate that expires first; empty without TLS. */
-  Optional<Expiry> first() {
-    return Stream.of(credentials.expiries(), replication, metrics)
-        .flatMap(List::stream)
-        .min(Comparator.comparing(Expiry::time));
-  }
+    /** The certificate that expires first; empty without TLS. */
+    Optional<Expiry> first() {
+        return Stream.of(credentials.expiries(), replication, metrics)
+                .flatMap(List::stream)
+                .min(Comparator.comparing(Expiry::time));
+    }
 
-  /** Returns {@link Obstacle#NONE} if all certificates are valid for long enough. */
-  Obstacle warning(Instant now) {
-    return first()
-        .filter(first -> first.time().isBefore(now.plus(NOTICE)))
-        .map(first -> describe(first, now))
-        .orElse(Obstacle.NONE);
-  }
+    /** Returns {@link Obstacle#NONE} if all certificates are valid for long enough. */
+    Obstacle warning(Instant now) {
+        return first().filter(first -> first.time().isBefore(now.plus(NOTICE)))
+                .map(first -> describe(first, now))
+                .orElse(Obstacle.NONE);
+    }
 
-  private static Obstacle describe(Expiry expiry, Instant now) {
-    final String tense = expiry.time().isAfter(now) ? "expires" : "has expired";
-    final String setup =
-        expiry.setting().equals("pgraft.tls_cert_file") ? " If pgraft_cluster setup has created it, repeat that." : "";
-    return new Obstacle(
-        "the certificate in " + expiry.setting() + " " + tense + " at " + expiry.time().truncatedTo(ChronoUnit.SECONDS),
-        "On {server}, renew \"" + expiry.file() + "\", and run SELECT pg_reload_conf()." + setup
-            + " New connections fail with an expired certificate.");
-  }
+    private static Obstacle describe(Expiry expiry, Instant now) {
+        final String tense = expiry.time().isAfter(now) ? "expires" : "has expired";
+        final String setup = expiry.setting().equals("pgraft.tls_cert_file")
+                ? " If pgraft_cluster setup has created it, repeat that."
+                : "";
+        return new Obstacle(
+                "the certificate in " + expiry.setting() + " " + tense + " at "
+                        + expiry.time().truncatedTo(ChronoUnit.SECONDS),
+                "On {server}, renew \"" + expiry.file() + "\", and run SELECT pg_reload_conf()." + setup
+                        + " New connections fail with an expired certificate.");
+    }
 }

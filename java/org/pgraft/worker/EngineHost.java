@@ -38,414 +38,423 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the engine of this server and connects it to shared memory. It passes requests from their slots to the engine, and
- * writes responses and status back.
+ * Runs the engine of this server and connects it to shared memory. It passes requests from their slots to the engine,
+ * and writes responses and status back.
  *
- * <p>Threads: the worker's main thread calls {@link #boot}, {@link #tick}, {@link #reload} and {@link #shutdown}. The engine
- * starts and stops on its own threads, which set the volatile fields of this class. There are no locks.
+ * <p>Threads: the worker's main thread calls {@link #boot}, {@link #tick}, {@link #reload} and {@link #shutdown}. The
+ * engine starts and stops on its own threads, which set the volatile fields of this class. There are no locks.
  */
 final class EngineHost {
-  private static final Logger LOG = LoggerFactory.getLogger(EngineHost.class);
-  private static final String NOT_MEMBER =
-      "not a member of a cluster; run pgraft_init() here or pgraft_add_node() on a member";
-  private static final String CRASHED = "a thread of the engine crashed";
-  private static final String NO_MEMORY =
-      "the Java virtual machine ran out of memory; check the server log, pgraft.jvm_heap may be too small";
-  private static final Set<String> HEAP_ERRORS = Set.of("Java heap space", "GC overhead limit exceeded");
+    private static final Logger LOG = LoggerFactory.getLogger(EngineHost.class);
+    private static final String NOT_MEMBER =
+            "not a member of a cluster; run pgraft_init() here or pgraft_add_node() on a member";
+    private static final String CRASHED = "a thread of the engine crashed";
+    private static final String NO_MEMORY =
+            "the Java virtual machine ran out of memory; check the server log, pgraft.jvm_heap may be too small";
+    private static final Set<String> HEAP_ERRORS = Set.of("Java heap space", "GC overhead limit exceeded");
 
-  /** How often the status is written if only times and counters change. */
-  private static final long STATUS_INTERVAL_NANOS = 1_000_000_000L;
+    /** How often the status is written if only times and counters change. */
+    private static final long STATUS_INTERVAL_NANOS = 1_000_000_000L;
 
-  private static final long CHECK_INTERVAL_NANOS = 150_000_000L;
+    private static final long CHECK_INTERVAL_NANOS = 150_000_000L;
 
-  /** What the worker does after a round. The C side uses the ordinals. */
-  enum Tick {
-    /** Sleep until the next round. */
-    CONTINUE,
-    /** Restart. */
-    RESTART,
-    /** Exit: the engine has stopped, as requested. */
-    STOPPED
-  }
-
-  private final ServerCalls server;
-  private final SlotTable slots;
-  private final StatusPage page;
-  private final LeaseWord lease;
-  private final WatchBell bell;
-  private final FailoverPage failover;
-  private final PoolerPage poolers;
-  private final SlotTable.Handler handler = this::handle;
-  private final AtomicBoolean mustRestart = new AtomicBoolean();
-  private final Queue<Runnable> afterPublish = new ConcurrentLinkedQueue<>();
-
-  private Settings settings;
-  private Engine engine;
-  private CertificateWatch certificates;
-  private HttpPages metrics;
-  private PauseWatch pauses;
-
-  /** Null if the settings cannot be parsed. */
-  private RoleWatch roles;
-
-  private volatile String crashReason = CRASHED;
-  private volatile boolean started;
-  private volatile boolean stopped;
-  private volatile boolean changed;
-  private volatile EngineException startFailure;
-  private long progress;
-  private EngineStatus.Phase shownPhase;
-  private String shownMessage = "";
-  private String rejectedSettings = "";
-  private long shownAt;
-
-  /** The wait for other members. */
-  private final LastingProblem waiting = new LastingProblem();
-
-  private long checkedAt;
-  private boolean invalidSettings;
-
-  EngineHost(SharedMemory memory, SharedLayout layout, ServerCalls server) {
-    this.server = server;
-    this.slots = new SlotTable(memory, layout, server);
-    this.page = new StatusPage(memory, layout);
-    this.lease = new LeaseWord(memory, layout, server::boottimeNanos, System::currentTimeMillis);
-    this.bell = new WatchBell(memory, server::wakeWorker);
-    this.failover = new FailoverPage(memory, layout, server::wakeWorker);
-    this.poolers = new PoolerPage(memory, layout);
-  }
-
-  void boot(List<String> lines) {
-    ServerLog.instance().open(server, LogLevel.WARNING);
-    Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> crashed("thread " + thread.getName(), thrown));
-    final Credentials credentials;
-    try {
-      settings = Settings.parse(lines);
-      roles = new RoleWatch(settings, failover);
-      credentials = Credentials.load(settings.tls(), settings.advertisedHost());
-    } catch (ConfigException e) {
-      rejectSettings(e.getMessage(), e.hint());
-      return;
+    /** What the worker does after a round. The C side uses the ordinals. */
+    enum Tick {
+        /** Sleep until the next round. */
+        CONTINUE,
+        /** Restart. */
+        RESTART,
+        /** Exit: the engine has stopped, as requested. */
+        STOPPED
     }
-    ServerLog.instance().setThreshold(settings.logLevel());
-    if (settings.isUnreachable()) {
-      LOG.warn(unreachable());
-    }
-    if (settings.isInsecure()) {
-      LOG.warn(
-          "the peer port on {} accepts connections without TLS (pgraft.allow_insecure): anyone who can reach it can read,"
-              + " change and delete the data of the cluster",
-          settings.listenHost());
-    }
-    engine =
-        new Engine(
-            settings, credentials, new Host(failover, lease, server::boottimeNanos, this::changed, bell::ring, this::reportEvent));
-    pauses = PauseWatch.ofThisJvm(engine.latencies());
-    certificates = new CertificateWatch(credentials);
-    certificates.read(settings);
-    metrics = new HttpPages(settings.metrics(), page, engine, failover, poolers, certificates, server::boottimeNanos);
-    EngineThreads.daemon("pgraft-boot", this::start).start();
-  }
 
-  /** The status of the engine has changed. Any thread. */
-  private void changed() {
-    changed = true;
-    server.wakeWorker();
-  }
+    private final ServerCalls server;
+    private final SlotTable slots;
+    private final StatusPage page;
+    private final LeaseWord lease;
+    private final WatchBell bell;
+    private final FailoverPage failover;
+    private final PoolerPage poolers;
+    private final SlotTable.Handler handler = this::handle;
+    private final AtomicBoolean mustRestart = new AtomicBoolean();
+    private final Queue<Runnable> afterPublish = new ConcurrentLinkedQueue<>();
 
-  /** Reports invalid settings and keeps the worker running, because a restart does not help until they are corrected. */
-  private void rejectSettings(String message, String hint) {
-    invalidSettings = true;
-    LOG.error("{}; {}", message, hint);
-    page.state(WorkerState.ERROR, sentence(message, hint));
-    reportEvent(EventKind.ENGINE_FAILED, sentence(message, hint));
-  }
+    private Settings settings;
+    private Engine engine;
+    private CertificateWatch certificates;
+    private HttpPages metrics;
+    private PauseWatch pauses;
 
-  /** Reports an event. Any thread. */
-  private void reportEvent(EventKind kind, String detail) {
-    server.event(kind.code(), detail.getBytes(StandardCharsets.UTF_8));
-  }
+    /** Null if the settings cannot be parsed. */
+    private RoleWatch roles;
 
-  private void start() {
-    try {
-      engine.start();
-      started = true;
-    } catch (EngineException e) {
-      startFailure = e;
-    }
-    server.wakeWorker();
-  }
+    private volatile String crashReason = CRASHED;
+    private volatile boolean started;
+    private volatile boolean stopped;
+    private volatile boolean changed;
+    private volatile EngineException startFailure;
+    private long progress;
+    private EngineStatus.Phase shownPhase;
+    private String shownMessage = "";
+    private String rejectedSettings = "";
+    private long shownAt;
 
-  /** If memory is exhausted, allocations may fail. So the first assignment needs none. */
-  private void crashed(String what, Throwable thrown) {
-    crashReason = thrown instanceof OutOfMemoryError ? NO_MEMORY : CRASHED;
-    try {
-      crashReason = cause(what, thrown);
-    } finally {
-      mustRestart.set(true);
-    }
-    LOG.error("{} crashed", what, thrown);
-    server.wakeWorker();
-  }
+    /** The wait for other members. */
+    private final LastingProblem waiting = new LastingProblem();
 
-  /** The JVM throws an OutOfMemoryError also for a lack of threads or address space. A full heap is checked first. */
-  private static String cause(String what, Throwable thrown) {
-    final boolean noMemory = thrown instanceof OutOfMemoryError;
-    if (noMemory && HEAP_ERRORS.contains(String.valueOf(thrown.getMessage()))) {
-      return NO_MEMORY;
-    }
-    return ProcessLimits.of(thrown)
-        .map(limit -> sentence(limit.getMessage(), limit.hint()))
-        .orElseGet(
-            () ->
-                noMemory
-                    ? "the Java virtual machine ran out of memory outside of its heap: " + thrown.getMessage()
-                        + "; raise the limit in pgraft.jvm_options"
-                    : what + " crashed: " + thrown);
-  }
+    private long checkedAt;
+    private boolean invalidSettings;
 
-  private static String sentence(String message, String hint) {
-    return hint.isEmpty() ? message : message + ". " + hint;
-  }
+    EngineHost(SharedMemory memory, SharedLayout layout, ServerCalls server) {
+        this.server = server;
+        this.slots = new SlotTable(memory, layout, server);
+        this.page = new StatusPage(memory, layout);
+        this.lease = new LeaseWord(memory, layout, server::boottimeNanos, System::currentTimeMillis);
+        this.bell = new WatchBell(memory, server::wakeWorker);
+        this.failover = new FailoverPage(memory, layout, server::wakeWorker);
+        this.poolers = new PoolerPage(memory, layout);
+    }
 
-  Tick tick() {
-    final long now = server.boottimeNanos();
-    // Also if the engine does not work, because a former primary must still report its new role.
-    if (roles != null) {
-      roles.check(now);
+    void boot(List<String> lines) {
+        ServerLog.instance().open(server, LogLevel.WARNING);
+        Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> crashed("thread " + thread.getName(), thrown));
+        final Credentials credentials;
+        try {
+            settings = Settings.parse(lines);
+            roles = new RoleWatch(settings, failover);
+            credentials = Credentials.load(settings.tls(), settings.advertisedHost());
+        } catch (ConfigException e) {
+            rejectSettings(e.getMessage(), e.hint());
+            return;
+        }
+        ServerLog.instance().setThreshold(settings.logLevel());
+        if (settings.isUnreachable()) {
+            LOG.warn(unreachable());
+        }
+        if (settings.isInsecure()) {
+            LOG.warn(
+                    "the peer port on {} accepts connections without TLS (pgraft.allow_insecure): anyone who can reach"
+                            + " it can read, change and delete the data of the cluster",
+                    settings.listenHost());
+        }
+        engine = new Engine(
+                settings,
+                credentials,
+                new Host(failover, lease, server::boottimeNanos, this::changed, bell::ring, this::reportEvent));
+        pauses = PauseWatch.ofThisJvm(engine.latencies());
+        certificates = new CertificateWatch(credentials);
+        certificates.read(settings);
+        metrics =
+                new HttpPages(settings.metrics(), page, engine, failover, poolers, certificates, server::boottimeNanos);
+        EngineThreads.daemon("pgraft-boot", this::start).start();
     }
-    if (mustRestart.get()) {
-      page.state(WorkerState.ERROR, crashReason);
-      return Tick.RESTART;
-    }
-    if (stopped) {
-      return Tick.STOPPED;
-    }
-    if (invalidSettings) {
-      slots.takeReady((request, deadline) -> CompletableFuture.completedFuture(notRunning()));
-      return Tick.CONTINUE;
-    }
-    pauses.roundStarted(now);
-    failover.check();
-    final Tick seen = checkIsDue(now) ? checkEngine(now) : Tick.CONTINUE;
-    if (seen == Tick.CONTINUE && started && engine.failure().isEmpty()) {
-      slots.takeReady(handler);
-    }
-    pauses.roundEnded(server.boottimeNanos());
-    return seen;
-  }
 
-  /** There can be thousands of rounds per second. The engine is checked only if its status changed or some time has passed. */
-  private boolean checkIsDue(long now) {
-    if (!changed && now - checkedAt < CHECK_INTERVAL_NANOS && afterPublish.isEmpty()) {
-      return false;
+    /** The status of the engine has changed. Any thread. */
+    private void changed() {
+        changed = true;
+        server.wakeWorker();
     }
-    checkedAt = now;
-    return true;
-  }
 
-  /** Collecting the status would use most of the CPU time of an idle worker. */
-  private boolean statusIsDue(long now) {
-    final long current = engine.progress();
-    if (!changed && afterPublish.isEmpty() && current == progress && now - shownAt < STATUS_INTERVAL_NANOS) {
-      return false;
+    /**
+     * Reports invalid settings and keeps the worker running, because a restart does not help until they are corrected.
+     */
+    private void rejectSettings(String message, String hint) {
+        invalidSettings = true;
+        LOG.error("{}; {}", message, hint);
+        page.state(WorkerState.ERROR, sentence(message, hint));
+        reportEvent(EventKind.ENGINE_FAILED, sentence(message, hint));
     }
-    changed = false;
-    progress = current;
-    shownAt = now;
-    return true;
-  }
 
-  private Tick checkEngine(long now) {
-    final Optional<EngineException> failure =
-        Optional.ofNullable(startFailure).or(() -> engine.failure());
-    if (failure.isPresent()) {
-      LOG.error("{}; {}", failure.get().getMessage(), failure.get().hint());
-      page.state(WorkerState.ERROR, sentence(failure.get().getMessage(), failure.get().hint()));
-      return Tick.RESTART;
+    /** Reports an event. Any thread. */
+    private void reportEvent(EventKind kind, String detail) {
+        server.event(kind.code(), detail.getBytes(StandardCharsets.UTF_8));
     }
-    final Optional<String> overdue = engine.overdue();
-    if (overdue.isPresent()) {
-      LOG.error("the engine hangs: {}", overdue.get());
-      ThreadStacks.log(LOG);
-      page.state(WorkerState.ERROR, "the engine hangs: " + overdue.get());
-      return Tick.RESTART;
-    }
-    final int due = afterPublish.size();
-    if (statusIsDue(now)) {
-      show(now);
-    }
-    for (int i = 0; i < due; i++) {
-      afterPublish.remove().run();
-    }
-    if (started) {
-      metrics.open();
-    }
-    return Tick.CONTINUE;
-  }
 
-  private static ByteBuffer notRunning() {
-    return Responses.error(
-        new Failure(
-            SqlState.NOT_ACCEPTED,
-            "pgraft request was not accepted",
-            "The pgraft engine is not running.",
-            "See pgraft_node_status() for the reason."));
-  }
-
-  private CompletableFuture<ByteBuffer> handle(ByteBuffer request, long deadline) {
-    final Op op = Requests.peek(request).orElse(null);
-    if (op == Op.Local.SET_DEBUG) {
-      return CompletableFuture.completedFuture(setDebug(request));
+    private void start() {
+        try {
+            engine.start();
+            started = true;
+        } catch (EngineException e) {
+            startFailure = e;
+        }
+        server.wakeWorker();
     }
-    final CompletableFuture<ByteBuffer> response = engine.submit(request, deadline);
-    // Callers of these functions expect to see the effect in the status.
-    return op instanceof Op.Local || op instanceof Op.Membership ? afterStatusUpdate(response) : response;
-  }
 
-  /** The response, delayed until the status page has been written. */
-  private CompletableFuture<ByteBuffer> afterStatusUpdate(CompletableFuture<ByteBuffer> response) {
-    final CompletableFuture<ByteBuffer> delayed = new CompletableFuture<>();
-    response.thenAccept(
-        result -> {
-          afterPublish.add(() -> delayed.complete(result));
-          server.wakeWorker();
+    /** If memory is exhausted, allocations may fail. So the first assignment needs none. */
+    private void crashed(String what, Throwable thrown) {
+        crashReason = thrown instanceof OutOfMemoryError ? NO_MEMORY : CRASHED;
+        try {
+            crashReason = cause(what, thrown);
+        } finally {
+            mustRestart.set(true);
+        }
+        LOG.error("{} crashed", what, thrown);
+        server.wakeWorker();
+    }
+
+    /** The JVM throws an OutOfMemoryError also for a lack of threads or address space. A full heap is checked first. */
+    private static String cause(String what, Throwable thrown) {
+        final boolean noMemory = thrown instanceof OutOfMemoryError;
+        if (noMemory && HEAP_ERRORS.contains(String.valueOf(thrown.getMessage()))) {
+            return NO_MEMORY;
+        }
+        return ProcessLimits.of(thrown)
+                .map(limit -> sentence(limit.getMessage(), limit.hint()))
+                .orElseGet(() -> noMemory
+                        ? "the Java virtual machine ran out of memory outside of its heap: " + thrown.getMessage()
+                                + "; raise the limit in pgraft.jvm_options"
+                        : what + " crashed: " + thrown);
+    }
+
+    private static String sentence(String message, String hint) {
+        return hint.isEmpty() ? message : message + ". " + hint;
+    }
+
+    Tick tick() {
+        final long now = server.boottimeNanos();
+        // Also if the engine does not work, because a former primary must still report its new role.
+        if (roles != null) {
+            roles.check(now);
+        }
+        if (mustRestart.get()) {
+            page.state(WorkerState.ERROR, crashReason);
+            return Tick.RESTART;
+        }
+        if (stopped) {
+            return Tick.STOPPED;
+        }
+        if (invalidSettings) {
+            slots.takeReady((request, deadline) -> CompletableFuture.completedFuture(notRunning()));
+            return Tick.CONTINUE;
+        }
+        pauses.roundStarted(now);
+        failover.check();
+        final Tick seen = checkIsDue(now) ? checkEngine(now) : Tick.CONTINUE;
+        if (seen == Tick.CONTINUE && started && engine.failure().isEmpty()) {
+            slots.takeReady(handler);
+        }
+        pauses.roundEnded(server.boottimeNanos());
+        return seen;
+    }
+
+    /**
+     * There can be thousands of rounds per second. The engine is checked only if its status changed or some time has
+     * passed.
+     */
+    private boolean checkIsDue(long now) {
+        if (!changed && now - checkedAt < CHECK_INTERVAL_NANOS && afterPublish.isEmpty()) {
+            return false;
+        }
+        checkedAt = now;
+        return true;
+    }
+
+    /** Collecting the status would use most of the CPU time of an idle worker. */
+    private boolean statusIsDue(long now) {
+        final long current = engine.progress();
+        if (!changed && afterPublish.isEmpty() && current == progress && now - shownAt < STATUS_INTERVAL_NANOS) {
+            return false;
+        }
+        changed = false;
+        progress = current;
+        shownAt = now;
+        return true;
+    }
+
+    private Tick checkEngine(long now) {
+        final Optional<EngineException> failure =
+                Optional.ofNullable(startFailure).or(() -> engine.failure());
+        if (failure.isPresent()) {
+            LOG.error("{}; {}", failure.get().getMessage(), failure.get().hint());
+            page.state(
+                    WorkerState.ERROR,
+                    sentence(failure.get().getMessage(), failure.get().hint()));
+            return Tick.RESTART;
+        }
+        final Optional<String> overdue = engine.overdue();
+        if (overdue.isPresent()) {
+            LOG.error("the engine hangs: {}", overdue.get());
+            ThreadStacks.log(LOG);
+            page.state(WorkerState.ERROR, "the engine hangs: " + overdue.get());
+            return Tick.RESTART;
+        }
+        final int due = afterPublish.size();
+        if (statusIsDue(now)) {
+            show(now);
+        }
+        for (int i = 0; i < due; i++) {
+            afterPublish.remove().run();
+        }
+        if (started) {
+            metrics.open();
+        }
+        return Tick.CONTINUE;
+    }
+
+    private static ByteBuffer notRunning() {
+        return Responses.error(new Failure(
+                SqlState.NOT_ACCEPTED,
+                "pgraft request was not accepted",
+                "The pgraft engine is not running.",
+                "See pgraft_node_status() for the reason."));
+    }
+
+    private CompletableFuture<ByteBuffer> handle(ByteBuffer request, long deadline) {
+        final Op op = Requests.peek(request).orElse(null);
+        if (op == Op.Local.SET_DEBUG) {
+            return CompletableFuture.completedFuture(setDebug(request));
+        }
+        final CompletableFuture<ByteBuffer> response = engine.submit(request, deadline);
+        // Callers of these functions expect to see the effect in the status.
+        return op instanceof Op.Local || op instanceof Op.Membership ? afterStatusUpdate(response) : response;
+    }
+
+    /** The response, delayed until the status page has been written. */
+    private CompletableFuture<ByteBuffer> afterStatusUpdate(CompletableFuture<ByteBuffer> response) {
+        final CompletableFuture<ByteBuffer> delayed = new CompletableFuture<>();
+        response.thenAccept(result -> {
+            afterPublish.add(() -> delayed.complete(result));
+            server.wakeWorker();
         });
-    return delayed;
-  }
+        return delayed;
+    }
 
-  private ByteBuffer setDebug(ByteBuffer request) {
-    try {
-      final boolean enabled = ((AdminRequest.SetDebug) Requests.decode(request)).enabled();
-      ServerLog.instance().setThreshold(enabled ? LogLevel.DEBUG : settings.logLevel());
-      return Responses.success();
-    } catch (PgraftException e) {
-      return Responses.error(e.failure());
+    private ByteBuffer setDebug(ByteBuffer request) {
+        try {
+            final boolean enabled = ((AdminRequest.SetDebug) Requests.decode(request)).enabled();
+            ServerLog.instance().setThreshold(enabled ? LogLevel.DEBUG : settings.logLevel());
+            return Responses.success();
+        } catch (PgraftException e) {
+            return Responses.error(e.failure());
+        }
     }
-  }
 
-  private void show(long now) {
-    final EngineStatus status = engine.status();
-    final String message = message(status.phase());
-    page.engine(status);
-    roles.follows(engine.followedPrimary());
-    failover.certificates(certificates.first().map(Expiry::time), certificates.warning(Instant.now()));
-    if (status.phase() == EngineStatus.Phase.WAITING) {
-      failover.explain(List.of(new Obstacle(message, engine.waitHint())));
-    } else if (!settings.failover().enabled()) {
-      failover.explain(failover.warnings().stream().map(warning -> warning.of("this server")).toList());
+    private void show(long now) {
+        final EngineStatus status = engine.status();
+        final String message = message(status.phase());
+        page.engine(status);
+        roles.follows(engine.followedPrimary());
+        failover.certificates(certificates.first().map(Expiry::time), certificates.warning(Instant.now()));
+        if (status.phase() == EngineStatus.Phase.WAITING) {
+            failover.explain(List.of(new Obstacle(message, engine.waitHint())));
+        } else if (!settings.failover().enabled()) {
+            failover.explain(failover.warnings().stream()
+                    .map(warning -> warning.of("this server"))
+                    .toList());
+        }
+        if (shownPhase != status.phase() || !message.equals(shownMessage)) {
+            showPhase(status.phase(), message);
+            shownPhase = status.phase();
+            shownMessage = message;
+        }
+        final Runtime runtime = Runtime.getRuntime();
+        page.heap(runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory());
+        pauses.recordCollections();
+        logLongWait(now);
     }
-    if (shownPhase != status.phase() || !message.equals(shownMessage)) {
-      showPhase(status.phase(), message);
-      shownPhase = status.phase();
-      shownMessage = message;
-    }
-    final Runtime runtime = Runtime.getRuntime();
-    page.heap(runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory());
-    pauses.recordCollections();
-    logLongWait(now);
-  }
 
-  /** Before there is a primary, users cannot create the extension, whose functions show the status. */
-  private void logLongWait(long now) {
-    final boolean waits = shownPhase == EngineStatus.Phase.WAITING && engine.waitReason().isPresent();
-    if (waiting.isDue(waits ? shownMessage : "", now)) {
-      LOG.warn("{}", (shownMessage + ". " + engine.waitHint()).strip());
+    /** Before there is a primary, users cannot create the extension, whose functions show the status. */
+    private void logLongWait(long now) {
+        final boolean waits =
+                shownPhase == EngineStatus.Phase.WAITING && engine.waitReason().isPresent();
+        if (waiting.isDue(waits ? shownMessage : "", now)) {
+            LOG.warn("{}", (shownMessage + ". " + engine.waitHint()).strip());
+        }
     }
-  }
 
-  /** The status message for a phase. */
-  private String message(EngineStatus.Phase phase) {
-    return phase == EngineStatus.Phase.WAITING
-        ? Stream.of(waitReason(), unreachable(), rejectedSettings)
-            .filter(text -> !text.isEmpty())
-            .collect(Collectors.joining("; "))
-        : rejectedSettings;
-  }
+    /** The status message for a phase. */
+    private String message(EngineStatus.Phase phase) {
+        return phase == EngineStatus.Phase.WAITING
+                ? Stream.of(waitReason(), unreachable(), rejectedSettings)
+                        .filter(text -> !text.isEmpty())
+                        .collect(Collectors.joining("; "))
+                : rejectedSettings;
+    }
 
-  private String waitReason() {
-    return engine.waitReason().map(reason -> "the node " + reason).orElse(NOT_MEMBER);
-  }
+    private String waitReason() {
+        return engine.waitReason().map(reason -> "the node " + reason).orElse(NOT_MEMBER);
+    }
 
-  /** Why the other members cannot reach this node, according to its settings; empty if they can. */
-  private String unreachable() {
-    return settings.isUnreachable()
-        ? "the other members cannot reach this node at " + settings.advertisedHost() + ": it listens on "
-            + settings.listenHost() + " only, see pgraft.listen_address"
-        : "";
-  }
+    /** Why the other members cannot reach this node, according to its settings; empty if they can. */
+    private String unreachable() {
+        return settings.isUnreachable()
+                ? "the other members cannot reach this node at " + settings.advertisedHost() + ": it listens on "
+                        + settings.listenHost() + " only, see pgraft.listen_address"
+                : "";
+    }
 
-  private void showPhase(EngineStatus.Phase phase, String message) {
-    switch (phase) {
-      case STARTING -> {
-        // The worker has already set this state, or still shows why the last start failed.
-      }
-      case WAITING -> page.state(WorkerState.WAITING, message);
-      case RUNNING -> page.state(WorkerState.RUNNING, message);
-      case STOPPING, STOPPED -> page.state(WorkerState.STOPPING, "");
+    private void showPhase(EngineStatus.Phase phase, String message) {
+        switch (phase) {
+            case STARTING -> {
+                // The worker has already set this state, or still shows why the last start failed.
+            }
+            case WAITING -> page.state(WorkerState.WAITING, message);
+            case RUNNING -> page.state(WorkerState.RUNNING, message);
+            case STOPPING, STOPPED -> page.state(WorkerState.STOPPING, "");
+        }
     }
-  }
 
-  void reload(List<String> lines) {
-    if (invalidSettings) {
-      // The new settings may be valid. The worker restarts to check them.
-      stopped = true;
-      return;
+    void reload(List<String> lines) {
+        if (invalidSettings) {
+            // The new settings may be valid. The worker restarts to check them.
+            stopped = true;
+            return;
+        }
+        if (engine == null) {
+            return;
+        }
+        try {
+            settings = Settings.parse(lines);
+        } catch (ConfigException e) {
+            rejected("no setting was applied: " + sentence(e.getMessage(), e.hint()));
+            return;
+        }
+        ServerLog.instance().setThreshold(settings.logLevel());
+        roles.reload(settings);
+        certificates.read(settings);
+        final Reload reload = new Reload();
+        reload.apply(() -> engine.reload(settings));
+        metrics.reload(settings.metrics(), reload);
+        rejected(reload.errors());
     }
-    if (engine == null) {
-      return;
-    }
-    try {
-      settings = Settings.parse(lines);
-    } catch (ConfigException e) {
-      rejected("no setting was applied: " + sentence(e.getMessage(), e.hint()));
-      return;
-    }
-    ServerLog.instance().setThreshold(settings.logLevel());
-    roles.reload(settings);
-    certificates.read(settings);
-    final Reload reload = new Reload();
-    reload.apply(() -> engine.reload(settings));
-    metrics.reload(settings.metrics(), reload);
-    rejected(reload.errors());
-  }
 
-  /** Logs rejected settings once, and shows them in the status and the metrics until a reload succeeds. */
-  private void rejected(String what) {
-    if (!what.isEmpty()) {
-      LOG.error(what);
+    /** Logs rejected settings once, and shows them in the status and the metrics until a reload succeeds. */
+    private void rejected(String what) {
+        if (!what.isEmpty()) {
+            LOG.error(what);
+        }
+        rejectedSettings = what;
+        metrics.settingsRefused(!what.isEmpty());
+        changed();
     }
-    rejectedSettings = what;
-    metrics.settingsRefused(!what.isEmpty());
-    changed();
-  }
 
-  void shutdown() {
-    if (roles != null) {
-      roles.stop(server.boottimeNanos());
+    void shutdown() {
+        if (roles != null) {
+            roles.stop(server.boottimeNanos());
+        }
+        if (engine == null || !started) {
+            stopped = true;
+            return;
+        }
+        page.state(WorkerState.STOPPING, "");
+        EngineThreads.daemon("pgraft-stop", this::stop).start();
     }
-    if (engine == null || !started) {
-      stopped = true;
-      return;
-    }
-    page.state(WorkerState.STOPPING, "");
-    EngineThreads.daemon("pgraft-stop", this::stop).start();
-  }
 
-  private void stop() {
-    try {
-      if (settings.failover().enabled()) {
-        // The sessions of the server have ended, too.
-        metrics.close();
-        // Another server can take over only after this process has exited. The log and the store survive a crash.
-        engine.prepareExit();
-      } else {
-        engine.stop();
-        metrics.close();
-      }
-    } finally {
-      stopped = true;
-      server.wakeWorker();
+    private void stop() {
+        try {
+            if (settings.failover().enabled()) {
+                // The sessions of the server have ended, too.
+                metrics.close();
+                // Another server can take over only after this process has exited. The log and the store survive a
+                // crash.
+                engine.prepareExit();
+            } else {
+                engine.stop();
+                metrics.close();
+            }
+        } finally {
+            stopped = true;
+            server.wakeWorker();
+        }
     }
-  }
 }

@@ -5,31 +5,31 @@ import java.util.Set;
 import org.pgraft.config.ConfigException;
 
 /**
- * One reload of the settings. Each part is applied independently of the others, and the errors are collected. An error that
- * several parts have in common, such as an invalid certificate, is reported once.
+ * One reload of the settings. Each part is applied independently of the others, and the errors are collected. An error
+ * that several parts have in common, such as an invalid certificate, is reported once.
  *
  * <p>Called by the worker's main thread only.
  */
 final class Reload {
-  /** A part of the settings. */
-  @FunctionalInterface
-  interface Part {
-    /** @throws ConfigException if the settings are invalid; the previous ones stay in use */
-    void apply() throws ConfigException;
-  }
-
-  private final Set<String> reasons = new LinkedHashSet<>();
-
-  void apply(Part part) {
-    try {
-      part.apply();
-    } catch (ConfigException e) {
-      reasons.add(e.getMessage() + ". " + e.hint());
+    /** A part of the settings. */
+    @FunctionalInterface
+    interface Part {
+        /** @throws ConfigException if the settings are invalid; the previous ones stay in use */
+        void apply() throws ConfigException;
     }
-  }
 
-  /** What was rejected, and why; empty if all settings were applied. */
-  String errors() {
-    return reasons.isEmpty() ? "" : "some settings were not applied: " + String.join(" ", reasons);
-  }
+    private final Set<String> reasons = new LinkedHashSet<>();
+
+    void apply(Part part) {
+        try {
+            part.apply();
+        } catch (ConfigException e) {
+            reasons.add(e.getMessage() + ". " + e.hint());
+        }
+    }
+
+    /** What was rejected, and why; empty if all settings were applied. */
+    String errors() {
+        return reasons.isEmpty() ? "" : "some settings were not applied: " + String.join(" ", reasons);
+    }
 }

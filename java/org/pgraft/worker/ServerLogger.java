@@ -8,54 +8,54 @@ import org.slf4j.helpers.MessageFormatter;
 
 /** An SLF4J logger that writes to PostgreSQL's log; see {@link ServerLog}. Thread-safe. */
 final class ServerLogger extends LegacyAbstractLogger {
-  private static final long serialVersionUID = 1L;
+    private static final long serialVersionUID = 1L;
 
-  ServerLogger(String name) {
-    this.name = name;
-  }
+    ServerLogger(String name) {
+        this.name = name;
+    }
 
-  @Override
-  public boolean isTraceEnabled() {
-    return false;
-  }
+    @Override
+    public boolean isTraceEnabled() {
+        return false;
+    }
 
-  @Override
-  public boolean isDebugEnabled() {
-    return ServerLog.instance().isWanted(name, LogLevel.DEBUG);
-  }
+    @Override
+    public boolean isDebugEnabled() {
+        return ServerLog.instance().isWanted(name, LogLevel.DEBUG);
+    }
 
-  @Override
-  public boolean isInfoEnabled() {
-    return ServerLog.instance().isWanted(name, LogLevel.INFO);
-  }
+    @Override
+    public boolean isInfoEnabled() {
+        return ServerLog.instance().isWanted(name, LogLevel.INFO);
+    }
 
-  @Override
-  public boolean isWarnEnabled() {
-    return ServerLog.instance().isWanted(name, LogLevel.WARNING);
-  }
+    @Override
+    public boolean isWarnEnabled() {
+        return ServerLog.instance().isWanted(name, LogLevel.WARNING);
+    }
 
-  @Override
-  public boolean isErrorEnabled() {
-    return ServerLog.instance().isWanted(name, LogLevel.ERROR);
-  }
+    @Override
+    public boolean isErrorEnabled() {
+        return ServerLog.instance().isWanted(name, LogLevel.ERROR);
+    }
 
-  @Override
-  protected String getFullyQualifiedCallerName() {
-    return null;
-  }
+    @Override
+    protected String getFullyQualifiedCallerName() {
+        return null;
+    }
 
-  @Override
-  protected void handleNormalizedLoggingCall(
-      Level level, Marker marker, String pattern, Object[] arguments, Throwable thrown) {
-    ServerLog.instance().log(name, levelOf(level), MessageFormatter.basicArrayFormat(pattern, arguments), thrown);
-  }
+    @Override
+    protected void handleNormalizedLoggingCall(
+            Level level, Marker marker, String pattern, Object[] arguments, Throwable thrown) {
+        ServerLog.instance().log(name, levelOf(level), MessageFormatter.basicArrayFormat(pattern, arguments), thrown);
+    }
 
-  private static LogLevel levelOf(Level level) {
-    return switch (level) {
-      case TRACE, DEBUG -> LogLevel.DEBUG;
-      case INFO -> LogLevel.INFO;
-      case WARN -> LogLevel.WARNING;
-      case ERROR -> LogLevel.ERROR;
-    };
-  }
+    private static LogLevel levelOf(Level level) {
+        return switch (level) {
+            case TRACE, DEBUG -> LogLevel.DEBUG;
+            case INFO -> LogLevel.INFO;
+            case WARN -> LogLevel.WARNING;
+            case ERROR -> LogLevel.ERROR;
+        };
+    }
 }

@@ -18,39 +18,47 @@ import java.nio.ByteOrder;
  * @param firstLarge offset of the first large buffer
  */
 record SharedLayout(
-    int slots, int largeBuffers, int largeBytes, int status, int leases, int members, int failover, int poolers,
-    int firstSlot, int firstLarge) {
-  /** Offset of the bitmap of slots with a new request. */
-  static final int READY = 80;
+        int slots,
+        int largeBuffers,
+        int largeBytes,
+        int status,
+        int leases,
+        int members,
+        int failover,
+        int poolers,
+        int firstSlot,
+        int firstLarge) {
+    /** Offset of the bitmap of slots with a new request. */
+    static final int READY = 80;
 
-  /** Size of a slot. */
-  static final int SLOT_BYTES = 8192;
+    /** Size of a slot. */
+    static final int SLOT_BYTES = 8192;
 
-  private static final int FAILOVER = 1192;
-  private static final int POOLERS = 1200;
-  private static final long MAGIC = 0x5047524146543031L;
-  private static final int VERSION = 12;
+    private static final int FAILOVER = 1192;
+    private static final int POOLERS = 1200;
+    private static final long MAGIC = 0x5047524146543031L;
+    private static final int VERSION = 12;
 
-  /**
-   * Reads the header.
-   *
-   * @throws IllegalStateException if the layout has another version
-   */
-  static SharedLayout of(ByteBuffer memory) {
-    final ByteBuffer header = memory.duplicate().order(ByteOrder.nativeOrder());
-    if (header.getLong(0) != MAGIC || header.getInt(8) != VERSION || header.getInt(16) != SLOT_BYTES) {
-      throw new IllegalStateException("the pgraft library and its jar have different versions");
+    /**
+     * Reads the header.
+     *
+     * @throws IllegalStateException if the layout has another version
+     */
+    static SharedLayout of(ByteBuffer memory) {
+        final ByteBuffer header = memory.duplicate().order(ByteOrder.nativeOrder());
+        if (header.getLong(0) != MAGIC || header.getInt(8) != VERSION || header.getInt(16) != SLOT_BYTES) {
+            throw new IllegalStateException("the pgraft library and its jar have different versions");
+        }
+        return new SharedLayout(
+                header.getInt(12),
+                header.getInt(20),
+                header.getInt(24),
+                Math.toIntExact(header.getLong(32)),
+                Math.toIntExact(header.getLong(40)),
+                Math.toIntExact(header.getLong(48)),
+                Math.toIntExact(header.getLong(FAILOVER)),
+                Math.toIntExact(header.getLong(POOLERS)),
+                Math.toIntExact(header.getLong(56)),
+                Math.toIntExact(header.getLong(64)));
     }
-    return new SharedLayout(
-        header.getInt(12),
-        header.getInt(20),
-        header.getInt(24),
-        Math.toIntExact(header.getLong(32)),
-        Math.toIntExact(header.getLong(40)),
-        Math.toIntExact(header.getLong(48)),
-        Math.toIntExact(header.getLong(FAILOVER)),
-        Math.toIntExact(header.getLong(POOLERS)),
-        Math.toIntExact(header.getLong(56)),
-        Math.toIntExact(header.getLong(64)));
-  }
 }

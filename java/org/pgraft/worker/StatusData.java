@@ -26,133 +26,173 @@ import org.pgraft.metrics.Json;
 import org.pgraft.worker.PoolerPage.Pooler;
 
 /**
- * The data of the status page, computed when it is read. {@code docs/reference/metrics.md} describes it. Unknown values are
- * null.
+ * The data of the status page, computed when it is read. {@code docs/reference/metrics.md} describes it. Unknown values
+ * are null.
  *
  * <p>Threads: those of the metrics server.
  */
 record StatusData(Engine engine, PoolerPage poolers) {
-  /** How long a reader waits for the leader. */
-  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** How long a reader waits for the leader. */
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final int ELECTIONS_MAX = 10;
-  private static final double MILLIS = 1e3;
+    private static final int ELECTIONS_MAX = 10;
+    private static final double MILLIS = 1e3;
 
-  String json() {
-    final EngineStatus status = engine.status();
-    final boolean enabled = engine.serverHealth().isPresent();
-    final FailoverOverview failover = enabled ? overview() : FailoverOverview.UNKNOWN;
-    final Optional<Now> now = failover.now();
-    final Map<String, Object> page = new LinkedHashMap<>();
-    page.put("cluster", status.clusterId());
-    page.put("member", name(status, status.nodeId()));
-    page.put("time", time(System.currentTimeMillis()));
-    page.put("leader", status.leaderId() == 0 ? null : name(status, status.leaderId()));
-    page.put("failover", enabled);
-    page.put("known", now.isPresent());
-    page.put("primary", now.flatMap(StatusData::primary).orElse(null));
-    page.put("serving", now.map(Now::serving).orElse(null));
-    final Optional<Obstacle> obstacle = Optional.of(now.map(Now::obstacle).orElse(failover.unknown())).filter(found -> !found.isNone());
-    page.put("obstacle", obstacle.map(Obstacle::cause).orElse(null));
-    page.put("hint", obstacle.map(Obstacle::hint).orElse(null));
-    page.put("timeline", now.map(Now::timeline).filter(timeline -> timeline > 0).orElse(null));
-    page.put("copies", now.map(Now::copies).filter(copies -> copies > 0).orElse(null));
-    page.put("paused", now.map(Now::paused).orElse(null));
-    page.put("members", members(status, now));
-    page.put("elections", latest(failover.elections()));
-    page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
-    return Json.encode(page) + "\n";
-  }
-
-  /** A stopping engine may not answer. */
-  private FailoverOverview overview() {
-    return engine
-        .failoverOverview(ANSWER_NANOS)
-        .completeOnTimeout(FailoverOverview.UNKNOWN, 2 * ANSWER_NANOS, TimeUnit.NANOSECONDS)
-        .join();
-  }
-
-  private static Optional<String> primary(Now now) {
-    return now.servers().stream().filter(server -> server.role() == Role.PRIMARY).map(ServerStatus::name).findFirst();
-  }
-
-  private static String name(EngineStatus status, int node) {
-    return status.members().stream().filter(member -> member.nodeId() == node).findFirst().map(StatusData::name)
-        .orElse(Integer.toString(node));
-  }
-
-  private static String name(MemberStatus member) {
-    return member.name().isEmpty() ? Integer.toString(member.nodeId()) : member.name();
-  }
-
-  private static List<Map<String, Object>> members(EngineStatus status, Optional<Now> now) {
-    return status.members().stream()
-        .sorted(Comparator.comparingInt(MemberStatus::nodeId))
-        .map(member -> member(member, now))
-        .toList();
-  }
-
-  /** The health of a member, and the columns of {@code pgraft.failover_status}. */
-  private static Map<String, Object> member(MemberStatus member, Optional<Now> now) {
-    final Optional<ServerStatus> server =
-        now.flatMap(current -> current.servers().stream().filter(each -> each.node() == member.nodeId()).findFirst());
-    final Optional<Condition> condition = server.map(ServerStatus::condition);
-    final Optional<WalEnd> end = server.map(ServerStatus::end).filter(known -> known.epoch() > 0);
-    final Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("name", name(member));
-    fields.put("health", text(member.health()));
-    fields.put("role", server.map(ServerStatus::role).filter(role -> role != Role.UNKNOWN).map(StatusData::text).orElse(null));
-    fields.put("state", condition.map(found -> found.state().word()).filter(word -> !word.isEmpty()).orElse(null));
-    fields.put("since", server.map(ServerStatus::sinceMillis).filter(since -> since >= 0).map(StatusData::time).orElse(null));
-    fields.put("timeline", end.map(WalEnd::epoch).orElse(null));
-    fields.put("lsn", end.map(known -> WalEnd.lsn(known.position())).orElse(null));
-    fields.put("lag_bytes", server.map(ServerStatus::lagBytes).filter(lag -> lag >= 0).orElse(null));
-    fields.put("synchronous", server.flatMap(ServerStatus::synchronous).orElse(null));
-    fields.put("priority", server.map(ServerStatus::priority).filter(priority -> priority >= 0).orElse(null));
-    fields.put("detail", condition.map(found -> found.obstacle().cause()).filter(detail -> !detail.isEmpty()).orElse(null));
-    fields.put("hint", condition.map(found -> found.obstacle().hint()).filter(hint -> !hint.isEmpty()).orElse(null));
-    return fields;
-  }
-
-  /** The latest elections first, with the columns of {@code pgraft.failover_history}. */
-  private static List<Map<String, Object>> latest(List<Election> elections) {
-    final List<Map<String, Object>> latest = new ArrayList<>();
-    for (Election election : elections.subList(Math.max(0, elections.size() - ELECTIONS_MAX), elections.size())) {
-      final Promotion promotion = election.promotion();
-      final Map<String, Object> fields = new LinkedHashMap<>();
-      fields.put("epoch", promotion.epoch());
-      fields.put("happened_at", time(promotion.atMillis()));
-      fields.put("old_primary", election.previous().isEmpty() ? null : election.previous());
-      fields.put("new_primary", election.elected());
-      fields.put("reason", promotion.reason().text());
-      fields.put("timeline", promotion.epoch());
-      fields.put("fork_lsn", WalEnd.lsn(promotion.start().position()));
-      fields.put("outage_seconds", promotion.outageMillis() < 0 ? null : promotion.outageMillis() / MILLIS);
-      fields.put("lost_commits", promotion.lostCommits() < 0 ? null : promotion.lostCommits());
-      latest.add(0, fields);
+    String json() {
+        final EngineStatus status = engine.status();
+        final boolean enabled = engine.serverHealth().isPresent();
+        final FailoverOverview failover = enabled ? overview() : FailoverOverview.UNKNOWN;
+        final Optional<Now> now = failover.now();
+        final Map<String, Object> page = new LinkedHashMap<>();
+        page.put("cluster", status.clusterId());
+        page.put("member", name(status, status.nodeId()));
+        page.put("time", time(System.currentTimeMillis()));
+        page.put("leader", status.leaderId() == 0 ? null : name(status, status.leaderId()));
+        page.put("failover", enabled);
+        page.put("known", now.isPresent());
+        page.put("primary", now.flatMap(StatusData::primary).orElse(null));
+        page.put("serving", now.map(Now::serving).orElse(null));
+        final Optional<Obstacle> obstacle =
+                Optional.of(now.map(Now::obstacle).orElse(failover.unknown())).filter(found -> !found.isNone());
+        page.put("obstacle", obstacle.map(Obstacle::cause).orElse(null));
+        page.put("hint", obstacle.map(Obstacle::hint).orElse(null));
+        page.put(
+                "timeline",
+                now.map(Now::timeline).filter(timeline -> timeline > 0).orElse(null));
+        page.put("copies", now.map(Now::copies).filter(copies -> copies > 0).orElse(null));
+        page.put("paused", now.map(Now::paused).orElse(null));
+        page.put("members", members(status, now));
+        page.put("elections", latest(failover.elections()));
+        page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
+        return Json.encode(page) + "\n";
     }
-    return latest;
-  }
 
-  /** The columns of {@code pgraft.poolers}, and whether the pooler is up. */
-  private static Map<String, Object> pooler(Pooler pooler) {
-    final Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("name", pooler.name());
-    fields.put("address", pooler.address());
-    fields.put("version", pooler.version().isEmpty() ? null : pooler.version());
-    fields.put("paused", pooler.paused() < 0 ? null : pooler.paused() == 1);
-    fields.put("waiting_clients", pooler.waitingClients() < 0 ? null : pooler.waitingClients());
-    fields.put("reported_at", time(pooler.reportedMillis()));
-    fields.put("pid", pooler.pid());
-    fields.put("up", pooler.isUp(System.currentTimeMillis()));
-    return fields;
-  }
+    /** A stopping engine may not answer. */
+    private FailoverOverview overview() {
+        return engine.failoverOverview(ANSWER_NANOS)
+                .completeOnTimeout(FailoverOverview.UNKNOWN, 2 * ANSWER_NANOS, TimeUnit.NANOSECONDS)
+                .join();
+    }
 
-  private static String time(long millis) {
-    return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
-  }
+    private static Optional<String> primary(Now now) {
+        return now.servers().stream()
+                .filter(server -> server.role() == Role.PRIMARY)
+                .map(ServerStatus::name)
+                .findFirst();
+    }
 
-  private static String text(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT);
-  }
+    private static String name(EngineStatus status, int node) {
+        return status.members().stream()
+                .filter(member -> member.nodeId() == node)
+                .findFirst()
+                .map(StatusData::name)
+                .orElse(Integer.toString(node));
+    }
+
+    private static String name(MemberStatus member) {
+        return member.name().isEmpty() ? Integer.toString(member.nodeId()) : member.name();
+    }
+
+    private static List<Map<String, Object>> members(EngineStatus status, Optional<Now> now) {
+        return status.members().stream()
+                .sorted(Comparator.comparingInt(MemberStatus::nodeId))
+                .map(member -> member(member, now))
+                .toList();
+    }
+
+    /** The health of a member, and the columns of {@code pgraft.failover_status}. */
+    private static Map<String, Object> member(MemberStatus member, Optional<Now> now) {
+        final Optional<ServerStatus> server = now.flatMap(current -> current.servers().stream()
+                .filter(each -> each.node() == member.nodeId())
+                .findFirst());
+        final Optional<Condition> condition = server.map(ServerStatus::condition);
+        final Optional<WalEnd> end = server.map(ServerStatus::end).filter(known -> known.epoch() > 0);
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", name(member));
+        fields.put("health", text(member.health()));
+        fields.put(
+                "role",
+                server.map(ServerStatus::role)
+                        .filter(role -> role != Role.UNKNOWN)
+                        .map(StatusData::text)
+                        .orElse(null));
+        fields.put(
+                "state",
+                condition
+                        .map(found -> found.state().word())
+                        .filter(word -> !word.isEmpty())
+                        .orElse(null));
+        fields.put(
+                "since",
+                server.map(ServerStatus::sinceMillis)
+                        .filter(since -> since >= 0)
+                        .map(StatusData::time)
+                        .orElse(null));
+        fields.put("timeline", end.map(WalEnd::epoch).orElse(null));
+        fields.put("lsn", end.map(known -> WalEnd.lsn(known.position())).orElse(null));
+        fields.put(
+                "lag_bytes",
+                server.map(ServerStatus::lagBytes).filter(lag -> lag >= 0).orElse(null));
+        fields.put("synchronous", server.flatMap(ServerStatus::synchronous).orElse(null));
+        fields.put(
+                "priority",
+                server.map(ServerStatus::priority)
+                        .filter(priority -> priority >= 0)
+                        .orElse(null));
+        fields.put(
+                "detail",
+                condition
+                        .map(found -> found.obstacle().cause())
+                        .filter(detail -> !detail.isEmpty())
+                        .orElse(null));
+        fields.put(
+                "hint",
+                condition
+                        .map(found -> found.obstacle().hint())
+                        .filter(hint -> !hint.isEmpty())
+                        .orElse(null));
+        return fields;
+    }
+
+    /** The latest elections first, with the columns of {@code pgraft.failover_history}. */
+    private static List<Map<String, Object>> latest(List<Election> elections) {
+        final List<Map<String, Object>> latest = new ArrayList<>();
+        for (Election election : elections.subList(Math.max(0, elections.size() - ELECTIONS_MAX), elections.size())) {
+            final Promotion promotion = election.promotion();
+            final Map<String, Object> fields = new LinkedHashMap<>();
+            fields.put("epoch", promotion.epoch());
+            fields.put("happened_at", time(promotion.atMillis()));
+            fields.put("old_primary", election.previous().isEmpty() ? null : election.previous());
+            fields.put("new_primary", election.elected());
+            fields.put("reason", promotion.reason().text());
+            fields.put("timeline", promotion.epoch());
+            fields.put("fork_lsn", WalEnd.lsn(promotion.start().position()));
+            fields.put("outage_seconds", promotion.outageMillis() < 0 ? null : promotion.outageMillis() / MILLIS);
+            fields.put("lost_commits", promotion.lostCommits() < 0 ? null : promotion.lostCommits());
+            latest.add(0, fields);
+        }
+        return latest;
+    }
+
+    /** The columns of {@code pgraft.poolers}, and whether the pooler is up. */
+    private static Map<String, Object> pooler(Pooler pooler) {
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", pooler.name());
+        fields.put("address", pooler.address());
+        fields.put("version", pooler.version().isEmpty() ? null : pooler.version());
+        fields.put("paused", pooler.paused() < 0 ? null : pooler.paused() == 1);
+        fields.put("waiting_clients", pooler.waitingClients() < 0 ? null : pooler.waitingClients());
+        fields.put("reported_at", time(pooler.reportedMillis()));
+        fields.put("pid", pooler.pid());
+        fields.put("up", pooler.isUp(System.currentTimeMillis()));
+        return fields;
+    }
+
+    private static String time(long millis) {
+        return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+
+    private static String text(Enum<?> constant) {
+        return constant.name().toLowerCase(Locale.ROOT);
+    }
 }

@@ -3,35 +3,36 @@ package org.pgraft.worker;
 import java.lang.invoke.VarHandle;
 
 /**
- * Wakes sessions that wait for a change of the store; see {@code native/shmem/watch.c}. Without waiting sessions, it only reads
- * one word.
+ * Wakes sessions that wait for a change of the store; see {@code native/shmem/watch.c}. Without waiting sessions, it
+ * only reads one word.
  *
  * <p>Thread-safe. Called on the apply thread after each entry.
  */
 final class WatchBell {
-  private static final int WATCHED = 1128;
-  private static final int RUNG = 1136;
+    private static final int WATCHED = 1128;
+    private static final int RUNG = 1136;
 
-  private final SharedMemory memory;
-  private final Runnable wakeWorker;
+    private final SharedMemory memory;
+    private final Runnable wakeWorker;
 
-  /**
-   * @param memory the shared memory
-   * @param wakeWorker wakes the worker's main thread, which wakes the sessions
-   */
-  WatchBell(SharedMemory memory, Runnable wakeWorker) {
-    this.memory = memory;
-    this.wakeWorker = wakeWorker;
-  }
-
-  /** Called when a change of the store is visible to readers. */
-  void ring() {
-    // A session registers and then reads the store. This side changes the store and then reads the registration. The barrier
-    // ensures that at least one of them sees the other.
-    VarHandle.fullFence();
-    if (memory.read(WATCHED) != 0) {
-      memory.write(RUNG, 1);
-      wakeWorker.run();
+    /**
+     * @param memory the shared memory
+     * @param wakeWorker wakes the worker's main thread, which wakes the sessions
+     */
+    WatchBell(SharedMemory memory, Runnable wakeWorker) {
+        this.memory = memory;
+        this.wakeWorker = wakeWorker;
     }
-  }
+
+    /** Called when a change of the store is visible to readers. */
+    void ring() {
+        // A session registers and then reads the store. This side changes the store and then reads the registration.
+        // The barrier
+        // ensures that at least one of them sees the other.
+        VarHandle.fullFence();
+        if (memory.read(WATCHED) != 0) {
+            memory.write(RUNG, 1);
+            wakeWorker.run();
+        }
+    }
 }

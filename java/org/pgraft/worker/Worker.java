@@ -12,60 +12,62 @@ import org.pgraft.disk.DurableFile;
 /**
  * The entry points for the C part of the worker, which calls them through JNI ({@code native/worker/jvm.c}).
  *
- * <p>The worker's main thread calls all methods, with all signals blocked. They return quickly. An uncaught exception restarts
- * the worker.
+ * <p>The worker's main thread calls all methods, with all signals blocked. They return quickly. An uncaught exception
+ * restarts the worker.
  */
 public final class Worker {
-  private static EngineHost host;
+    private static EngineHost host;
 
-  private Worker() {}
+    private Worker() {}
 
-  /**
-   * Creates the engine and starts it on its own thread.
-   *
-   * @param shared pgraft's shared memory
-   * @param settings {@code name=value} in UTF-8, as written by {@code native/worker/engine_settings.c}
-   */
-  public static void boot(ByteBuffer shared, byte[][] settings) throws IOException {
-    deleteLibraries(Path.of(System.getProperty("java.io.tmpdir")));
-    final SharedLayout layout = SharedLayout.of(shared);
-    host = new EngineHost(new SharedMemory(shared), layout, new NativeCalls());
-    host.boot(lines(settings));
-  }
-
-  /** Deletes the native libraries that a killed worker has unpacked. */
-  private static void deleteLibraries(Path directory) throws IOException {
-    for (Path file : DurableFile.list(directory)) {
-      if (Files.isRegularFile(file)) {
-        Files.delete(file);
-      }
+    /**
+     * Creates the engine and starts it on its own thread.
+     *
+     * @param shared pgraft's shared memory
+     * @param settings {@code name=value} in UTF-8, as written by {@code native/worker/engine_settings.c}
+     */
+    public static void boot(ByteBuffer shared, byte[][] settings) throws IOException {
+        deleteLibraries(Path.of(System.getProperty("java.io.tmpdir")));
+        final SharedLayout layout = SharedLayout.of(shared);
+        host = new EngineHost(new SharedMemory(shared), layout, new NativeCalls());
+        host.boot(lines(settings));
     }
-  }
 
-  /**
-   * Runs one round: takes requests and updates the status.
-   *
-   * @return 0 to continue, 1 to restart the worker, 2 when the engine has stopped after {@link #shutdown}
-   */
-  public static int tick() {
-    return host.tick().ordinal();
-  }
+    /** Deletes the native libraries that a killed worker has unpacked. */
+    private static void deleteLibraries(Path directory) throws IOException {
+        for (Path file : DurableFile.list(directory)) {
+            if (Files.isRegularFile(file)) {
+                Files.delete(file);
+            }
+        }
+    }
 
-  /**
-   * Applies changed settings.
-   *
-   * @param settings all settings, as in {@link #boot}
-   */
-  public static void reload(byte[][] settings) {
-    host.reload(lines(settings));
-  }
+    /**
+     * Runs one round: takes requests and updates the status.
+     *
+     * @return 0 to continue, 1 to restart the worker, 2 when the engine has stopped after {@link #shutdown}
+     */
+    public static int tick() {
+        return host.tick().ordinal();
+    }
 
-  private static List<String> lines(byte[][] settings) {
-    return Arrays.stream(settings).map(line -> new String(line, StandardCharsets.UTF_8)).toList();
-  }
+    /**
+     * Applies changed settings.
+     *
+     * @param settings all settings, as in {@link #boot}
+     */
+    public static void reload(byte[][] settings) {
+        host.reload(lines(settings));
+    }
 
-  /** Starts the shutdown. {@link #tick} returns 2 when it is complete. */
-  public static void shutdown() {
-    host.shutdown();
-  }
+    private static List<String> lines(byte[][] settings) {
+        return Arrays.stream(settings)
+                .map(line -> new String(line, StandardCharsets.UTF_8))
+                .toList();
+    }
+
+    /** Starts the shutdown. {@link #tick} returns 2 when it is complete. */
+    public static void shutdown() {
+        host.shutdown();
+    }
 }

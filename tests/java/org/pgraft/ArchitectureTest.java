@@ -25,129 +25,189 @@ import org.pgraft.engine.Engine;
 
 /** The dependencies between packages and their sizes, as docs/architecture.md has them. */
 final class ArchitectureTest {
-  /** A package uses only packages before it. */
-  private static final List<String> PACKAGES =
-      List.of(
-          "pooler", "command", "config", "tls", "metrics", "disk", "store", "store.files", "common", "identity", "raft", "peer", "lease",
-          "bootstrap", "proposal", "membership", "backup", "failover", "failover.offline", "failover.rebuild", "failover.service",
-          "raft.ratis.storage", "raft.ratis.transport", "raft.ratis", "engine", "worker");
+    /** A package uses only packages before it. */
+    private static final List<String> PACKAGES = List.of(
+            "pooler",
+            "command",
+            "config",
+            "tls",
+            "metrics",
+            "disk",
+            "store",
+            "store.files",
+            "common",
+            "identity",
+            "raft",
+            "peer",
+            "lease",
+            "bootstrap",
+            "proposal",
+            "membership",
+            "backup",
+            "failover",
+            "failover.offline",
+            "failover.rebuild",
+            "failover.service",
+            "raft.ratis.storage",
+            "raft.ratis.transport",
+            "raft.ratis",
+            "engine",
+            "worker");
 
-  /** The same for the folders of C. */
-  private static final List<String> FOLDERS = List.of("shmem", "store", "failover", "worker", "notifier", "sql");
+    /** The same for the folders of C. */
+    private static final List<String> FOLDERS = List.of("shmem", "store", "failover", "worker", "notifier", "sql");
 
-  /** Constants are copied by the compiler, so that only the import shows where they come from. */
-  private static final Pattern IMPORT = Pattern.compile("(?m)^import (?:static )?org\\.pgraft\\.([a-z.]+)\\.[A-Z]");
+    /** Constants are copied by the compiler, so that only the import shows where they come from. */
+    private static final Pattern IMPORT = Pattern.compile("(?m)^import (?:static )?org\\.pgraft\\.([a-z.]+)\\.[A-Z]");
 
-  private static final Pattern INCLUDE = Pattern.compile("(?m)^#include \"([a-z]+)/\\w+\\.h\"");
+    private static final Pattern INCLUDE = Pattern.compile("(?m)^#include \"([a-z]+)/\\w+\\.h\"");
 
-  private static final JavaClasses PRODUCT =
-      new ClassFileImporter().importUrl(Engine.class.getProtectionDomain().getCodeSource().getLocation());
+    private static final JavaClasses PRODUCT = new ClassFileImporter()
+            .importUrl(Engine.class.getProtectionDomain().getCodeSource().getLocation());
 
-  private static final int LINES_MAX = 4500;
-  private static final int FILES_MAX = 40;
+    private static final int LINES_MAX = 4500;
+    private static final int FILES_MAX = 40;
 
-  @Test
-  void when_a_class_uses_another_package_then_that_package_is_below_its_own() {
-    for (int i = 0; i < PACKAGES.size() - 1; i++) {
-      String[] above = PACKAGES.subList(i + 1, PACKAGES.size()).stream().map(name -> "org.pgraft." + name).toArray(String[]::new);
-      noClasses().that().resideInAPackage("org.pgraft." + PACKAGES.get(i))
-          .should().dependOnClassesThat().resideInAnyPackage(above)
-          .check(PRODUCT);
-    }
-  }
-
-  /** The libraries that Ratis contains under its own name, such as gRPC and Netty, are no part of Ratis. */
-  @Test
-  void when_a_class_uses_ratis_then_it_belongs_to_that_package() {
-    noClasses().that().resideOutsideOfPackage("org.pgraft.raft.ratis..")
-        .should().dependOnClassesThat(
-            resideInAPackage("org.apache.ratis..").and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
-        .check(PRODUCT);
-    noClasses().that().resideOutsideOfPackage("org.pgraft.raft.ratis..")
-        .and().doNotHaveFullyQualifiedName("org.pgraft.engine.Engine")
-        .and().doNotHaveFullyQualifiedName("org.pgraft.engine.Replica")
-        .should().dependOnClassesThat().resideInAPackage("org.pgraft.raft.ratis..")
-        .check(PRODUCT);
-  }
-
-  @Test
-  void when_a_file_imports_or_includes_another_then_that_is_below_it() throws IOException {
-    assertEquals(List.of(), upward(Path.of("java/org/pgraft"), PACKAGES, IMPORT));
-    assertEquals(List.of(), upward(Path.of("native"), FOLDERS, INCLUDE));
-  }
-
-  @Test
-  void when_a_c_file_includes_another_then_that_does_not_include_it() throws IOException {
-    Pattern include = Pattern.compile("(?m)^#include \"(\\w+/\\w+)\\.h\"");
-    Map<String, Set<String>> included = new TreeMap<>();
-    for (String folder : FOLDERS) {
-      for (Path file : files(Path.of("native", folder))) {
-        String name = folder + "/" + file.getFileName().toString().replaceFirst("\\..*", "");
-        Set<String> others = included.computeIfAbsent(name, key -> new TreeSet<>());
-        include.matcher(Files.readString(file)).results().map(found -> found.group(1)).filter(found -> !found.equals(name))
-            .forEach(others::add);
-      }
-    }
-    assertEquals(List.of(), included.keySet().stream()
-        .filter(name -> included.get(name).stream().anyMatch(other -> included.getOrDefault(other, Set.of()).contains(name)))
-        .toList());
-  }
-
-  /** The owner of a database can drop the extension, and create views with the same names. Its functions are in pg_catalog. */
-  @Test
-  void when_a_tool_sends_a_query_then_it_uses_functions_of_pgraft_instead_of_views() throws IOException {
-    Pattern view = Pattern.compile("(FROM|JOIN|TABLE)\\s+(pgraft|public)\\.\\w+");
-    try (Stream<Path> files = Files.list(Path.of("scripts"))) {
-      for (Path file : files.filter(file -> file.getFileName().toString().matches("(cluster|pgraft)_.*")).toList()) {
-        assertEquals(List.of(), view.matcher(Files.readString(file)).results().map(MatchResult::group).toList(), file.toString());
-      }
-    }
-  }
-
-  @Test
-  void when_a_package_grows_then_it_is_divided_in_time() throws IOException {
-    for (String name : PACKAGES) {
-      List<Path> files = files(Path.of("java/org/pgraft", name.split("\\.")));
-      int lines = 0;
-      for (Path file : files) {
-        lines += Files.readAllLines(file).size();
-      }
-      assertTrue(files.size() <= FILES_MAX, name + " has " + files.size() + " files");
-      assertTrue(lines <= LINES_MAX, name + " has " + lines + " lines");
-    }
-  }
-
-  @Test
-  void when_there_is_a_package_then_its_place_is_known() throws IOException {
-    List<String> found = new ArrayList<>();
-    try (Stream<Path> all = Files.walk(Path.of("java/org/pgraft"))) {
-      for (Path directory : all.filter(Files::isDirectory).toList()) {
-        if (!files(directory).isEmpty()) {
-          found.add(Path.of("java/org/pgraft").relativize(directory).toString().replace('/', '.'));
+    @Test
+    void when_a_class_uses_another_package_then_that_package_is_below_its_own() {
+        for (int i = 0; i < PACKAGES.size() - 1; i++) {
+            String[] above = PACKAGES.subList(i + 1, PACKAGES.size()).stream()
+                    .map(name -> "org.pgraft." + name)
+                    .toArray(String[]::new);
+            noClasses()
+                    .that()
+                    .resideInAPackage("org.pgraft." + PACKAGES.get(i))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(above)
+                    .check(PRODUCT);
         }
-      }
     }
-    assertEquals(PACKAGES.stream().sorted().toList(), found.stream().sorted().toList());
-  }
 
-  private static List<String> upward(Path root, List<String> order, Pattern use) throws IOException {
-    List<String> upward = new ArrayList<>();
-    for (String name : order) {
-      for (Path file : files(root.resolve(name.replace('.', '/')))) {
-        for (MatchResult used : use.matcher(Files.readString(file)).results().toList()) {
-          if (order.indexOf(used.group(1)) > order.indexOf(name)) {
-            upward.add(file + " uses " + used.group(1));
-          }
+    /** The libraries that Ratis contains under its own name, such as gRPC and Netty, are no part of Ratis. */
+    @Test
+    void when_a_class_uses_ratis_then_it_belongs_to_that_package() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("org.pgraft.raft.ratis..")
+                .should()
+                .dependOnClassesThat(resideInAPackage("org.apache.ratis..")
+                        .and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
+                .check(PRODUCT);
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("org.pgraft.raft.ratis..")
+                .and()
+                .doNotHaveFullyQualifiedName("org.pgraft.engine.Engine")
+                .and()
+                .doNotHaveFullyQualifiedName("org.pgraft.engine.Replica")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.pgraft.raft.ratis..")
+                .check(PRODUCT);
+    }
+
+    @Test
+    void when_a_file_imports_or_includes_another_then_that_is_below_it() throws IOException {
+        assertEquals(List.of(), upward(Path.of("java/org/pgraft"), PACKAGES, IMPORT));
+        assertEquals(List.of(), upward(Path.of("native"), FOLDERS, INCLUDE));
+    }
+
+    @Test
+    void when_a_c_file_includes_another_then_that_does_not_include_it() throws IOException {
+        Pattern include = Pattern.compile("(?m)^#include \"(\\w+/\\w+)\\.h\"");
+        Map<String, Set<String>> included = new TreeMap<>();
+        for (String folder : FOLDERS) {
+            for (Path file : files(Path.of("native", folder))) {
+                String name = folder + "/" + file.getFileName().toString().replaceFirst("\\..*", "");
+                Set<String> others = included.computeIfAbsent(name, key -> new TreeSet<>());
+                include.matcher(Files.readString(file))
+                        .results()
+                        .map(found -> found.group(1))
+                        .filter(found -> !found.equals(name))
+                        .forEach(others::add);
+            }
         }
-      }
+        assertEquals(
+                List.of(),
+                included.keySet().stream()
+                        .filter(name -> included.get(name).stream()
+                                .anyMatch(other ->
+                                        included.getOrDefault(other, Set.of()).contains(name)))
+                        .toList());
     }
-    return upward;
-  }
 
-  /** The sources of one directory, not of those below it. */
-  private static List<Path> files(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(file -> file.toString().matches(".*\\.(java|c|h)")).toList();
+    /**
+     * The owner of a database can drop the extension, and create views with the same names. Its functions are in
+     * pg_catalog.
+     */
+    @Test
+    void when_a_tool_sends_a_query_then_it_uses_functions_of_pgraft_instead_of_views() throws IOException {
+        Pattern view = Pattern.compile("(FROM|JOIN|TABLE)\\s+(pgraft|public)\\.\\w+");
+        try (Stream<Path> files = Files.list(Path.of("scripts"))) {
+            for (Path file : files.filter(file -> file.getFileName().toString().matches("(cluster|pgraft)_.*"))
+                    .toList()) {
+                assertEquals(
+                        List.of(),
+                        view.matcher(Files.readString(file))
+                                .results()
+                                .map(MatchResult::group)
+                                .toList(),
+                        file.toString());
+            }
+        }
     }
-  }
+
+    @Test
+    void when_a_package_grows_then_it_is_divided_in_time() throws IOException {
+        for (String name : PACKAGES) {
+            List<Path> files = files(Path.of("java/org/pgraft", name.split("\\.")));
+            int lines = 0;
+            for (Path file : files) {
+                lines += Files.readAllLines(file).size();
+            }
+            assertTrue(files.size() <= FILES_MAX, name + " has " + files.size() + " files");
+            assertTrue(lines <= LINES_MAX, name + " has " + lines + " lines");
+        }
+    }
+
+    @Test
+    void when_there_is_a_package_then_its_place_is_known() throws IOException {
+        List<String> found = new ArrayList<>();
+        try (Stream<Path> all = Files.walk(Path.of("java/org/pgraft"))) {
+            for (Path directory : all.filter(Files::isDirectory).toList()) {
+                if (!files(directory).isEmpty()) {
+                    found.add(Path.of("java/org/pgraft")
+                            .relativize(directory)
+                            .toString()
+                            .replace('/', '.'));
+                }
+            }
+        }
+        assertEquals(
+                PACKAGES.stream().sorted().toList(), found.stream().sorted().toList());
+    }
+
+    private static List<String> upward(Path root, List<String> order, Pattern use) throws IOException {
+        List<String> upward = new ArrayList<>();
+        for (String name : order) {
+            for (Path file : files(root.resolve(name.replace('.', '/')))) {
+                for (MatchResult used :
+                        use.matcher(Files.readString(file)).results().toList()) {
+                    if (order.indexOf(used.group(1)) > order.indexOf(name)) {
+                        upward.add(file + " uses " + used.group(1));
+                    }
+                }
+            }
+        }
+        return upward;
+    }
+
+    /** The sources of one directory, not of those below it. */
+    private static List<Path> files(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().matches(".*\\.(java|c|h)"))
+                    .toList();
+        }
+    }
 }

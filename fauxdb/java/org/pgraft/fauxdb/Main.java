@@ -16,63 +16,95 @@ import org.pgraft.fauxdb.replica.Status.Role;
 import org.pgraft.fauxdb.wire.Server;
 import org.slf4j.LoggerFactory;
 
-/** Starts an instance. It has no state that must survive, so a signal simply ends it, and PostgreSQL rolls back what is open. */
+/**
+ * Starts an instance. It has no state that must survive, so a signal simply ends it, and PostgreSQL rolls back what is
+ * open.
+ */
 public final class Main {
-  private Main() {}
+    private Main() {}
 
-  /** @param arguments files with settings, and settings of the form name=value */
-  public static void main(String[] arguments) {
-    Map.of("showDateTime", "true", "dateTimeFormat", "yyyy-MM-dd HH:mm:ss.SSS z", "showThreadName", "false", "showLogName", "false", "log.com.zaxxer", "error")
-        .forEach((name, value) -> System.getProperties().putIfAbsent("org.slf4j.simpleLogger." + name, value));
-    try {
-      start(Settings.of(List.of(arguments)));
-    } catch (IOException | IllegalArgumentException e) {
-      System.err.println("fauxdb: " + e.getMessage());
-      System.exit(2);
-    }
-  }
-
-  private static void start(Settings settings) throws IOException {
-    Services services = Services.create(settings);
-    Server server = new Server(services);
-    services.monitor().check();
-    server.listen();
-    if (settings.metricsPort() != 0) {
-      StatusPages.start(services, server);
-    }
-    // A single instance has no other one to which its clients could change.
-    repeat("check PostgreSQL", Duration.ofMillis(settings.members().size() > 1 ? 100 : 500), services.monitor()::check);
-    if (settings.members().size() > 1) {
-      repeat("check the standbys", Duration.ofMillis(1), services.replication()::poll);
-    }
-    repeat("expire sessions", Duration.ofSeconds(1), () -> {
-      services.cursors().expire(System.nanoTime());
-      services.transactions().expire(System.nanoTime());
-      services.changeStreams().expire(System.nanoTime());
-    });
-    repeat("look for changes", Duration.ofMillis(1), () -> services.changeStreams().pollWhenDue(Clock.systemUTC()));
-    repeat("delete old changes", Duration.ofSeconds(1), () -> {
-      if (services.monitor().status().role() == Role.PRIMARY) {
-        services.changeStreams().trim(Instant.now());
-      }
-    });
-    repeat("expire documents", Duration.ofSeconds(settings.ttlIntervalSeconds()), () -> Expiry.run(services, Instant.now()));
-    LoggerFactory.getLogger(Main.class).info("listening on {} port {}, {} authentication, {} TLS", settings.listenAddress().getHostAddress(), settings.port(),
-        settings.authentication() ? "with" : "without", settings.tlsKeyFile().isEmpty() ? "without" : "with");
-  }
-
-  private static void repeat(String name, Duration interval, Runnable task) {
-    // A failure that lasts is logged once.
-    AtomicReference<String> lastFailure = new AtomicReference<>();
-    Executors.newSingleThreadScheduledExecutor(body -> new Thread(body, name)).scheduleWithFixedDelay(() -> {
-      try {
-        task.run();
-        lastFailure.set(null);
-      } catch (RuntimeException | OutOfMemoryError e) {
-        if (!e.toString().equals(lastFailure.getAndSet(e.toString()))) {
-          LoggerFactory.getLogger(Main.class).warn("could not {}: {}", name, e.toString());
+    /** @param arguments files with settings, and settings of the form name=value */
+    public static void main(String[] arguments) {
+        Map.of(
+                        "showDateTime",
+                        "true",
+                        "dateTimeFormat",
+                        "yyyy-MM-dd HH:mm:ss.SSS z",
+                        "showThreadName",
+                        "false",
+                        "showLogName",
+                        "false",
+                        "log.com.zaxxer",
+                        "error")
+                .forEach((name, value) -> System.getProperties().putIfAbsent("org.slf4j.simpleLogger." + name, value));
+        try {
+            start(Settings.of(List.of(arguments)));
+        } catch (IOException | IllegalArgumentException e) {
+            System.err.println("fauxdb: " + e.getMessage());
+            System.exit(2);
         }
-      }
-    }, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
-  }
+    }
+
+    private static void start(Settings settings) throws IOException {
+        Services services = Services.create(settings);
+        Server server = new Server(services);
+        services.monitor().check();
+        server.listen();
+        if (settings.metricsPort() != 0) {
+            StatusPages.start(services, server);
+        }
+        // A single instance has no other one to which its clients could change.
+        repeat(
+                "check PostgreSQL",
+                Duration.ofMillis(settings.members().size() > 1 ? 100 : 500),
+                services.monitor()::check);
+        if (settings.members().size() > 1) {
+            repeat("check the standbys", Duration.ofMillis(1), services.replication()::poll);
+        }
+        repeat("expire sessions", Duration.ofSeconds(1), () -> {
+            services.cursors().expire(System.nanoTime());
+            services.transactions().expire(System.nanoTime());
+            services.changeStreams().expire(System.nanoTime());
+        });
+        repeat(
+                "look for changes",
+                Duration.ofMillis(1),
+                () -> services.changeStreams().pollWhenDue(Clock.systemUTC()));
+        repeat("delete old changes", Duration.ofSeconds(1), () -> {
+            if (services.monitor().status().role() == Role.PRIMARY) {
+                services.changeStreams().trim(Instant.now());
+            }
+        });
+        repeat(
+                "expire documents",
+                Duration.ofSeconds(settings.ttlIntervalSeconds()),
+                () -> Expiry.run(services, Instant.now()));
+        LoggerFactory.getLogger(Main.class)
+                .info(
+                        "listening on {} port {}, {} authentication, {} TLS",
+                        settings.listenAddress().getHostAddress(),
+                        settings.port(),
+                        settings.authentication() ? "with" : "without",
+                        settings.tlsKeyFile().isEmpty() ? "without" : "with");
+    }
+
+    private static void repeat(String name, Duration interval, Runnable task) {
+        // A failure that lasts is logged once.
+        AtomicReference<String> lastFailure = new AtomicReference<>();
+        Executors.newSingleThreadScheduledExecutor(body -> new Thread(body, name))
+                .scheduleWithFixedDelay(
+                        () -> {
+                            try {
+                                task.run();
+                                lastFailure.set(null);
+                            } catch (RuntimeException | OutOfMemoryError e) {
+                                if (!e.toString().equals(lastFailure.getAndSet(e.toString()))) {
+                                    LoggerFactory.getLogger(Main.class).warn("could not {}: {}", name, e.toString());
+                                }
+                            }
+                        },
+                        interval.toMillis(),
+                        interval.toMillis(),
+                        TimeUnit.MILLISECONDS);
+    }
 }

@@ -1,6 +1,6 @@
 /**
- * Rebuilds the data of the running server: takes a copy of the primary, and records what {@link org.pgraft.failover.offline} does while
- * the server is stopped.
+ * Rebuilds the data of the running server: takes a copy of the primary, and records what
+ * {@link org.pgraft.failover.offline} does while the server is stopped.
  *
  * <p>Uses {@code failover}, {@code failover.offline} and {@code disk}.
  *

@@ -8,38 +8,41 @@ import org.pgraft.failover.Obstacle;
 
 /** How failover reaches the Raft group. Implementations are thread-safe and never block. */
 public interface ClusterAccess {
-  /** Sends a request that the leader answers, and returns the response. */
-  CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos);
+    /** Sends a request that the leader answers, and returns the response. */
+    CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos);
 
-  /**
-   * Reports the status of this node to the leader.
-   *
-   * @param server the status of its PostgreSQL server; empty without failover
-   * @return what the leader answers about the servers; empty if it does not answer
-   */
-  CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos);
+    /**
+     * Reports the status of this node to the leader.
+     *
+     * @param server the status of its PostgreSQL server; empty without failover
+     * @return what the leader answers about the servers; empty if it does not answer
+     */
+    CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos);
 
-  /** Appends a request to the log. */
-  CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos);
+    /** Appends a request to the log. */
+    CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos);
 
-  /** Node ids of the members. */
-  Set<Integer> members();
+    /** Node ids of the members. */
+    Set<Integer> members();
 
-  /** Whether this node was removed from the cluster. */
-  boolean isRemoved();
+    /** Whether this node was removed from the cluster. */
+    boolean isRemoved();
 
-  /** Node id of the Raft leader, 0 if unknown. */
-  int leader();
+    /** Node id of the Raft leader, 0 if unknown. */
+    int leader();
 
-  /** Without a leader: the members that have not responded to this node for an election timeout. */
-  Set<Integer> silent();
+    /** Without a leader: the members that have not responded to this node for an election timeout. */
+    Set<Integer> silent();
 
-  /** The members whose disks are slow, in ascending order. */
-  Set<Integer> slowDisks();
+    /** The members whose disks are slow, in ascending order. */
+    Set<Integer> slowDisks();
 
-  /** Whether the last request to a member has failed because its machine refuses connections. Usually, its engine has ended. */
-  boolean refusesConnections(int node);
+    /**
+     * Whether the last request to a member has failed because its machine refuses connections. Usually, its engine has
+     * ended.
+     */
+    boolean refusesConnections(int node);
 
-  /** Why the last request to a member has failed; {@link Obstacle#NONE} if it has not. */
-  Obstacle silence(int node);
+    /** Why the last request to a member has failed; {@link Obstacle#NONE} if it has not. */
+    Obstacle silence(int node);
 }

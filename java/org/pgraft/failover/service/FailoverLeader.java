@@ -31,407 +31,464 @@ import org.pgraft.failover.ServerStatus;
 import org.pgraft.failover.WalEnd;
 
 /**
- * The leader's part of failover: it receives the reports of the servers, renews the primary lease, and decides when a primary must
- * be elected.
+ * The leader's part of failover: it receives the reports of the servers, renews the primary lease, and decides when a
+ * primary must be elected.
  *
- * <p>A primary lease never lasts longer than the leader lease under which it was granted. So a new leader knows that all leases of
- * earlier leaders have expired, except those of its own node.
+ * <p>A primary lease never lasts longer than the leader lease under which it was granted. So a new leader knows that
+ * all leases of earlier leaders have expired, except those of its own node.
  *
- * <p>The lease is short, and a pause of the primary can be longer. So a primary whose lease has expired is replaced only if it has been
- * silent for an election timeout, or if its engine has ended. The second condition can be wrong, because a firewall can also refuse
- * connections. So it never shortens the wait for the lease.
+ * <p>The lease is short, and a pause of the primary can be longer. So a primary whose lease has expired is replaced
+ * only if it has been silent for an election timeout, or if its engine has ended. The second condition can be wrong,
+ * because a firewall can also refuse connections. So it never shortens the wait for the lease.
  *
  * <p>Threads: any. The monitor guards all state, and nothing blocks while it is held.
  */
 final class FailoverLeader {
-  /** How long a new leader waits at least for the first report of the primary. */
-  private static final long FIRST_REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** How long a new leader waits at least for the first report of the primary. */
+    private static final long FIRST_REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /** See {@link #reportNanos}. A busy machine can delay reports. */
-  private static final long REPORT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
+    /** See {@link #reportNanos}. A busy machine can delay reports. */
+    private static final long REPORT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long the target of a switchover may take until it can be elected. */
-  private static final long PREPARATION_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long the target of a switchover may take until it can be elected. */
+    private static final long PREPARATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * A server with a slow disk gets this many times as long for its promotion, which takes about 16 fsyncs. A server that
-   * is replaced must restart. That takes much longer, and the cluster can need its vote meanwhile.
-   */
-  private static final int SLOW_PROMOTION_FACTOR = 6;
+    /**
+     * A server with a slow disk gets this many times as long for its promotion, which takes about 16 fsyncs. A server
+     * that is replaced must restart. That takes much longer, and the cluster can need its vote meanwhile.
+     */
+    private static final int SLOW_PROMOTION_FACTOR = 6;
 
-  /** An ordered switchover that takes longer is canceled. The checkpoint before it can take a minute. */
-  private static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(90);
+    /** An ordered switchover that takes longer is canceled. The checkpoint before it can take a minute. */
+    private static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(90);
 
-  private static final double CLOCK_RATE_TOLERANCE = 0.25;
+    private static final double CLOCK_RATE_TOLERANCE = 0.25;
 
-  /**
-   * How long the leader waits.
-   *
-   * @param leaseNanos duration of the primary lease
-   * @param electionNanos the election timeout
-   * @param fenceWaitNanos how long failover waits for the engine of a primary that still sends WAL
-   */
-  record Timeouts(long leaseNanos, long electionNanos, long fenceWaitNanos) {
-    static Timeouts ofMillis(long lease, long election, long fenceWait) {
-      final TimeUnit unit = TimeUnit.MILLISECONDS;
-      return new Timeouts(unit.toNanos(lease), unit.toNanos(election), unit.toNanos(fenceWait));
+    /**
+     * How long the leader waits.
+     *
+     * @param leaseNanos duration of the primary lease
+     * @param electionNanos the election timeout
+     * @param fenceWaitNanos how long failover waits for the engine of a primary that still sends WAL
+     */
+    record Timeouts(long leaseNanos, long electionNanos, long fenceWaitNanos) {
+        static Timeouts ofMillis(long lease, long election, long fenceWait) {
+            final TimeUnit unit = TimeUnit.MILLISECONDS;
+            return new Timeouts(unit.toNanos(lease), unit.toNanos(election), unit.toNanos(fenceWait));
+        }
     }
-  }
 
-  /** A report and the time of its arrival. */
-  private record Received(ServerReport report, long nanos) {}
+    /** A report and the time of its arrival. */
+    private record Received(ServerReport report, long nanos) {}
 
-  private final PrimaryDecision decision;
-  private final IntFunction<String> names;
-  private final IntPredicate ended;
-  private final Supplier<Set<Integer>> slowDisks;
-  private final BootClock clock;
-  private final long leaseNanos;
-  private final long expiryNanos;
+    private final PrimaryDecision decision;
+    private final IntFunction<String> names;
+    private final IntPredicate ended;
+    private final Supplier<Set<Integer>> slowDisks;
+    private final BootClock clock;
+    private final long leaseNanos;
+    private final long expiryNanos;
 
-  /** How long a primary may be silent. */
-  private final long silenceNanos;
+    /** How long a primary may be silent. */
+    private final long silenceNanos;
 
-  /** How long a new leader waits for a primary that may only be paused. It has waited for the last leader lease before. */
-  private final long firstReportNanos;
+    /**
+     * How long a new leader waits for a primary that may only be paused. It has waited for the last leader lease
+     * before.
+     */
+    private final long firstReportNanos;
 
-  /** How long a report counts. A server that still waits for the answer of the last leader reports to the next one within this time. */
-  private final long reportNanos;
+    /**
+     * How long a report counts. A server that still waits for the answer of the last leader reports to the next one
+     * within this time.
+     */
+    private final long reportNanos;
 
-  private final long fenceWaitNanos;
-  private final Runnable requestRound;
-  private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
-  private final Map<Integer, Received> reports = new HashMap<>();
-  private final RestartTurns restarts = new RestartTurns();
-  private final ElectionTimes elections = new ElectionTimes();
+    private final long fenceWaitNanos;
+    private final Runnable requestRound;
+    private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
+    private final Map<Integer, Received> reports = new HashMap<>();
+    private final RestartTurns restarts = new RestartTurns();
+    private final ElectionTimes elections = new ElectionTimes();
 
-  private final StateTimes states = new StateTimes();
+    private final StateTimes states = new StateTimes();
 
-  private long term;
+    private long term;
 
-  /** When this node has become the leader of the term. */
-  private long termNanos;
+    /** When this node has become the leader of the term. */
+    private long termNanos;
 
-  private long epoch;
-  private int primary;
+    private long epoch;
+    private int primary;
 
-  /** When this leader has first seen the epoch with this primary. */
-  private long epochNanos;
+    /** When this leader has first seen the epoch with this primary. */
+    private long epochNanos;
 
-  /** Whether this leader need not wait for the first report of this primary, see {@link #hasWaited}. */
-  private boolean waited;
+    /** Whether this leader need not wait for the first report of this primary, see {@link #hasWaited}. */
+    private boolean waited;
 
-  /** The last renewal on this node, also as an earlier leader. At the start, an unknown lease may still be valid. */
-  private long renewedNanos;
+    /** The last renewal on this node, also as an earlier leader. At the start, an unknown lease may still be valid. */
+    private long renewedNanos;
 
-  /** The epoch of the last renewal. */
-  private long renewedEpoch;
+    /** The epoch of the last renewal. */
+    private long renewedEpoch;
 
-  /** The version that a proposed election creates. Nothing is renewed until the state has it, by this or another change. */
-  private long closedVersion;
+    /**
+     * The version that a proposed election creates. Nothing is renewed until the state has it, by this or another
+     * change.
+     */
+    private long closedVersion;
 
-  /** The end of the last primary's WAL, as far as this node knows. Any node can become the leader that replaces the primary. */
-  private WalEnd written = WalEnd.EMPTY;
+    /**
+     * The end of the last primary's WAL, as far as this node knows. Any node can become the leader that replaces the
+     * primary.
+     */
+    private WalEnd written = WalEnd.EMPTY;
 
-  /** What all members that have reported know about the WAL of the servers. */
-  private FlushedWal flushed = FlushedWal.NONE;
+    /** What all members that have reported know about the WAL of the servers. */
+    private FlushedWal flushed = FlushedWal.NONE;
 
-  /** The latest timeline that any server has found in the WAL archive; 0 if unknown. */
-  private long archived;
+    /** The latest timeline that any server has found in the WAL archive; 0 if unknown. */
+    private long archived;
 
-  /** The server that shall take over, and when this leader has first seen the order. */
-  private int successor;
+    /** The server that shall take over, and when this leader has first seen the order. */
+    private int successor;
 
-  private long successorNanos;
+    private long successorNanos;
 
-  /**
-   * @param names the names of the nodes
-   * @param ended whether the engine of a node seems to have ended
-   * @param slowDisks the members whose disks are slow
-   * @param requestRound runs {@link #next} soon
-   */
-  FailoverLeader(
-      PrimaryDecision decision, IntFunction<String> names, IntPredicate ended, Supplier<Set<Integer>> slowDisks,
-      BootClock clock, Timeouts timeouts, Runnable requestRound) {
-    this.decision = decision;
-    this.names = names;
-    this.ended = ended;
-    this.slowDisks = slowDisks;
-    this.clock = clock;
-    this.leaseNanos = timeouts.leaseNanos();
-    this.expiryNanos = (long) (leaseNanos * (1 + CLOCK_RATE_TOLERANCE));
-    this.silenceNanos = Math.max(expiryNanos, timeouts.electionNanos());
-    this.firstReportNanos = Math.max(FIRST_REPORT_NANOS, silenceNanos - expiryNanos);
-    this.reportNanos = Math.max(silenceNanos, REPORT_NANOS_MIN);
-    this.fenceWaitNanos = timeouts.fenceWaitNanos();
-    this.requestRound = requestRound;
-    this.renewedNanos = clock.nanos();
-  }
-
-  /** Learns when primaries are elected, and from the answer of a leader how much WAL the primary has written. */
-  synchronized void learn(FailoverState state, LeaderView view) {
-    elections.see(state, clock.nanos());
-    final LeaderView.Server known = view.servers().get(state.primary());
-    if (known != null && written.compareTo(new WalEnd(state.epoch(), known.end())) < 0) {
-      written = new WalEnd(state.epoch(), known.end());
+    /**
+     * @param names the names of the nodes
+     * @param ended whether the engine of a node seems to have ended
+     * @param slowDisks the members whose disks are slow
+     * @param requestRound runs {@link #next} soon
+     */
+    FailoverLeader(
+            PrimaryDecision decision,
+            IntFunction<String> names,
+            IntPredicate ended,
+            Supplier<Set<Integer>> slowDisks,
+            BootClock clock,
+            Timeouts timeouts,
+            Runnable requestRound) {
+        this.decision = decision;
+        this.names = names;
+        this.ended = ended;
+        this.slowDisks = slowDisks;
+        this.clock = clock;
+        this.leaseNanos = timeouts.leaseNanos();
+        this.expiryNanos = (long) (leaseNanos * (1 + CLOCK_RATE_TOLERANCE));
+        this.silenceNanos = Math.max(expiryNanos, timeouts.electionNanos());
+        this.firstReportNanos = Math.max(FIRST_REPORT_NANOS, silenceNanos - expiryNanos);
+        this.reportNanos = Math.max(silenceNanos, REPORT_NANOS_MIN);
+        this.fenceWaitNanos = timeouts.fenceWaitNanos();
+        this.requestRound = requestRound;
+        this.renewedNanos = clock.nanos();
     }
-  }
 
-  /** The last known end of the primary's WAL, {@link ServerStatus#UNKNOWN} if there is none. */
-  synchronized long written() {
-    return written.equals(WalEnd.EMPTY) ? ServerStatus.UNKNOWN : written.position();
-  }
-
-  /** Learns from the leader since when the servers have their states. This node can become the next leader. */
-  synchronized void follow(LeaderView view) {
-    states.learn(view.states());
-  }
-
-  /** As the leader: what operators see of the servers. */
-  synchronized List<ServerStatus> servers(FailoverState state, Set<Integer> members, IntFunction<Obstacle> failures) {
-    return states.see(ServerStatus.of(state, cluster(state, members), names, failures), System.currentTimeMillis());
-  }
-
-  /** Learns which timelines the WAL archive has. */
-  synchronized void archived(long latest) {
-    archived = Math.max(archived, latest);
-  }
-
-  /** Learns what a member knows about the WAL of the servers. */
-  synchronized void flushed(FlushedWal known) {
-    flushed = flushed.with(known);
-  }
-
-  /** The part of a report for which an election waits. */
-  private record Progress(Role role, long timeline, long promised, boolean ready, boolean promotable, long ended) {
-    static Progress of(ServerReport server) {
-      return new Progress(
-          server.role(), server.end().epoch(), server.promised(), server.ready(), server.promotable(), server.upstream().ended());
+    /** Learns when primaries are elected, and from the answer of a leader how much WAL the primary has written. */
+    synchronized void learn(FailoverState state, LeaderView view) {
+        elections.see(state, clock.nanos());
+        final LeaderView.Server known = view.servers().get(state.primary());
+        if (known != null && written.compareTo(new WalEnd(state.epoch(), known.end())) < 0) {
+            written = new WalEnd(state.epoch(), known.end());
+        }
     }
-  }
 
-  /**
-   * Decodes a report, and answers it. Requests a round if an election can have waited for it.
-   *
-   * @param server see {@link ClusterAccess#report}
-   * @param leaderNanos how long the leader lease is still valid
-   */
-  LeaderView answer(ByteBuffer server, FailoverState state, Set<Integer> members, long leaderNanos) throws PgraftException {
-    final WireReader in = new WireReader(server.duplicate(), "report of a server");
-    final ServerReport report = ServerReport.decode(in.bytes());
-    final boolean restart = in.flag();
-    archived(in.i64());
-    flushed(FlushedWal.decode(in));
-    final Progress now = Progress.of(report);
-    if (!now.equals(progress.put(report.node(), now))) {
-      requestRound.run();
+    /** The last known end of the primary's WAL, {@link ServerStatus#UNKNOWN} if there is none. */
+    synchronized long written() {
+        return written.equals(WalEnd.EMPTY) ? ServerStatus.UNKNOWN : written.position();
     }
-    return received(report, restart, state, members, leaderNanos);
-  }
 
-  /**
-   * Receives a report.
-   *
-   * @param restart whether the server needs to restart
-   * @param leaderNanos how long the leader lease is still valid
-   * @return the answer, and the duration of the renewed lease, counted from the time of the report
-   */
-  synchronized LeaderView received(
-      ServerReport report, boolean restart, FailoverState state, Set<Integer> members, long leaderNanos) {
-    final long now = clock.nanos();
-    reports.put(report.node(), new Received(report, now));
-    flushed = flushed.with(report, state);
-    see(state, now);
-    long granted = 0;
-    if (state.primary() == report.node() && report.leads(state.epoch()) && closedVersion <= state.version()) {
-      granted = Math.min(leaderNanos, leaseNanos);
-      renewedNanos = now;
-      renewedEpoch = state.epoch();
+    /** Learns from the leader since when the servers have their states. This node can become the next leader. */
+    synchronized void follow(LeaderView view) {
+        states.learn(view.states());
     }
-    final Map<Integer, LeaderView.Server> servers = new HashMap<>();
-    final Map<Integer, ServerReport> fresh = fresh(now);
-    fresh.forEach(
-        (node, server) ->
-            servers.put(
+
+    /** As the leader: what operators see of the servers. */
+    synchronized List<ServerStatus> servers(FailoverState state, Set<Integer> members, IntFunction<Obstacle> failures) {
+        return states.see(ServerStatus.of(state, cluster(state, members), names, failures), System.currentTimeMillis());
+    }
+
+    /** Learns which timelines the WAL archive has. */
+    synchronized void archived(long latest) {
+        archived = Math.max(archived, latest);
+    }
+
+    /** Learns what a member knows about the WAL of the servers. */
+    synchronized void flushed(FlushedWal known) {
+        flushed = flushed.with(known);
+    }
+
+    /** The part of a report for which an election waits. */
+    private record Progress(Role role, long timeline, long promised, boolean ready, boolean promotable, long ended) {
+        static Progress of(ServerReport server) {
+            return new Progress(
+                    server.role(),
+                    server.end().epoch(),
+                    server.promised(),
+                    server.ready(),
+                    server.promotable(),
+                    server.upstream().ended());
+        }
+    }
+
+    /**
+     * Decodes a report, and answers it. Requests a round if an election can have waited for it.
+     *
+     * @param server see {@link ClusterAccess#report}
+     * @param leaderNanos how long the leader lease is still valid
+     */
+    LeaderView answer(ByteBuffer server, FailoverState state, Set<Integer> members, long leaderNanos)
+            throws PgraftException {
+        final WireReader in = new WireReader(server.duplicate(), "report of a server");
+        final ServerReport report = ServerReport.decode(in.bytes());
+        final boolean restart = in.flag();
+        archived(in.i64());
+        flushed(FlushedWal.decode(in));
+        final Progress now = Progress.of(report);
+        if (!now.equals(progress.put(report.node(), now))) {
+            requestRound.run();
+        }
+        return received(report, restart, state, members, leaderNanos);
+    }
+
+    /**
+     * Receives a report.
+     *
+     * @param restart whether the server needs to restart
+     * @param leaderNanos how long the leader lease is still valid
+     * @return the answer, and the duration of the renewed lease, counted from the time of the report
+     */
+    synchronized LeaderView received(
+            ServerReport report, boolean restart, FailoverState state, Set<Integer> members, long leaderNanos) {
+        final long now = clock.nanos();
+        reports.put(report.node(), new Received(report, now));
+        flushed = flushed.with(report, state);
+        see(state, now);
+        long granted = 0;
+        if (state.primary() == report.node() && report.leads(state.epoch()) && closedVersion <= state.version()) {
+            granted = Math.min(leaderNanos, leaseNanos);
+            renewedNanos = now;
+            renewedEpoch = state.epoch();
+        }
+        final Map<Integer, LeaderView.Server> servers = new HashMap<>();
+        final Map<Integer, ServerReport> fresh = fresh(now);
+        fresh.forEach((node, server) -> servers.put(
                 node,
                 new LeaderView.Server(
-                    server.end().position(), server.promotable() && !server.outdated(), state.hasDiverged(server),
-                    server.serving().fault() != Fault.NONE, server.member().priority())));
-    final ServerReport primary = fresh.get(state.primary());
-    final boolean served =
-        primary != null && primary.serving().admitted() && renewedEpoch == state.epoch() && now - renewedNanos < leaseNanos;
-    return new LeaderView(
-        granted, state.version(), served, primary == null ? 0 : primary.serving().oldest(),
-        primary == null ? 0 : primary.serving().unarchived(),
-        NoPrimary.explain(state, cluster(state, members, now), names),
-        restarts.mayRestart(report.node(), restart, running(fresh.keySet()), members, now), servers, states.all(), flushed);
-  }
-
-  /**
-   * Returns the next change of the state, or nothing.
-   *
-   * @param held term of the leader lease
-   * @param grantedUntil see {@link org.pgraft.lease.LeaderLease#grantedUntilNanos}
-   * @param failedLeader see {@link org.pgraft.lease.LeaderLease#failedLeader}
-   */
-  synchronized Optional<FailoverState> next(
-      FailoverState state, Set<Integer> members, long held, long grantedUntil, int failedLeader) {
-    final long now = clock.nanos();
-    final boolean begins = term != held;
-    if (begins) {
-      term = held;
-      termNanos = now;
-      epoch = 0;
-      successor = 0;
-      renewedEpoch = 0;
-      closedVersion = 0;
-      renewedNanos = Math.max(renewedNanos, grantedUntil - expiryNanos);
+                        server.end().position(),
+                        server.promotable() && !server.outdated(),
+                        state.hasDiverged(server),
+                        server.serving().fault() != Fault.NONE,
+                        server.member().priority())));
+        final ServerReport primary = fresh.get(state.primary());
+        final boolean served = primary != null
+                && primary.serving().admitted()
+                && renewedEpoch == state.epoch()
+                && now - renewedNanos < leaseNanos;
+        return new LeaderView(
+                granted,
+                state.version(),
+                served,
+                primary == null ? 0 : primary.serving().oldest(),
+                primary == null ? 0 : primary.serving().unarchived(),
+                NoPrimary.explain(state, cluster(state, members, now), names),
+                restarts.mayRestart(report.node(), restart, running(fresh.keySet()), members, now),
+                servers,
+                states.all(),
+                flushed);
     }
-    see(state, now);
-    waited = begins ? hasWaited(state, failedLeader) : waited;
-    final boolean leased = now - renewedNanos <= expiryNanos;
-    // Before the replacement of the primary began, it has returned. So no commit needs to be lost.
-    final boolean returned = state.orders().acceptLoss() && renewedEpoch == state.epoch() && leased;
-    if (returned || isSwitchoverLate(state, now)) {
-      return Optional.of(state.withOrders(state.orders().withSuccessor(0, false)));
+
+    /**
+     * Returns the next change of the state, or nothing.
+     *
+     * @param held term of the leader lease
+     * @param grantedUntil see {@link org.pgraft.lease.LeaderLease#grantedUntilNanos}
+     * @param failedLeader see {@link org.pgraft.lease.LeaderLease#failedLeader}
+     */
+    synchronized Optional<FailoverState> next(
+            FailoverState state, Set<Integer> members, long held, long grantedUntil, int failedLeader) {
+        final long now = clock.nanos();
+        final boolean begins = term != held;
+        if (begins) {
+            term = held;
+            termNanos = now;
+            epoch = 0;
+            successor = 0;
+            renewedEpoch = 0;
+            closedVersion = 0;
+            renewedNanos = Math.max(renewedNanos, grantedUntil - expiryNanos);
+        }
+        see(state, now);
+        waited = begins ? hasWaited(state, failedLeader) : waited;
+        final boolean leased = now - renewedNanos <= expiryNanos;
+        // Before the replacement of the primary began, it has returned. So no commit needs to be lost.
+        final boolean returned = state.orders().acceptLoss() && renewedEpoch == state.epoch() && leased;
+        if (returned || isSwitchoverLate(state, now)) {
+            return Optional.of(state.withOrders(state.orders().withSuccessor(0, false)));
+        }
+        if (leased && state.electing().isPresent() && mayServe(state, now)
+                || !knowsStandbys(state, members, now)
+                || isTargetPreparing(state, now)) {
+            return Optional.empty();
+        }
+        final Optional<FailoverState> next = decision.next(state, cluster(state, members, now));
+        if (next.isPresent() && state.primary() != 0) {
+            closedVersion = next.get().version();
+        }
+        return next;
     }
-    if (leased && state.electing().isPresent() && mayServe(state, now) || !knowsStandbys(state, members, now)
-        || isTargetPreparing(state, now)) {
-      return Optional.empty();
+
+    /**
+     * Whether a new leader has already waited long enough for the primary: the last leader was on the same node, and
+     * does not respond. There was an election, so the node was silent for an election timeout, or its engine has ended.
+     *
+     * <p>If this node has not heard of the primary since its start, all nodes can have restarted, and the primary may
+     * still be starting.
+     */
+    private boolean hasWaited(FailoverState state, int failedLeader) {
+        return failedLeader == state.primary()
+                && written.epoch() == state.epoch()
+                && state.lossMax() == FailoverSettings.NO_LOSS;
     }
-    final Optional<FailoverState> next = decision.next(state, cluster(state, members, now));
-    if (next.isPresent() && state.primary() != 0) {
-      closedVersion = next.get().version();
+
+    /**
+     * Whether the primary can be replaced early. If that could lose commits, it has an election timeout to restart
+     * after a crash.
+     */
+    private boolean hasEnded(FailoverState state) {
+        return state.lossMax() == FailoverSettings.NO_LOSS && ended.test(state.lastPrimary());
     }
-    return next;
-  }
 
-  /**
-   * Whether a new leader has already waited long enough for the primary: the last leader was on the same node, and does
-   * not respond. There was an election, so the node was silent for an election timeout, or its engine has ended.
-   *
-   * <p>If this node has not heard of the primary since its start, all nodes can have restarted, and the primary may still be starting.
-   */
-  private boolean hasWaited(FailoverState state, int failedLeader) {
-    return failedLeader == state.primary() && written.epoch() == state.epoch() && state.lossMax() == FailoverSettings.NO_LOSS;
-  }
-
-  /** Whether the primary can be replaced early. If that could lose commits, it has an election timeout to restart after a crash. */
-  private boolean hasEnded(FailoverState state) {
-    return state.lossMax() == FailoverSettings.NO_LOSS && ended.test(state.lastPrimary());
-  }
-
-  /**
-   * If commits do not wait for standbys, the most advanced server that responds must win. So a new leader first waits for the reports of
-   * all. Otherwise an election needs enough reports anyway, and only that of the server that shall take over can be missing.
-   * A majority must report in any case, because any member can know that a server is outdated.
-   */
-  private boolean knowsStandbys(FailoverState state, Set<Integer> members, long now) {
-    final Set<Integer> silent = new HashSet<>(members);
-    silent.removeAll(fresh(now).keySet());
-    silent.remove(state.lastPrimary());
-    final boolean known =
-        state.lossMax() == FailoverSettings.NO_LOSS ? !silent.contains(state.orders().successor()) : silent.isEmpty();
-    return known && fresh(now).size() > members.size() / 2 || now - termNanos > reportNanos;
-  }
-
-  /** Whether an election still waits for the server that shall take over. The others can be ready before it, and be enough. */
-  private boolean isTargetPreparing(FailoverState state, long now) {
-    if (state.electing().isEmpty() || state.orders().successor() == 0) {
-      return false;
+    /**
+     * If commits do not wait for standbys, the most advanced server that responds must win. So a new leader first waits
+     * for the reports of all. Otherwise an election needs enough reports anyway, and only that of the server that shall
+     * take over can be missing. A majority must report in any case, because any member can know that a server is
+     * outdated.
+     */
+    private boolean knowsStandbys(FailoverState state, Set<Integer> members, long now) {
+        final Set<Integer> silent = new HashSet<>(members);
+        silent.removeAll(fresh(now).keySet());
+        silent.remove(state.lastPrimary());
+        final boolean known = state.lossMax() == FailoverSettings.NO_LOSS
+                ? !silent.contains(state.orders().successor())
+                : silent.isEmpty();
+        return known && fresh(now).size() > members.size() / 2 || now - termNanos > reportNanos;
     }
-    final ServerReport target = fresh(now).get(state.orders().successor());
-    final boolean ready = target != null && target.ready() && target.promised() == state.epoch();
-    return !ready && now - epochNanos < (target == null ? reportNanos : PREPARATION_NANOS);
-  }
 
-  /** An earlier leader can have proposed the election, and this one has renewed the lease since. */
-  private boolean mayServe(FailoverState state, long now) {
-    final Reason reason = state.electing().orElseThrow();
-    final ServerReport last = fresh(now).get(state.lastPrimary());
-    return reason == Reason.LOST || reason == Reason.UNUSABLE
-        || reason == Reason.RESTARTED && (last == null || last.role() == Role.PRIMARY);
-  }
-
-  /**
-   * Whether it is known which servers respond. A new leader first waits for their reports.
-   *
-   * @param ledNanos how long this node has been the leader, 0 if it is not
-   */
-  synchronized boolean knowsServers(Set<Integer> members, long ledNanos) {
-    return ledNanos > REPORT_NANOS_MIN || ledNanos > 0 && fresh(clock.nanos()).keySet().containsAll(members);
-  }
-
-  /** What is known about the servers now. */
-  synchronized PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members) {
-    return cluster(state, members, clock.nanos());
-  }
-
-  private boolean isSwitchoverLate(FailoverState state, long now) {
-    if (successor != state.orders().successor()) {
-      successor = state.orders().successor();
-      successorNanos = now;
+    /**
+     * Whether an election still waits for the server that shall take over. The others can be ready before it, and be
+     * enough.
+     */
+    private boolean isTargetPreparing(FailoverState state, long now) {
+        if (state.electing().isEmpty() || state.orders().successor() == 0) {
+            return false;
+        }
+        final ServerReport target = fresh(now).get(state.orders().successor());
+        final boolean ready = target != null && target.ready() && target.promised() == state.epoch();
+        return !ready && now - epochNanos < (target == null ? reportNanos : PREPARATION_NANOS);
     }
-    return successor != 0 && now - successorNanos > SWITCHOVER_NANOS;
-  }
 
-  private void see(FailoverState state, long now) {
-    elections.see(state, now);
-    if (epoch != state.epoch() || primary != state.primary()) {
-      epoch = state.epoch();
-      primary = state.primary();
-      epochNanos = now;
-      waited = false;
+    /** An earlier leader can have proposed the election, and this one has renewed the lease since. */
+    private boolean mayServe(FailoverState state, long now) {
+        final Reason reason = state.electing().orElseThrow();
+        final ServerReport last = fresh(now).get(state.lastPrimary());
+        return reason == Reason.LOST
+                || reason == Reason.UNUSABLE
+                || reason == Reason.RESTARTED && (last == null || last.role() == Role.PRIMARY);
     }
-  }
 
-  private PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members, long now) {
-    final Map<Integer, ServerReport> checked = fresh(now);
-    checked.replaceAll((node, server) -> decision.check(server, state, flushed));
-    return new PrimaryDecision.Cluster(
-        members, checked, isExpired(state, now), System.currentTimeMillis(), elections.ages(now), written, archived);
-  }
+    /**
+     * Whether it is known which servers respond. A new leader first waits for their reports.
+     *
+     * @param ledNanos how long this node has been the leader, 0 if it is not
+     */
+    synchronized boolean knowsServers(Set<Integer> members, long ledNanos) {
+        return ledNanos > REPORT_NANOS_MIN
+                || ledNanos > 0 && fresh(clock.nanos()).keySet().containsAll(members);
+    }
 
-  /** The servers that have reported since the last election. The last primary may be restarting after its last report. */
-  private Set<Integer> running(Set<Integer> responding) {
-    return responding.stream().filter(node -> reports.get(node).nanos() >= epochNanos).collect(Collectors.toSet());
-  }
+    /** What is known about the servers now. */
+    synchronized PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members) {
+        return cluster(state, members, clock.nanos());
+    }
 
-  private Map<Integer, ServerReport> fresh(long now) {
-    final Map<Integer, ServerReport> fresh = new HashMap<>();
-    reports.forEach(
-        (node, received) -> {
-          if (now - received.nanos() < reportNanos) {
-            fresh.put(node, received.report());
-          }
+    private boolean isSwitchoverLate(FailoverState state, long now) {
+        if (successor != state.orders().successor()) {
+            successor = state.orders().successor();
+            successorNanos = now;
+        }
+        return successor != 0 && now - successorNanos > SWITCHOVER_NANOS;
+    }
+
+    private void see(FailoverState state, long now) {
+        elections.see(state, now);
+        if (epoch != state.epoch() || primary != state.primary()) {
+            epoch = state.epoch();
+            primary = state.primary();
+            epochNanos = now;
+            waited = false;
+        }
+    }
+
+    private PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members, long now) {
+        final Map<Integer, ServerReport> checked = fresh(now);
+        checked.replaceAll((node, server) -> decision.check(server, state, flushed));
+        return new PrimaryDecision.Cluster(
+                members,
+                checked,
+                isExpired(state, now),
+                System.currentTimeMillis(),
+                elections.ages(now),
+                written,
+                archived);
+    }
+
+    /**
+     * The servers that have reported since the last election. The last primary may be restarting after its last report.
+     */
+    private Set<Integer> running(Set<Integer> responding) {
+        return responding.stream()
+                .filter(node -> reports.get(node).nanos() >= epochNanos)
+                .collect(Collectors.toSet());
+    }
+
+    private Map<Integer, ServerReport> fresh(long now) {
+        final Map<Integer, ServerReport> fresh = new HashMap<>();
+        reports.forEach((node, received) -> {
+            if (now - received.nanos() < reportNanos) {
+                fresh.put(node, received.report());
+            }
         });
-    return fresh;
-  }
-
-  private long promotionNanos(FailoverState state) {
-    final int factor = slowDisks.get().contains(state.primary()) ? SLOW_PROMOTION_FACTOR : 1;
-    return TimeUnit.SECONDS.toNanos(factor * state.promotionSeconds());
-  }
-
-  private boolean isExpired(FailoverState state, long now) {
-    final long silent = now - renewedNanos;
-    if (silent <= expiryNanos || silent <= silenceNanos && !hasEnded(state)) {
-      return false;
+        return fresh;
     }
-    final Map<Integer, ServerReport> fresh = fresh(now);
-    if (renewedEpoch != state.epoch()) {
-      final ServerReport primary = fresh.get(state.primary());
-      final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
-      final long firstReport = waited ? 0 : hasEnded(state) ? FIRST_REPORT_NANOS : firstReportNanos;
-      if (now - epochNanos < (promoting ? promotionNanos(state) : firstReport)) {
-        return false;
-      }
+
+    private long promotionNanos(FailoverState state) {
+        final int factor = slowDisks.get().contains(state.primary()) ? SLOW_PROMOTION_FACTOR : 1;
+        return TimeUnit.SECONDS.toNanos(factor * state.promotionSeconds());
     }
-    // If the standbys still receive data, only the engine of the primary is gone, unless it has reported that clients cannot use it.
-    final ServerReport last = fresh.get(state.primary());
-    final boolean receiving =
-        (last == null || last.serving().fault() == Fault.NONE) && fresh.values().stream()
-            .anyMatch(server -> server.promised() == state.epoch() && server.upstream().receiving());
-    return !receiving || now - Math.max(renewedNanos, epochNanos) > expiryNanos + fenceWaitNanos;
-  }
+
+    private boolean isExpired(FailoverState state, long now) {
+        final long silent = now - renewedNanos;
+        if (silent <= expiryNanos || silent <= silenceNanos && !hasEnded(state)) {
+            return false;
+        }
+        final Map<Integer, ServerReport> fresh = fresh(now);
+        if (renewedEpoch != state.epoch()) {
+            final ServerReport primary = fresh.get(state.primary());
+            final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
+            final long firstReport = waited ? 0 : hasEnded(state) ? FIRST_REPORT_NANOS : firstReportNanos;
+            if (now - epochNanos < (promoting ? promotionNanos(state) : firstReport)) {
+                return false;
+            }
+        }
+        // If the standbys still receive data, only the engine of the primary is gone, unless it has reported that
+        // clients cannot use it.
+        final ServerReport last = fresh.get(state.primary());
+        final boolean receiving = (last == null || last.serving().fault() == Fault.NONE)
+                && fresh.values().stream()
+                        .anyMatch(server -> server.promised() == state.epoch()
+                                && server.upstream().receiving());
+        return !receiving || now - Math.max(renewedNanos, epochNanos) > expiryNanos + fenceWaitNanos;
+    }
 }

@@ -41,8 +41,8 @@ import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerStatus;
-import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.SlotName;
+import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.lease.LeaderLease;
 import org.pgraft.store.FailoverRecord;
@@ -51,483 +51,544 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the failover of the PostgreSQL primary on this node. In each round, it tells the local server what to do, and sends the
- * server's report to the leader. The leader's answer renews the primary lease. On the leader, {@link FailoverLeader} elects the
- * primary. Without failover, only the status of the node is reported.
+ * Runs the failover of the PostgreSQL primary on this node. In each round, it tells the local server what to do, and
+ * sends the server's report to the leader. The leader's answer renews the primary lease. On the leader,
+ * {@link FailoverLeader} elects the primary. Without failover, only the status of the node is reported.
  *
- * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any thread.
+ * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any
+ * thread.
  */
 public final class FailoverService {
-  private static final Logger LOG = LoggerFactory.getLogger(FailoverService.class);
-  private static final long PROPOSAL_NANOS = TimeUnit.SECONDS.toNanos(2);
-  private static final ByteBuffer NO_SERVER = ByteBuffer.allocate(0);
+    private static final Logger LOG = LoggerFactory.getLogger(FailoverService.class);
+    private static final long PROPOSAL_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final ByteBuffer NO_SERVER = ByteBuffer.allocate(0);
 
-  /** Time between two reports without failover, and how long one is repeated, for example until a new leader has its lease. */
-  private static final long STATUS_MILLIS = 1000;
-  private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /**
+     * Time between two reports without failover, and how long one is repeated, for example until a new leader has its
+     * lease.
+     */
+    private static final long STATUS_MILLIS = 1000;
 
-  /** Application name of connections that copy data. No member has it, so they never count as standbys. See {@code sessions.c}. */
-  private static final String COPY_NAME = "pgraft copy";
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** How long the lag of a standby is known without an answer of the leader. An election normally takes less. */
-  private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /**
+     * Application name of connections that copy data. No member has it, so they never count as standbys. See
+     * {@code sessions.c}.
+     */
+    private static final String COPY_NAME = "pgraft copy";
 
-  private final ServerReport.Member self;
-  private final NodeNames names;
+    /** How long the lag of a standby is known without an answer of the leader. An election normally takes less. */
+    private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Name of this server's slot on the other members, and of its connections. */
-  private final String ownSlot;
+    private final ServerReport.Member self;
+    private final NodeNames names;
 
-  private final FailoverSettings settings;
-  private final PostgresServer server;
-  private final ServerRebuild rebuild;
-  private final ArchivedTimelines archive;
-  private final RestoreWatch restores;
-  private final Supplier<Optional<Store>> store;
-  private final LeaderLease lease;
-  private final ClusterAccess group;
-  private final BootClock clock;
+    /** Name of this server's slot on the other members, and of its connections. */
+    private final String ownSlot;
 
-  /** What a round has found. */
-  private record Observed(ServerReport server, boolean readable, FailoverState state) {}
+    private final FailoverSettings settings;
+    private final PostgresServer server;
+    private final ServerRebuild rebuild;
+    private final ArchivedTimelines archive;
+    private final RestoreWatch restores;
+    private final Supplier<Optional<Store>> store;
+    private final LeaderLease lease;
+    private final ClusterAccess group;
+    private final BootClock clock;
 
-  private final FailoverReporter reporter;
-  private final Rules rules = new Rules();
-  private final ServerDecision decision;
-  private final FailoverPrimary primary;
-  private final FailoverLeader leader;
-  private final HandOver handOver;
-  private final LeaderPlacement placement;
-  private final OutageMeter outages = new OutageMeter();
-  private final ClientProbe probe = new ClientProbe();
-  private final Rounds rounds = new Rounds(this::round);
-  private final ReportSender reports;
-  private final PrimaryHost primaryHost;
-  private final Explainer explainer;
+    /** What a round has found. */
+    private record Observed(ServerReport server, boolean readable, FailoverState state) {}
 
-  private volatile FailoverState state = FailoverState.INITIAL;
+    private final FailoverReporter reporter;
+    private final Rules rules = new Rules();
+    private final ServerDecision decision;
+    private final FailoverPrimary primary;
+    private final FailoverLeader leader;
+    private final HandOver handOver;
+    private final LeaderPlacement placement;
+    private final OutageMeter outages = new OutageMeter();
+    private final ClientProbe probe = new ClientProbe();
+    private final Rounds rounds = new Rounds(this::round);
+    private final ReportSender reports;
+    private final PrimaryHost primaryHost;
+    private final Explainer explainer;
 
-  /** The last state whose changes were reported; null until this node has caught up. */
-  private FailoverState reported;
+    private volatile FailoverState state = FailoverState.INITIAL;
 
-  private Desired desired = new Desired(0, Desired.Action.NONE, Activity.STARTING);
-  private CompletableFuture<ByteBuffer> proposal = CompletableFuture.completedFuture(null);
-  private volatile LeaderView view = LeaderView.NONE;
-  private volatile Observed observed;
-  private boolean needsRestart;
+    /** The last state whose changes were reported; null until this node has caught up. */
+    private FailoverState reported;
 
-  /**
-   * @param self the server of this node
-   * @param rebuild replaces or rewinds the data of the server
-   * @param archive finds the timelines in the WAL archive
-   * @param restores finds out whether the files of the server went back in time
-   * @param transferLeadership transfers the Raft leadership to a node
-   * @param leaseMillis duration of the primary lease
-   * @param electionMillis the election timeout
-   * @param events receives changes of the primary
-   */
-  public FailoverService(
-      ServerReport.Member self,
-      NodeNames names,
-      FailoverSettings settings,
-      PostgresServer server,
-      ServerRebuild rebuild,
-      ArchivedTimelines archive,
-      RestoreWatch restores,
-      Supplier<Optional<Store>> store,
-      LeaderLease lease,
-      ClusterAccess group,
-      IntConsumer transferLeadership,
-      BootClock clock,
-      long leaseMillis,
-      long electionMillis,
-      EventSink events) {
-    this.self = self;
-    this.names = names;
-    this.ownSlot = SlotName.of(self.node(), names.configured(self.node()));
-    this.settings = settings;
-    this.server = server;
-    this.rebuild = rebuild;
-    this.archive = archive;
-    this.restores = restores;
-    this.store = store;
-    this.lease = lease;
-    this.group = group;
-    this.clock = clock;
-    final FailoverLeader.Timeouts timeouts = FailoverLeader.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
-    reports = new ReportSender(group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
-    primaryHost = new PrimaryHost(settings, ownSlot, HostNames.KNOWN, rounds::request, clock);
-    explainer = new Explainer(self, server, rebuild, primaryHost, group, names, clock);
-    reporter = new FailoverReporter(events, names);
-    decision = new ServerDecision(rules);
-    primary = new FailoverPrimary(settings, server, rules, names, clock);
-    handOver = new HandOver(settings.afterShutdown(), this::othersSuffice, this::isLedElsewhere,
-        node -> !server.isStopping() && isBehind(node), transferLeadership, clock);
-    placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
-    leader = new FailoverLeader(new PrimaryDecision(rules, settings.afterShutdown()), names, group::refusesConnections,
-        group::slowDisks, clock, timeouts, rounds::request);
-  }
+    private Desired desired = new Desired(0, Desired.Action.NONE, Activity.STARTING);
+    private CompletableFuture<ByteBuffer> proposal = CompletableFuture.completedFuture(null);
+    private volatile LeaderView view = LeaderView.NONE;
+    private volatile Observed observed;
+    private boolean needsRestart;
 
-  /** Starts the rounds on a thread. */
-  public void begin(ScheduledExecutorService thread) {
-    if (settings.enabled()) {
-      server.onProgress(rounds::request);
+    /**
+     * @param self the server of this node
+     * @param rebuild replaces or rewinds the data of the server
+     * @param archive finds the timelines in the WAL archive
+     * @param restores finds out whether the files of the server went back in time
+     * @param transferLeadership transfers the Raft leadership to a node
+     * @param leaseMillis duration of the primary lease
+     * @param electionMillis the election timeout
+     * @param events receives changes of the primary
+     */
+    public FailoverService(
+            ServerReport.Member self,
+            NodeNames names,
+            FailoverSettings settings,
+            PostgresServer server,
+            ServerRebuild rebuild,
+            ArchivedTimelines archive,
+            RestoreWatch restores,
+            Supplier<Optional<Store>> store,
+            LeaderLease lease,
+            ClusterAccess group,
+            IntConsumer transferLeadership,
+            BootClock clock,
+            long leaseMillis,
+            long electionMillis,
+            EventSink events) {
+        this.self = self;
+        this.names = names;
+        this.ownSlot = SlotName.of(self.node(), names.configured(self.node()));
+        this.settings = settings;
+        this.server = server;
+        this.rebuild = rebuild;
+        this.archive = archive;
+        this.restores = restores;
+        this.store = store;
+        this.lease = lease;
+        this.group = group;
+        this.clock = clock;
+        final FailoverLeader.Timeouts timeouts =
+                FailoverLeader.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
+        reports = new ReportSender(
+                group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
+        primaryHost = new PrimaryHost(settings, ownSlot, HostNames.KNOWN, rounds::request, clock);
+        explainer = new Explainer(self, server, rebuild, primaryHost, group, names, clock);
+        reporter = new FailoverReporter(events, names);
+        decision = new ServerDecision(rules);
+        primary = new FailoverPrimary(settings, server, rules, names, clock);
+        handOver = new HandOver(
+                settings.afterShutdown(),
+                this::othersSuffice,
+                this::isLedElsewhere,
+                node -> !server.isStopping() && isBehind(node),
+                transferLeadership,
+                clock);
+        placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
+        leader = new FailoverLeader(
+                new PrimaryDecision(rules, settings.afterShutdown()),
+                names,
+                group::refusesConnections,
+                group::slowDisks,
+                clock,
+                timeouts,
+                rounds::request);
     }
-    rounds.begin(thread);
-  }
 
-  /** Called when there is another Raft leader. Does not block. */
-  public void leaderChanged() {
-    rounds.request();
-  }
-
-  /** Called on the apply thread after each entry. Does not block. */
-  public void applied() {
-    if (settings.enabled() && store.get().map(Store::failover).orElse(FailoverRecord.NONE).version() > state.version()) {
-      rounds.request();
-    }
-  }
-
-  /** Returns the milliseconds until the next round. Never throws, because there would be no other round. */
-  private long round() {
-    if (!settings.enabled()) {
-      return reportWithoutServer();
-    }
-    try {
-      final Fault fault = probe.check(server.probe(), clock.nanos());
-      final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
-      final Optional<ServerReport> own =
-          server.report(usable ? self : self.withLowestPriority()).map(found -> found.withFault(fault));
-      if (own.isPresent()) {
-        round(own.get());
-        return Rounds.isRare(own.get(), desired, state, view, isLedElsewhere()) ? Rounds.RARE_MILLIS : Rounds.MILLIS;
-      }
-      reportWithoutServer();
-    } catch (PgraftException | RuntimeException e) {
-      LOG.error("could not run a round of failover", e);
-    }
-    return Rounds.MILLIS;
-  }
-
-  private void round(ServerReport found) throws PgraftException {
-    readState();
-    final ServerReport own = restores.check(found, state);
-    final LeaderView seen = view;
-    observed = new Observed(own, server.isReplaying() && server.isReadable(), state);
-    reportChange(seen);
-    reporter.rebuilt(rebuild.copied());
-    outages.see(seen, state, clock.nanos());
-    archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
-    // After a restart, the node may not have applied the latest epoch, which it may already have promised. While a snapshot is
-    // being installed, the names of the standbys are unknown.
-    if (group.isRemoved()) {
-      server.leave();
-    } else if (seen.version() <= state.version() && store.get().isPresent()) {
-      server.guard(state.epoch() != 0 && state.orders().mode() != Orders.Mode.DISABLED);
-      archive.report(state.epoch());
-      act(own, seen);
-    }
-    final ServerReport described = own.withCondition(explainer.condition(own, desired.activity(), state, primary.condition()));
-    report(described);
-    coordinate(own);
-    if (knowsServers()) {
-      servers(state);
-    } else if (lease.heldNanos(clock.nanos()) == 0) {
-      leader.follow(view);
-    }
-    // Last, because the primary lease does not depend on it.
-    reporter.obstacles(explainer.explain(described, seen), clock.nanos());
-  }
-
-  /** Why no leader answers. */
-  public Obstacle withoutLeader() {
-    return explainer.withoutLeader();
-  }
-
-  private void readState() throws PgraftException {
-    final FailoverRecord record = store.get().map(Store::failover).orElse(FailoverRecord.NONE);
-    if (record.version() > state.version()) {
-      state = FailoverState.decode(record.state());
-    }
-  }
-
-  /** What happened before this node has started and caught up is not reported again. */
-  private void reportChange(LeaderView seen) {
-    final FailoverState current = state;
-    if (seen != LeaderView.NONE && seen.version() <= current.version() && reported != current) {
-      if (reported != null) {
-        reporter.changed(reported, current);
-      }
-      reported = current;
-    }
-  }
-
-  private void act(ServerReport own, LeaderView seen) {
-    final FailoverState current = withoutFinishedCopy();
-    needsRestart = false;
-    primary.see(seen);
-    leader.learn(state, seen);
-    // While this node leaves the group or stops, the members are unknown. Their slots must remain.
-    if (!group.members().isEmpty()) {
-      server.peers(ownSlot, peers(seen));
-    }
-    server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
-    final boolean correct = isHistoryCorrect(own, seen);
-    server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
-    final Desired next = decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
-    if (!next.equals(desired)) {
-      reporter.next(next);
-      desired = next;
-    }
-    final boolean proceeds = correct && !awaitsFiles(next) && isLossCounted(current, own);
-    final Action action = proceeds ? action(next, current, own) : Action.FENCE;
-    final boolean restart = server.problem().needsRestart() && restartInTurn(true);
-    final String upstream = primaryHost.connection(current.address(), own.upstream().receiving());
-    final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
-    server.catchUp(current.orders().successor() == self.node() && isBehind(self.node()));
-    server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
-    if (next.action() == Desired.Action.PROMOTE) {
-      primary.prepare(current, self.node(), group.members());
-    }
-    if (own.leads(current.epoch()) && current.primary() == self.node()) {
-      primary.checkConnection(current, group.members(), group.silent());
-      primary.next(state, own, seen, group.members()).filter(this::propose).ifPresent(primary::proposed);
-    }
-  }
-
-  /** The order to copy the primary is fulfilled when the copy was put in place. */
-  private FailoverState withoutFinishedCopy() {
-    if (!rebuild.copied() || !state.orders().copies().contains(self.node())) {
-      return state;
-    }
-    final FailoverState fulfilled = state.withOrders(state.orders().withCopy(self.node(), false));
-    propose(fulfilled);
-    return fulfilled;
-  }
-
-  /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */
-  private boolean awaitsFiles(Desired next) {
-    final boolean replaced = next.action() == Desired.Action.COPY || next.action() == Desired.Action.REWIND;
-    return replaced && !server.missingFile().isEmpty() && !state.orders().copies().contains(self.node());
-  }
-
-  /** If an outdated server has won an election, the state must record that before other servers remove WAL that it lacks. */
-  private boolean isHistoryCorrect(ServerReport own, LeaderView seen) {
-    final Optional<FailoverState> correction = restores.learn(own, state, seen);
-    correction.ifPresent(this::propose);
-    return correction.isEmpty() || state.primary() == self.node();
-  }
-
-  /** The commits that a failover has lost are counted before they are removed. An outdated server no longer has all of them. */
-  private boolean isLossCounted(FailoverState current, ServerReport own) {
-    final Optional<Promotion> lossy = current.uncounted(own);
-    lossy.ifPresent(
-        next ->
-            (own.outdated()
-                    ? OptionalLong.of(Promotion.UNCOUNTABLE)
-                    : rebuild.lostCommits(own.end().epoch(), next.start().position(), own.end().position()))
-                .ifPresent(commits -> propose(current.withLostCommits(next.epoch(), commits))));
-    return lossy.isEmpty();
-  }
-
-  private Action action(Desired next, FailoverState current, ServerReport own) {
-    final String source = settings.connection(current.address(), COPY_NAME);
-    return switch (next.action()) {
-      // Clients that look for this cluster must not find other data.
-      case NONE -> {
-        if (own.role() == Role.PRIMARY && server.isStopping()) {
-          yield handOver.forShutdown(current);
+    /** Starts the rounds on a thread. */
+    public void begin(ScheduledExecutorService thread) {
+        if (settings.enabled()) {
+            server.onProgress(rounds::request);
         }
-        handOver.cancel();
-        yield next.needsOperator() ? Action.FENCE : Action.NONE;
-      }
-      case WAIT_DIVERGED -> Action.FENCE;
-      case INSPECT -> Action.INSPECT;
-      case FOLLOW -> {
-        // The mark of the new copy must remain until the order to copy is removed. Otherwise the server copies again.
-        if (own.upstream().receiving() && own.promotable() && !state.orders().copies().contains(self.node())) {
-          rebuild.following(current);
-        }
-        yield Action.FOLLOW;
-      }
-      // Otherwise a later start would replace the data of the primary.
-      case PROMOTE -> rebuild.cancel() && restores.preparePromotion() ? Action.PROMOTE : Action.NONE;
-      case DEMOTE -> {
-        // A server that hangs does not restart, and its sessions would wait for the lease in vain.
-        server.giveUpLease(clock.nanos());
-        yield Action.RESTART;
-      }
-      // The restart that ends a switchover would never begin.
-      case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
-      case REWIND -> restartInTurn(rebuild.rewind(source, own.end(), current)) ? Action.RESTART : Action.FENCE;
-      case COPY -> {
-        final boolean restart = restartInTurn(rebuild.copy(source, ReplacedFiles.end(current, own), current));
-        yield restart ? Action.RESTART : current.isCopy(own) && current.contains(own) ? Action.NONE : Action.FENCE;
-      }
-      case RECOVER -> {
-        // As for FOLLOW. Later, the order can be repeated.
-        if (!state.orders().copies().contains(self.node())) {
-          rebuild.cancel();
-        }
-        final boolean due = server.failedRecovery().filter(failed -> failed.isDue(clock.nanos())).isPresent();
-        yield restartInTurn(due) ? Action.RESTART : Action.FENCE;
-      }
-    };
-  }
-
-  private boolean othersSuffice() {
-    final Set<Integer> members = group.members();
-    final long responding = members.stream().filter(node -> node != self.node() && view.servers().containsKey(node)).count();
-    return responding > members.size() / 2 || responding == members.size() - 1;
-  }
-
-  private boolean isBehind(int node) {
-    final Map<Integer, LeaderView.Server> servers = view.servers();
-    final LeaderView.Server source = servers.get(state.primary());
-    final LeaderView.Server standby = servers.get(node);
-    return source != null && standby != null && OperatorRequests.isFarBehind(standby.end(), source.end());
-  }
-
-  private boolean isLedElsewhere() {
-    final int current = group.leader();
-    return current != 0 && current != self.node() && lease.acquiredElsewhere();
-  }
-
-  /** The engine restarts with the server, and a majority of the engines must run. So the leader decides when a server restarts. */
-  private boolean restartInTurn(boolean prepared) {
-    needsRestart = prepared;
-    return prepared && view.mayRestart();
-  }
-
-  private List<PostgresServer.Peer> peers(LeaderView seen) {
-    final List<PostgresServer.Peer> peers = new ArrayList<>();
-    for (int node : group.members()) {
-      if (node != self.node() && !primary.isWitness(node)) {
-        final LeaderView.Server known = seen.servers().get(node);
-        peers.add(new PostgresServer.Peer(node, SlotName.of(node, names.apply(node)), known == null ? 0 : known.end()));
-      }
+        rounds.begin(thread);
     }
-    return peers;
-  }
 
-  /** Sends the report. For the primary, the answer renews its lease from the time of sending. */
-  private void report(ServerReport own) {
-    final long sent = clock.nanos();
-    final WireWriter report = new WireWriter().bytes(own.encode()).flag(needsRestart).i64(archive.latest());
-    reports.send(restores.known().encode(report).done(), servers -> answered(own, servers, sent));
-  }
-
-  /** Without failover, the leader still needs the status of the node. Returns the milliseconds until the next report. */
-  private long reportWithoutServer() {
-    if (group.leader() != 0 && group.leader() != self.node()) {
-      reports.send(NO_SERVER, servers -> {});
+    /** Called when there is another Raft leader. Does not block. */
+    public void leaderChanged() {
+        rounds.request();
     }
-    return STATUS_MILLIS;
-  }
 
-  private void answered(ServerReport own, ByteBuffer servers, long sent) {
-    if (!servers.hasRemaining()) {
-      return;
-    }
-    try {
-      final LeaderView answer = LeaderView.decode(servers);
-      if (answer.leaseNanos() > 0) {
-        server.renewLease(own.end().epoch(), sent + answer.leaseNanos());
-      }
-      view = answer;
-      explainer.answered();
-    } catch (PgraftException e) {
-      LOG.error("could not decode the answer of the leader", e);
-    }
-  }
-
-  /** As the leader: answers the report of a server, see {@link ClusterAccess#report}. */
-  public ByteBuffer answer(ByteBuffer server, Store open) throws PgraftException {
-    if (!server.hasRemaining()) {
-      return NO_SERVER;
-    }
-    return leader.answer(server, stateOf(open), group.members(), lease.remainingNanos(clock.nanos())).encode();
-  }
-
-  /** Whether this node is the leader and knows which servers respond. */
-  public boolean knowsServers() {
-    return leader.knowsServers(group.members(), lease.heldNanos(clock.nanos()));
-  }
-
-  /** What the leader knows about the servers. */
-  public PrimaryDecision.Cluster cluster(FailoverState current) {
-    return leader.cluster(current, group.members());
-  }
-
-  /** As the leader: what operators see of the servers. */
-  public List<ServerStatus> servers(FailoverState current) {
-    return leader.servers(current, group.members(), group::silence);
-  }
-
-  /** The replicated state. */
-  public static FailoverState stateOf(Store open) throws PgraftException {
-    final FailoverRecord record = open.failover();
-    return record.version() == 0 ? FailoverState.INITIAL : FailoverState.decode(record.state());
-  }
-
-  private void coordinate(ServerReport own) {
-    final long now = clock.nanos();
-    final long held = lease.heldTerm(now);
-    // The timeline of the first primary can be in the archive already, for example after a restore.
-    if (held == 0 || state.epoch() == 0 && !archive.hasSearched()) {
-      return;
-    }
-    leader.archived(archive.latest());
-    final Optional<FailoverState> next =
-        leader.next(state, group.members(), held, lease.grantedUntilNanos(), lease.failedLeader());
-    if (next.isPresent()) {
-      propose(next.get());
-    } else if (state.lastOutageUnknown()) {
-      outages.before(state.epoch()).ifPresent(millis -> propose(state.withOutage(millis)));
-    }
-    final boolean hangs = !own.serving().fault().allowsReads(); // a former primary that hangs cannot restart as a standby
-    if (view.served() && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
-      placement.follow(state, lease.heldNanos(now), now);
-    }
-  }
-
-  /** Returns false if the previous proposal has no result yet. A later round then decides again. */
-  private boolean propose(FailoverState next) {
-    if (!proposal.isDone()) {
-      return false;
-    }
-    proposal = record(next, PROPOSAL_NANOS);
-    proposal.thenAccept(
-        response -> {
-          if (Responses.isOk(response)) {
+    /** Called on the apply thread after each entry. Does not block. */
+    public void applied() {
+        if (settings.enabled()
+                && store.get().map(Store::failover).orElse(FailoverRecord.NONE).version() > state.version()) {
             rounds.request();
-          }
-        });
-    return true;
-  }
-
-  /** Replaces the replicated state, if nobody else has changed it. */
-  public CompletableFuture<ByteBuffer> record(FailoverState next, long timeoutNanos) {
-    return group.propose(new FailoverRequest.Change(next.version(), next.encode()), timeoutNanos);
-  }
-
-  /** The health of this server, as the last round has found it. */
-  public ServerHealth health() {
-    final Observed last = observed;
-    if (last == null) {
-      return ServerHealth.STARTING;
+        }
     }
-    final long now = clock.nanos();
-    return ServerHealth.of(
-        last.server(), explainer.shown(view), last.readable(), last.state(),
-        explainer.silenceNanos() < LAG_NANOS ? leader.written() : ServerStatus.UNKNOWN,
-        server.serves(last.server().end().epoch(), TimeUnit.MILLISECONDS.toNanos(settings.fenceWaitMillis()), now));
-  }
 
-  /** What this node knows about the primary, for people. Asks the leader for the servers. */
-  public CompletableFuture<FailoverOverview> overview(long timeoutNanos) {
-    return group
-        .ask(new FailoverRequest.Status(), group.leader() == 0 ? 0 : timeoutNanos)
-        .thenApply(response -> FailoverOverview.of(state, view, ServerStatus.decodeAll(response), withoutLeader(), names));
-  }
+    /** Returns the milliseconds until the next round. Never throws, because there would be no other round. */
+    private long round() {
+        if (!settings.enabled()) {
+            return reportWithoutServer();
+        }
+        try {
+            final Fault fault = probe.check(server.probe(), clock.nanos());
+            final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
+            final Optional<ServerReport> own =
+                    server.report(usable ? self : self.withLowestPriority()).map(found -> found.withFault(fault));
+            if (own.isPresent()) {
+                round(own.get());
+                return Rounds.isRare(own.get(), desired, state, view, isLedElsewhere())
+                        ? Rounds.RARE_MILLIS
+                        : Rounds.MILLIS;
+            }
+            reportWithoutServer();
+        } catch (PgraftException | RuntimeException e) {
+            LOG.error("could not run a round of failover", e);
+        }
+        return Rounds.MILLIS;
+    }
+
+    private void round(ServerReport found) throws PgraftException {
+        readState();
+        final ServerReport own = restores.check(found, state);
+        final LeaderView seen = view;
+        observed = new Observed(own, server.isReplaying() && server.isReadable(), state);
+        reportChange(seen);
+        reporter.rebuilt(rebuild.copied());
+        outages.see(seen, state, clock.nanos());
+        archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
+        // After a restart, the node may not have applied the latest epoch, which it may already have promised. While a
+        // snapshot is
+        // being installed, the names of the standbys are unknown.
+        if (group.isRemoved()) {
+            server.leave();
+        } else if (seen.version() <= state.version() && store.get().isPresent()) {
+            server.guard(state.epoch() != 0 && state.orders().mode() != Orders.Mode.DISABLED);
+            archive.report(state.epoch());
+            act(own, seen);
+        }
+        final ServerReport described =
+                own.withCondition(explainer.condition(own, desired.activity(), state, primary.condition()));
+        report(described);
+        coordinate(own);
+        if (knowsServers()) {
+            servers(state);
+        } else if (lease.heldNanos(clock.nanos()) == 0) {
+            leader.follow(view);
+        }
+        // Last, because the primary lease does not depend on it.
+        reporter.obstacles(explainer.explain(described, seen), clock.nanos());
+    }
+
+    /** Why no leader answers. */
+    public Obstacle withoutLeader() {
+        return explainer.withoutLeader();
+    }
+
+    private void readState() throws PgraftException {
+        final FailoverRecord record = store.get().map(Store::failover).orElse(FailoverRecord.NONE);
+        if (record.version() > state.version()) {
+            state = FailoverState.decode(record.state());
+        }
+    }
+
+    /** What happened before this node has started and caught up is not reported again. */
+    private void reportChange(LeaderView seen) {
+        final FailoverState current = state;
+        if (seen != LeaderView.NONE && seen.version() <= current.version() && reported != current) {
+            if (reported != null) {
+                reporter.changed(reported, current);
+            }
+            reported = current;
+        }
+    }
+
+    private void act(ServerReport own, LeaderView seen) {
+        final FailoverState current = withoutFinishedCopy();
+        needsRestart = false;
+        primary.see(seen);
+        leader.learn(state, seen);
+        // While this node leaves the group or stops, the members are unknown. Their slots must remain.
+        if (!group.members().isEmpty()) {
+            server.peers(ownSlot, peers(seen));
+        }
+        server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
+        final boolean correct = isHistoryCorrect(own, seen);
+        server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
+        final Desired next =
+                decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
+        if (!next.equals(desired)) {
+            reporter.next(next);
+            desired = next;
+        }
+        final boolean proceeds = correct && !awaitsFiles(next) && isLossCounted(current, own);
+        final Action action = proceeds ? action(next, current, own) : Action.FENCE;
+        final boolean restart = server.problem().needsRestart() && restartInTurn(true);
+        final String upstream =
+                primaryHost.connection(current.address(), own.upstream().receiving());
+        final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
+        server.catchUp(current.orders().successor() == self.node() && isBehind(self.node()));
+        server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
+        if (next.action() == Desired.Action.PROMOTE) {
+            primary.prepare(current, self.node(), group.members());
+        }
+        if (own.leads(current.epoch()) && current.primary() == self.node()) {
+            primary.checkConnection(current, group.members(), group.silent());
+            primary.next(state, own, seen, group.members())
+                    .filter(this::propose)
+                    .ifPresent(primary::proposed);
+        }
+    }
+
+    /** The order to copy the primary is fulfilled when the copy was put in place. */
+    private FailoverState withoutFinishedCopy() {
+        if (!rebuild.copied() || !state.orders().copies().contains(self.node())) {
+            return state;
+        }
+        final FailoverState fulfilled = state.withOrders(state.orders().withCopy(self.node(), false));
+        propose(fulfilled);
+        return fulfilled;
+    }
+
+    /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */
+    private boolean awaitsFiles(Desired next) {
+        final boolean replaced = next.action() == Desired.Action.COPY || next.action() == Desired.Action.REWIND;
+        return replaced
+                && !server.missingFile().isEmpty()
+                && !state.orders().copies().contains(self.node());
+    }
+
+    /**
+     * If an outdated server has won an election, the state must record that before other servers remove WAL that it
+     * lacks.
+     */
+    private boolean isHistoryCorrect(ServerReport own, LeaderView seen) {
+        final Optional<FailoverState> correction = restores.learn(own, state, seen);
+        correction.ifPresent(this::propose);
+        return correction.isEmpty() || state.primary() == self.node();
+    }
+
+    /**
+     * The commits that a failover has lost are counted before they are removed. An outdated server no longer has all of
+     * them.
+     */
+    private boolean isLossCounted(FailoverState current, ServerReport own) {
+        final Optional<Promotion> lossy = current.uncounted(own);
+        lossy.ifPresent(next -> (own.outdated()
+                        ? OptionalLong.of(Promotion.UNCOUNTABLE)
+                        : rebuild.lostCommits(
+                                own.end().epoch(),
+                                next.start().position(),
+                                own.end().position()))
+                .ifPresent(commits -> propose(current.withLostCommits(next.epoch(), commits))));
+        return lossy.isEmpty();
+    }
+
+    private Action action(Desired next, FailoverState current, ServerReport own) {
+        final String source = settings.connection(current.address(), COPY_NAME);
+        return switch (next.action()) {
+            // Clients that look for this cluster must not find other data.
+            case NONE -> {
+                if (own.role() == Role.PRIMARY && server.isStopping()) {
+                    yield handOver.forShutdown(current);
+                }
+                handOver.cancel();
+                yield next.needsOperator() ? Action.FENCE : Action.NONE;
+            }
+            case WAIT_DIVERGED -> Action.FENCE;
+            case INSPECT -> Action.INSPECT;
+            case FOLLOW -> {
+                // The mark of the new copy must remain until the order to copy is removed. Otherwise the server copies
+                // again.
+                if (own.upstream().receiving()
+                        && own.promotable()
+                        && !state.orders().copies().contains(self.node())) {
+                    rebuild.following(current);
+                }
+                yield Action.FOLLOW;
+            }
+            // Otherwise a later start would replace the data of the primary.
+            case PROMOTE -> rebuild.cancel() && restores.preparePromotion() ? Action.PROMOTE : Action.NONE;
+            case DEMOTE -> {
+                // A server that hangs does not restart, and its sessions would wait for the lease in vain.
+                server.giveUpLease(clock.nanos());
+                yield Action.RESTART;
+            }
+            // The restart that ends a switchover would never begin.
+            case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
+            case REWIND -> restartInTurn(rebuild.rewind(source, own.end(), current)) ? Action.RESTART : Action.FENCE;
+            case COPY -> {
+                final boolean restart = restartInTurn(rebuild.copy(source, ReplacedFiles.end(current, own), current));
+                yield restart
+                        ? Action.RESTART
+                        : current.isCopy(own) && current.contains(own) ? Action.NONE : Action.FENCE;
+            }
+            case RECOVER -> {
+                // As for FOLLOW. Later, the order can be repeated.
+                if (!state.orders().copies().contains(self.node())) {
+                    rebuild.cancel();
+                }
+                final boolean due = server.failedRecovery()
+                        .filter(failed -> failed.isDue(clock.nanos()))
+                        .isPresent();
+                yield restartInTurn(due) ? Action.RESTART : Action.FENCE;
+            }
+        };
+    }
+
+    private boolean othersSuffice() {
+        final Set<Integer> members = group.members();
+        final long responding = members.stream()
+                .filter(node -> node != self.node() && view.servers().containsKey(node))
+                .count();
+        return responding > members.size() / 2 || responding == members.size() - 1;
+    }
+
+    private boolean isBehind(int node) {
+        final Map<Integer, LeaderView.Server> servers = view.servers();
+        final LeaderView.Server source = servers.get(state.primary());
+        final LeaderView.Server standby = servers.get(node);
+        return source != null && standby != null && OperatorRequests.isFarBehind(standby.end(), source.end());
+    }
+
+    private boolean isLedElsewhere() {
+        final int current = group.leader();
+        return current != 0 && current != self.node() && lease.acquiredElsewhere();
+    }
+
+    /**
+     * The engine restarts with the server, and a majority of the engines must run. So the leader decides when a server
+     * restarts.
+     */
+    private boolean restartInTurn(boolean prepared) {
+        needsRestart = prepared;
+        return prepared && view.mayRestart();
+    }
+
+    private List<PostgresServer.Peer> peers(LeaderView seen) {
+        final List<PostgresServer.Peer> peers = new ArrayList<>();
+        for (int node : group.members()) {
+            if (node != self.node() && !primary.isWitness(node)) {
+                final LeaderView.Server known = seen.servers().get(node);
+                peers.add(new PostgresServer.Peer(
+                        node, SlotName.of(node, names.apply(node)), known == null ? 0 : known.end()));
+            }
+        }
+        return peers;
+    }
+
+    /** Sends the report. For the primary, the answer renews its lease from the time of sending. */
+    private void report(ServerReport own) {
+        final long sent = clock.nanos();
+        final WireWriter report =
+                new WireWriter().bytes(own.encode()).flag(needsRestart).i64(archive.latest());
+        reports.send(restores.known().encode(report).done(), servers -> answered(own, servers, sent));
+    }
+
+    /**
+     * Without failover, the leader still needs the status of the node. Returns the milliseconds until the next report.
+     */
+    private long reportWithoutServer() {
+        if (group.leader() != 0 && group.leader() != self.node()) {
+            reports.send(NO_SERVER, servers -> {});
+        }
+        return STATUS_MILLIS;
+    }
+
+    private void answered(ServerReport own, ByteBuffer servers, long sent) {
+        if (!servers.hasRemaining()) {
+            return;
+        }
+        try {
+            final LeaderView answer = LeaderView.decode(servers);
+            if (answer.leaseNanos() > 0) {
+                server.renewLease(own.end().epoch(), sent + answer.leaseNanos());
+            }
+            view = answer;
+            explainer.answered();
+        } catch (PgraftException e) {
+            LOG.error("could not decode the answer of the leader", e);
+        }
+    }
+
+    /** As the leader: answers the report of a server, see {@link ClusterAccess#report}. */
+    public ByteBuffer answer(ByteBuffer server, Store open) throws PgraftException {
+        if (!server.hasRemaining()) {
+            return NO_SERVER;
+        }
+        return leader.answer(server, stateOf(open), group.members(), lease.remainingNanos(clock.nanos()))
+                .encode();
+    }
+
+    /** Whether this node is the leader and knows which servers respond. */
+    public boolean knowsServers() {
+        return leader.knowsServers(group.members(), lease.heldNanos(clock.nanos()));
+    }
+
+    /** What the leader knows about the servers. */
+    public PrimaryDecision.Cluster cluster(FailoverState current) {
+        return leader.cluster(current, group.members());
+    }
+
+    /** As the leader: what operators see of the servers. */
+    public List<ServerStatus> servers(FailoverState current) {
+        return leader.servers(current, group.members(), group::silence);
+    }
+
+    /** The replicated state. */
+    public static FailoverState stateOf(Store open) throws PgraftException {
+        final FailoverRecord record = open.failover();
+        return record.version() == 0 ? FailoverState.INITIAL : FailoverState.decode(record.state());
+    }
+
+    private void coordinate(ServerReport own) {
+        final long now = clock.nanos();
+        final long held = lease.heldTerm(now);
+        // The timeline of the first primary can be in the archive already, for example after a restore.
+        if (held == 0 || state.epoch() == 0 && !archive.hasSearched()) {
+            return;
+        }
+        leader.archived(archive.latest());
+        final Optional<FailoverState> next =
+                leader.next(state, group.members(), held, lease.grantedUntilNanos(), lease.failedLeader());
+        if (next.isPresent()) {
+            propose(next.get());
+        } else if (state.lastOutageUnknown()) {
+            outages.before(state.epoch()).ifPresent(millis -> propose(state.withOutage(millis)));
+        }
+        final boolean hangs =
+                !own.serving().fault().allowsReads(); // a former primary that hangs cannot restart as a standby
+        if (view.served()
+                && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
+            placement.follow(state, lease.heldNanos(now), now);
+        }
+    }
+
+    /** Returns false if the previous proposal has no result yet. A later round then decides again. */
+    private boolean propose(FailoverState next) {
+        if (!proposal.isDone()) {
+            return false;
+        }
+        proposal = record(next, PROPOSAL_NANOS);
+        proposal.thenAccept(response -> {
+            if (Responses.isOk(response)) {
+                rounds.request();
+            }
+        });
+        return true;
+    }
+
+    /** Replaces the replicated state, if nobody else has changed it. */
+    public CompletableFuture<ByteBuffer> record(FailoverState next, long timeoutNanos) {
+        return group.propose(new FailoverRequest.Change(next.version(), next.encode()), timeoutNanos);
+    }
+
+    /** The health of this server, as the last round has found it. */
+    public ServerHealth health() {
+        final Observed last = observed;
+        if (last == null) {
+            return ServerHealth.STARTING;
+        }
+        final long now = clock.nanos();
+        return ServerHealth.of(
+                last.server(),
+                explainer.shown(view),
+                last.readable(),
+                last.state(),
+                explainer.silenceNanos() < LAG_NANOS ? leader.written() : ServerStatus.UNKNOWN,
+                server.serves(
+                        last.server().end().epoch(), TimeUnit.MILLISECONDS.toNanos(settings.fenceWaitMillis()), now));
+    }
+
+    /** What this node knows about the primary, for people. Asks the leader for the servers. */
+    public CompletableFuture<FailoverOverview> overview(long timeoutNanos) {
+        return group.ask(new FailoverRequest.Status(), group.leader() == 0 ? 0 : timeoutNanos)
+                .thenApply(response ->
+                        FailoverOverview.of(state, view, ServerStatus.decodeAll(response), withoutLeader(), names));
+    }
 }

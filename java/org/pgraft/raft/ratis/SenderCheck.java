@@ -28,68 +28,68 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <p>Immutable. Called on the threads of gRPC and of the log's transport.
  */
 final class SenderCheck {
-  private final ByteString group;
-  private final ByteString self;
-  private final IntPredicate members;
-  private final IntConsumer contacted;
+    private final ByteString group;
+    private final ByteString self;
+    private final IntPredicate members;
+    private final IntConsumer contacted;
 
-  /**
-   * @param self id of this node
-   * @param members whether a node is a member
-   * @param contacted receives the id of each node that sends Ratis messages for this node and cluster, even if they are
-   *     rejected
-   */
-  SenderCheck(int self, RaftGroupId group, IntPredicate members, IntConsumer contacted) {
-    this.group = group.toByteString();
-    this.self = RatisPeers.id(self).toByteString();
-    this.members = members;
-    this.contacted = contacted;
-  }
+    /**
+     * @param self id of this node
+     * @param members whether a node is a member
+     * @param contacted receives the id of each node that sends Ratis messages for this node and cluster, even if they
+     *     are rejected
+     */
+    SenderCheck(int self, RaftGroupId group, IntPredicate members, IntConsumer contacted) {
+        this.group = group.toByteString();
+        this.self = RatisPeers.id(self).toByteString();
+        this.members = members;
+        this.contacted = contacted;
+    }
 
-  /** The reason to reject a message; empty if it is accepted. */
-  Optional<String> rejection(Object message) {
-    final Optional<RaftRpcRequestProto> header = header(message);
-    if (header.isEmpty()) {
-      return Optional.of("unknown message type");
+    /** The reason to reject a message; empty if it is accepted. */
+    Optional<String> rejection(Object message) {
+        final Optional<RaftRpcRequestProto> header = header(message);
+        if (header.isEmpty()) {
+            return Optional.of("unknown message type");
+        }
+        if (!header.get().getRaftGroupId().getId().equals(group)) {
+            return Optional.of("message for another cluster");
+        }
+        if (!header.get().getReplyId().equals(self)) {
+            return Optional.of("message for another node");
+        }
+        final Optional<Integer> sender = nodeId(header.get().getRequestorId());
+        sender.ifPresent(contacted::accept);
+        final boolean accepted =
+                sender.isPresent() && (message instanceof RequestVoteRequestProto || members.test(sender.get()));
+        return accepted ? Optional.empty() : Optional.of("the sender is not a member");
     }
-    if (!header.get().getRaftGroupId().getId().equals(group)) {
-      return Optional.of("message for another cluster");
-    }
-    if (!header.get().getReplyId().equals(self)) {
-      return Optional.of("message for another node");
-    }
-    final Optional<Integer> sender = nodeId(header.get().getRequestorId());
-    sender.ifPresent(contacted::accept);
-    final boolean accepted =
-        sender.isPresent() && (message instanceof RequestVoteRequestProto || members.test(sender.get()));
-    return accepted ? Optional.empty() : Optional.of("the sender is not a member");
-  }
 
-  private static Optional<RaftRpcRequestProto> header(Object message) {
-    if (message instanceof AppendEntriesRequestProto append) {
-      return Optional.of(append.getServerRequest());
+    private static Optional<RaftRpcRequestProto> header(Object message) {
+        if (message instanceof AppendEntriesRequestProto append) {
+            return Optional.of(append.getServerRequest());
+        }
+        if (message instanceof RequestVoteRequestProto vote) {
+            return Optional.of(vote.getServerRequest());
+        }
+        if (message instanceof InstallSnapshotRequestProto snapshot) {
+            return Optional.of(snapshot.getServerRequest());
+        }
+        if (message instanceof StartLeaderElectionRequestProto election) {
+            return Optional.of(election.getServerRequest());
+        }
+        if (message instanceof ReadIndexRequestProto read) {
+            return Optional.of(read.getServerRequest());
+        }
+        return Optional.empty();
     }
-    if (message instanceof RequestVoteRequestProto vote) {
-      return Optional.of(vote.getServerRequest());
-    }
-    if (message instanceof InstallSnapshotRequestProto snapshot) {
-      return Optional.of(snapshot.getServerRequest());
-    }
-    if (message instanceof StartLeaderElectionRequestProto election) {
-      return Optional.of(election.getServerRequest());
-    }
-    if (message instanceof ReadIndexRequestProto read) {
-      return Optional.of(read.getServerRequest());
-    }
-    return Optional.empty();
-  }
 
-  /** The peer id is the node id in decimal, see {@link RatisPeers}. */
-  private static Optional<Integer> nodeId(ByteString peer) {
-    try {
-      return Optional.of(Integer.parseInt(peer.toStringUtf8())).filter(id -> id > 0);
-    } catch (NumberFormatException e) {
-      return Optional.empty();
+    /** The peer id is the node id in decimal, see {@link RatisPeers}. */
+    private static Optional<Integer> nodeId(ByteString peer) {
+        try {
+            return Optional.of(Integer.parseInt(peer.toStringUtf8())).filter(id -> id > 0);
+        } catch (NumberFormatException e) {
+            return Optional.empty();
+        }
     }
-  }
 }

@@ -20,56 +20,54 @@ import org.pgraft.disk.DurableFile;
  * @param checksum checksum of its data file when it was closed, {@link #NO_CHECKSUM} if none was computed
  */
 record StoreMark(long generation, Condition condition, Machine machine, long bytes, long checksum) {
-  static final long NO_CHECKSUM = -1;
+    static final long NO_CHECKSUM = -1;
 
-  private static final String FILE = "mark";
+    private static final String FILE = "mark";
 
-  /** How a store was closed. */
-  enum Condition {
-    /** It is in use, or its process ended without closing it. */
-    OPEN,
-    /** It was closed, and all data is on stable storage. */
-    CLEAN,
-    /** It failed, and must not be used again. */
-    FAILED
-  }
-
-  /** Reads the mark. Returns empty if it does not exist or is invalid. */
-  static Optional<StoreMark> read(Path root) throws IOException {
-    final Path file = root.resolve(FILE);
-    if (!Files.exists(file)) {
-      return Optional.empty();
+    /** How a store was closed. */
+    enum Condition {
+        /** It is in use, or its process ended without closing it. */
+        OPEN,
+        /** It was closed, and all data is on stable storage. */
+        CLEAN,
+        /** It failed, and must not be used again. */
+        FAILED
     }
-    final Properties found = new Properties();
-    try {
-      found.load(new StringReader(Files.readString(file)));
-      return Optional.of(
-          new StoreMark(
-              Long.parseLong(found.getProperty("generation", "")),
-              Condition.valueOf(found.getProperty("condition", "").toUpperCase(Locale.ROOT)),
-              new Machine(found.getProperty("boot", ""), found.getProperty("mount", "")),
-              Long.parseLong(found.getProperty("bytes", "")),
-              Long.parseLong(found.getProperty("checksum", ""))));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
+
+    /** Reads the mark. Returns empty if it does not exist or is invalid. */
+    static Optional<StoreMark> read(Path root) throws IOException {
+        final Path file = root.resolve(FILE);
+        if (!Files.exists(file)) {
+            return Optional.empty();
+        }
+        final Properties found = new Properties();
+        try {
+            found.load(new StringReader(Files.readString(file)));
+            return Optional.of(new StoreMark(
+                    Long.parseLong(found.getProperty("generation", "")),
+                    Condition.valueOf(found.getProperty("condition", "").toUpperCase(Locale.ROOT)),
+                    new Machine(found.getProperty("boot", ""), found.getProperty("mount", "")),
+                    Long.parseLong(found.getProperty("bytes", "")),
+                    Long.parseLong(found.getProperty("checksum", ""))));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
-  }
 
-  /** Deletes the mark. The store is then rebuilt when it is opened the next time. */
-  static void delete(Path root) throws IOException {
-    Files.deleteIfExists(root.resolve(FILE));
-  }
+    /** Deletes the mark. The store is then rebuilt when it is opened the next time. */
+    static void delete(Path root) throws IOException {
+        Files.deleteIfExists(root.resolve(FILE));
+    }
 
-  /** Replaces the mark durably. */
-  void write(Path root) throws IOException {
-    final String content =
-        "generation=" + generation
-            + "\ncondition=" + condition.name().toLowerCase(Locale.ROOT)
-            + "\nboot=" + machine.boot()
-            + "\nmount=" + machine.mount().replace("\\", "\\\\")
-            + "\nbytes=" + bytes
-            + "\nchecksum=" + checksum
-            + "\n";
-    DurableFile.replace(root.resolve(FILE), content.getBytes(StandardCharsets.UTF_8), DirectorySync.FSYNC);
-  }
+    /** Replaces the mark durably. */
+    void write(Path root) throws IOException {
+        final String content = "generation=" + generation
+                + "\ncondition=" + condition.name().toLowerCase(Locale.ROOT)
+                + "\nboot=" + machine.boot()
+                + "\nmount=" + machine.mount().replace("\\", "\\\\")
+                + "\nbytes=" + bytes
+                + "\nchecksum=" + checksum
+                + "\n";
+        DurableFile.replace(root.resolve(FILE), content.getBytes(StandardCharsets.UTF_8), DirectorySync.FSYNC);
+    }
 }

@@ -3,8 +3,8 @@
  *
  * <p>Uses {@code store}.
  *
- * <p>Threads: one thread at a time opens or replaces the store. Snapshots are written on a separate thread. All operations
- * block on the disk.
+ * <p>Threads: one thread at a time opens or replaces the store. Snapshots are written on a separate thread. All
+ * operations block on the disk.
  *
  * <p>Start reading at {@link org.pgraft.store.files.StoreDirectory}.
  */

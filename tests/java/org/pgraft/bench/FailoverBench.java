@@ -18,95 +18,100 @@ import org.pgraft.harness.TestCluster;
 
 /** The environment of a failover measurement: options, clusters, and results. */
 final class FailoverBench {
-  private static final int MARGIN_SECONDS = 1;
+    private static final int MARGIN_SECONDS = 1;
 
-  private final String part;
-  private final Options options;
-  private final double fsyncsPerSecond;
-  private final List<String> rows = new ArrayList<>();
-  private String machine = "";
+    private final String part;
+    private final Options options;
+    private final double fsyncsPerSecond;
+    private final List<String> rows = new ArrayList<>();
+    private String machine = "";
 
-  FailoverBench(String part, Options options) throws IOException {
-    this.part = part;
-    this.options = options;
-    this.fsyncsPerSecond = Machine.fsyncsPerSecond();
-  }
-
-  /** Measures something on a cluster, or on several. */
-  @FunctionalInterface
-  interface Measurement<C> {
-    void run(C clusters) throws Exception;
-  }
-
-  /** Starts a cluster with additional settings, and closes it after the measurement. */
-  void measure(Map<String, String> settings, Measurement<FailoverCluster> measurement) throws Exception {
-    measure(FailoverCluster.started(all(settings)), measurement);
-  }
-
-  /** As above, with a cluster that supports each {@link FalseAlarm}. */
-  void measureWithFaultyDisks(Map<String, String> settings, Measurement<FailoverCluster> measurement) throws Exception {
-    measure(FalseAlarm.startCluster(all(settings)), measurement);
-  }
-
-  /** As above, with several clusters of Patroni instead of pgraft. */
-  void measurePatroni(int count, Map<String, String> settings, Measurement<List<PatroniCluster>> measurement) throws Exception {
-    List<PatroniCluster> clusters = TestCluster.inParallel(Collections.nCopies(count, all(settings)), PatroniCluster::started);
-    try {
-      measurement.run(clusters);
-    } catch (Exception | Error e) {
-      for (int i = 0; i < count; i++) {
-        LogsOnFailure.save(clusters.get(i).cluster(), directory().resolve("Patroni-" + (i + 1)));
-      }
-      throw e;
-    } finally {
-      clusters.forEach(cluster -> cluster.cluster().close());
+    FailoverBench(String part, Options options) throws IOException {
+        this.part = part;
+        this.options = options;
+        this.fsyncsPerSecond = Machine.fsyncsPerSecond();
     }
-  }
 
-  private Map<String, String> all(Map<String, String> settings) {
-    Map<String, String> all = new HashMap<>(Bench.settings(options));
-    all.putAll(settings);
-    return all;
-  }
-
-  private void measure(FailoverCluster cluster, Measurement<FailoverCluster> measurement) throws Exception {
-    try (TestCluster servers = cluster.cluster()) {
-      machine = Machine.describe(servers.node(1).host(), fsyncsPerSecond);
-      try {
-        measurement.run(cluster);
-      } catch (Exception | Error e) {
-        LogsOnFailure.save(servers, directory().resolve(cluster.software()));
-        throw e;
-      }
+    /** Measures something on a cluster, or on several. */
+    @FunctionalInterface
+    interface Measurement<C> {
+        void run(C clusters) throws Exception;
     }
-  }
 
-  Options options() {
-    return options;
-  }
+    /** Starts a cluster with additional settings, and closes it after the measurement. */
+    void measure(Map<String, String> settings, Measurement<FailoverCluster> measurement) throws Exception {
+        measure(FailoverCluster.started(all(settings)), measurement);
+    }
 
-  /** Directory for server logs. */
-  Path directory() {
-    return Report.directory().resolve(part);
-  }
+    /** As above, with a cluster that supports each {@link FalseAlarm}. */
+    void measureWithFaultyDisks(Map<String, String> settings, Measurement<FailoverCluster> measurement)
+            throws Exception {
+        measure(FalseAlarm.startCluster(all(settings)), measurement);
+    }
 
-  /** Saves what all servers have logged between two times, with a margin. Returns the file. */
-  Path saveLog(FailoverCluster cluster, String name, Instant begin, Instant end) throws IOException {
-    return Files.write(Files.createDirectories(directory()).resolve(cluster.software() + "-" + name + ".log"),
-        MergedLog.between(cluster.cluster(), begin.minusSeconds(MARGIN_SECONDS), end.plusSeconds(MARGIN_SECONDS)));
-  }
+    /** As above, with several clusters of Patroni instead of pgraft. */
+    void measurePatroni(int count, Map<String, String> settings, Measurement<List<PatroniCluster>> measurement)
+            throws Exception {
+        List<PatroniCluster> clusters =
+                TestCluster.inParallel(Collections.nCopies(count, all(settings)), PatroniCluster::started);
+        try {
+            measurement.run(clusters);
+        } catch (Exception | Error e) {
+            for (int i = 0; i < count; i++) {
+                LogsOnFailure.save(clusters.get(i).cluster(), directory().resolve("Patroni-" + (i + 1)));
+            }
+            throw e;
+        } finally {
+            clusters.forEach(cluster -> cluster.cluster().close());
+        }
+    }
 
-  void add(Row row) {
-    rows.add(Report.line(row));
-    System.out.println(Report.line(row));
-  }
+    private Map<String, String> all(Map<String, String> settings) {
+        Map<String, String> all = new HashMap<>(Bench.settings(options));
+        all.putAll(settings);
+        return all;
+    }
 
-  List<String> rows() {
-    return List.copyOf(rows);
-  }
+    private void measure(FailoverCluster cluster, Measurement<FailoverCluster> measurement) throws Exception {
+        try (TestCluster servers = cluster.cluster()) {
+            machine = Machine.describe(servers.node(1).host(), fsyncsPerSecond);
+            try {
+                measurement.run(cluster);
+            } catch (Exception | Error e) {
+                LogsOnFailure.save(servers, directory().resolve(cluster.software()));
+                throw e;
+            }
+        }
+    }
 
-  /** Describes the machine and the programs. */
-  String conditions() {
-    return machine;
-  }
+    Options options() {
+        return options;
+    }
+
+    /** Directory for server logs. */
+    Path directory() {
+        return Report.directory().resolve(part);
+    }
+
+    /** Saves what all servers have logged between two times, with a margin. Returns the file. */
+    Path saveLog(FailoverCluster cluster, String name, Instant begin, Instant end) throws IOException {
+        return Files.write(
+                Files.createDirectories(directory()).resolve(cluster.software() + "-" + name + ".log"),
+                MergedLog.between(
+                        cluster.cluster(), begin.minusSeconds(MARGIN_SECONDS), end.plusSeconds(MARGIN_SECONDS)));
+    }
+
+    void add(Row row) {
+        rows.add(Report.line(row));
+        System.out.println(Report.line(row));
+    }
+
+    List<String> rows() {
+        return List.copyOf(rows);
+    }
+
+    /** Describes the machine and the programs. */
+    String conditions() {
+        return machine;
+    }
 }

@@ -15,48 +15,48 @@ import org.pgraft.harness.LogsOnFailure;
 @Tag("bench")
 @ExtendWith(LogsOnFailure.class)
 final class FailoverBenchTest {
-  private static final String FENCING = "fencing";
+    private static final String FENCING = "fencing";
 
-  /** The parts of this class. Each has its own report. */
-  static final Set<String> PARTS = Set.of(Failovers.PART, FENCING);
+    /** The parts of this class. Each has its own report. */
+    static final Set<String> PARTS = Set.of(Failovers.PART, FENCING);
 
-  private static Options options(String part) {
-    Options options = Options.given();
-    assumeTrue(options.wants(part), "not selected");
-    return options;
-  }
-
-  @Test
-  void when_the_outages_are_measured_then_the_report_is_written() throws Exception {
-    Options options = options(Failovers.PART);
-    List<Cause> failed = new ArrayList<>();
-    for (Cause cause : options.causes()) {
-      try {
-        FailoverBench bench = new FailoverBench(Failovers.PART, options);
-        if (cause.falseAlarm.isPresent()) {
-          new FalseAlarms(bench, cause).run();
-        } else if (cause == Cause.POOLED_SWITCHOVER) {
-          new PooledSwitchovers(bench).run();
-        } else {
-          new Failovers(bench, cause).run();
-        }
-        FailoverResult.report();
-      } catch (InterruptedException e) {
-        throw e;
-      } catch (Exception | AssertionError e) {
-        // it can be an error of Patroni, and the other causes take hours
-        e.printStackTrace();
-        failed.add(cause);
-      }
+    private static Options options(String part) {
+        Options options = Options.given();
+        assumeTrue(options.wants(part), "not selected");
+        return options;
     }
-    assertEquals(List.of(), failed, "not measured");
-  }
 
-  @Test
-  void when_the_cost_of_fencing_is_measured_then_the_report_is_written() throws Exception {
-    FailoverBench bench = new FailoverBench(FENCING, options(FENCING));
-    Fencing fencing = new Fencing(bench);
-    fencing.run();
-    Report.write(FENCING, bench.conditions() + " " + fencing.runs(), bench.rows(), List.of(), List.of());
-  }
+    @Test
+    void when_the_outages_are_measured_then_the_report_is_written() throws Exception {
+        Options options = options(Failovers.PART);
+        List<Cause> failed = new ArrayList<>();
+        for (Cause cause : options.causes()) {
+            try {
+                FailoverBench bench = new FailoverBench(Failovers.PART, options);
+                if (cause.falseAlarm.isPresent()) {
+                    new FalseAlarms(bench, cause).run();
+                } else if (cause == Cause.POOLED_SWITCHOVER) {
+                    new PooledSwitchovers(bench).run();
+                } else {
+                    new Failovers(bench, cause).run();
+                }
+                FailoverResult.report();
+            } catch (InterruptedException e) {
+                throw e;
+            } catch (Exception | AssertionError e) {
+                // it can be an error of Patroni, and the other causes take hours
+                e.printStackTrace();
+                failed.add(cause);
+            }
+        }
+        assertEquals(List.of(), failed, "not measured");
+    }
+
+    @Test
+    void when_the_cost_of_fencing_is_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(FENCING, options(FENCING));
+        Fencing fencing = new Fencing(bench);
+        fencing.run();
+        Report.write(FENCING, bench.conditions() + " " + fencing.runs(), bench.rows(), List.of(), List.of());
+    }
 }

@@ -21,244 +21,289 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /**
- * Measures how long no commit succeeds after one cause, compared with the last result of Patroni, and when an isolated primary
- * stops its work.
+ * Measures how long no commit succeeds after one cause, compared with the last result of Patroni, and when an isolated
+ * primary stops its work.
  */
 final class Failovers {
-  /** The part of the measurements. */
-  static final String PART = "failovers";
+    /** The part of the measurements. */
+    static final String PART = "failovers";
 
-  static final int RUNS = 50;
-  private static final int ISOLATIONS = 10;
+    static final int RUNS = 50;
+    private static final int ISOLATIONS = 10;
 
-  /** Several clients that reconnect at different times find the new primary within about 20 ms on average. */
-  static final int CLIENTS = 4;
+    /** Several clients that reconnect at different times find the new primary within about 20 ms on average. */
+    static final int CLIENTS = 4;
 
-  static final long PAUSE_MILLIS = 10;
+    static final long PAUSE_MILLIS = 10;
 
-  /** So many commits show that the clients work. */
-  static final int ROWS = 5 * CLIENTS;
+    /** So many commits show that the clients work. */
+    static final int ROWS = 5 * CLIENTS;
 
-  /** Only their timeouts make clients leave a frozen server. */
-  private static final TableLoad.Timeouts FREEZE_TIMEOUTS = new TableLoad.Timeouts(1, 1);
+    /** Only their timeouts make clients leave a frozen server. */
+    private static final TableLoad.Timeouts FREEZE_TIMEOUTS = new TableLoad.Timeouts(1, 1);
 
-  /** Five crashes in a minute. */
-  private static final long BACKEND_CRASH_NANOS = TimeUnit.SECONDS.toNanos(12);
+    /** Five crashes in a minute. */
+    private static final long BACKEND_CRASH_NANOS = TimeUnit.SECONDS.toNanos(12);
 
-  /** Most of an outage, Patroni waits for timeouts. One cluster after the other would take hours. */
-  private static final int PATRONI_CLUSTERS = 5;
+    /** Most of an outage, Patroni waits for timeouts. One cluster after the other would take hours. */
+    private static final int PATRONI_CLUSTERS = 5;
 
-  /** A switchover has no timeouts, so it takes longer on a busy machine. */
-  private static final int PATRONI_CLUSTERS_FOR_SWITCHOVERS = 2;
+    /** A switchover has no timeouts, so it takes longer on a busy machine. */
+    private static final int PATRONI_CLUSTERS_FOR_SWITCHOVERS = 2;
 
-  /** The duration of the primary lease with the default settings. */
-  private static final double LEASE_SECONDS = 0.3;
+    /** The duration of the primary lease with the default settings. */
+    private static final double LEASE_SECONDS = 0.3;
 
-  /** For the saved logs. */
-  static final Map<String, String> LOG = Map.of("pgraft.log_level", "info", "log_timezone", "GMT");
+    /** For the saved logs. */
+    static final Map<String, String> LOG = Map.of("pgraft.log_level", "info", "log_timezone", "GMT");
 
-  private final FailoverBench bench;
-  private final Cause cause;
-  private final int runs;
+    private final FailoverBench bench;
+    private final Cause cause;
+    private final int runs;
 
-  private long nextCrashNanos = System.nanoTime();
+    private long nextCrashNanos = System.nanoTime();
 
-  Failovers(FailoverBench bench, Cause cause) {
-    this.bench = bench;
-    this.cause = cause;
-    this.runs = bench.options().outages().orElse(RUNS);
-  }
+    Failovers(FailoverBench bench, Cause cause) {
+        this.bench = bench;
+        this.cause = cause;
+        this.runs = bench.options().outages().orElse(RUNS);
+    }
 
-  /**
-   * One outage.
-   *
-   * @param cluster the servers
-   * @param gap the time without commits
-   * @param repair seconds from the repair of the old primary until it streams from the new one, if there is one
-   */
-  private record Outage(FailoverCluster cluster, TableLoad.Gap gap, double repair) {}
+    /**
+     * One outage.
+     *
+     * @param cluster the servers
+     * @param gap the time without commits
+     * @param repair seconds from the repair of the old primary until it streams from the new one, if there is one
+     */
+    private record Outage(FailoverCluster cluster, TableLoad.Gap gap, double repair) {}
 
-  /** Measures, and saves the result. */
-  void run() throws Exception {
-    List<Outage> outages = new ArrayList<>();
-    bench.measure(LOG, cluster -> {
-      if (cause == Cause.ISOLATION) {
-        Optional<String> isolation = cluster.cluster().isolationObstacle();
-        if (isolation.isPresent()) {
-          System.out.println("no isolated primary: " + isolation.get());
-          return;
+    /** Measures, and saves the result. */
+    void run() throws Exception {
+        List<Outage> outages = new ArrayList<>();
+        bench.measure(LOG, cluster -> {
+            if (cause == Cause.ISOLATION) {
+                Optional<String> isolation = cluster.cluster().isolationObstacle();
+                if (isolation.isPresent()) {
+                    System.out.println("no isolated primary: " + isolation.get());
+                    return;
+                }
+                isolations(cluster);
+            } else if (cause == Cause.LOADED_KILL) {
+                FullLoad.createTables(cluster);
+            }
+            outages.addAll(measure(List.of(cluster)));
+        });
+        if (outages.isEmpty()) {
+            return;
         }
-        isolations(cluster);
-      } else if (cause == Cause.LOADED_KILL) {
-        FullLoad.createTables(cluster);
-      }
-      outages.addAll(measure(List.of(cluster)));
-    });
-    if (outages.isEmpty()) {
-      return;
+        try {
+            if (cause.isCompared()) {
+                measurePatroni();
+            }
+        } finally {
+            // an error of Patroni must not discard the result of pgraft
+            save(outages);
+        }
     }
-    try {
-      if (cause.isCompared()) {
-        measurePatroni();
-      }
-    } finally {
-      // an error of Patroni must not discard the result of pgraft
-      save(outages);
-    }
-  }
 
-  /** Replaces the saved result of Patroni, if it can run. */
-  private void measurePatroni() throws Exception {
-    Optional<String> obstacle = PatroniCluster.obstacle();
-    if (obstacle.isPresent()) {
-      System.out.println("Patroni is not measured: " + obstacle.get());
-      return;
+    /** Replaces the saved result of Patroni, if it can run. */
+    private void measurePatroni() throws Exception {
+        Optional<String> obstacle = PatroniCluster.obstacle();
+        if (obstacle.isPresent()) {
+            System.out.println("Patroni is not measured: " + obstacle.get());
+            return;
+        }
+        bench.measurePatroni(
+                cause == Cause.SWITCHOVER ? PATRONI_CLUSTERS_FOR_SWITCHOVERS : PATRONI_CLUSTERS, LOG, clusters -> {
+                    String conditions = LocalDate.now() + ", " + bench.conditions() + " "
+                            + clusters.get(0).versions() + ".";
+                    new FailoverResult(
+                                    cause.label + ", Patroni (" + runs + " outages)",
+                                    conditions,
+                                    List.of(),
+                                    Map.of(FailoverResult.PATRONI, gaps(measure(clusters))))
+                            .save(FailoverResult.patroniDirectory(Report.results(PART)), cause);
+                });
     }
-    bench.measurePatroni(cause == Cause.SWITCHOVER ? PATRONI_CLUSTERS_FOR_SWITCHOVERS : PATRONI_CLUSTERS, LOG, clusters -> {
-      String conditions = LocalDate.now() + ", " + bench.conditions() + " " + clusters.get(0).versions() + ".";
-      new FailoverResult(cause.label + ", Patroni (" + runs + " outages)", conditions, List.of(),
-          Map.of(FailoverResult.PATRONI, gaps(measure(clusters))))
-          .save(FailoverResult.patroniDirectory(Report.results(PART)), cause);
-    });
-  }
 
-  /** Measures equal clusters at the same time, until they have had enough outages together. */
-  private List<Outage> measure(List<? extends FailoverCluster> clusters) throws Exception {
-    AtomicInteger started = new AtomicInteger();
-    List<List<Outage>> results = TestCluster.inParallel(clusters, cluster -> {
-      List<Outage> result = new ArrayList<>();
-      for (int run = started.incrementAndGet(); run <= runs; run = started.incrementAndGet()) {
-        Outage outage = outage(cluster);
-        result.add(outage);
-        System.out.printf("%s, %s %d: %.2f s without commits, repaired after %.2f s%n", cluster.software(), cause.label,
-            run, outage.gap().seconds(), outage.repair());
-      }
-      return result;
-    });
-    List<Outage> all = results.stream().flatMap(List::stream).toList();
-    saveLogs(all);
-    return all;
-  }
-
-  private static List<Double> gaps(List<Outage> outages) {
-    return outages.stream().map(outage -> outage.gap().seconds()).toList();
-  }
-
-  private void save(List<Outage> outages) throws IOException {
-    Path directory = Report.results(PART);
-    String what = cause == Cause.STANDBYS_RESTART ? "their start until the next commit" : "time without commits";
-    add(what, cause.median, cause.worst, gaps(outages), FailoverResult.ofPatroni(directory, cause));
-    if (cause == Cause.KILL) {
-      // the clusters of Patroni are repaired at the same time, which takes longer than on an idle machine
-      add("start of the old primary until it streams", Row.NO_LIMIT, 15, outages.stream().map(Outage::repair).toList(),
-          Optional.empty());
+    /** Measures equal clusters at the same time, until they have had enough outages together. */
+    private List<Outage> measure(List<? extends FailoverCluster> clusters) throws Exception {
+        AtomicInteger started = new AtomicInteger();
+        List<List<Outage>> results = TestCluster.inParallel(clusters, cluster -> {
+            List<Outage> result = new ArrayList<>();
+            for (int run = started.incrementAndGet(); run <= runs; run = started.incrementAndGet()) {
+                Outage outage = outage(cluster);
+                result.add(outage);
+                System.out.printf(
+                        "%s, %s %d: %.2f s without commits, repaired after %.2f s%n",
+                        cluster.software(), cause.label, run, outage.gap().seconds(), outage.repair());
+            }
+            return result;
+        });
+        List<Outage> all = results.stream().flatMap(List::stream).toList();
+        saveLogs(all);
+        return all;
     }
-    new FailoverResult(cause.label, LocalDate.now() + ", " + bench.conditions(), bench.rows(), Map.of("pgraft", gaps(outages)))
-        .save(directory, cause);
-  }
 
-  /** Begins the name of a row. */
-  private String title(int count) {
-    return cause.label + " (" + count + " outages, " + LocalDate.now() + "): ";
-  }
+    private static List<Double> gaps(List<Outage> outages) {
+        return outages.stream().map(outage -> outage.gap().seconds()).toList();
+    }
 
-  /** Adds the median and the highest value. */
-  private void add(String what, double median, double worst, List<Double> values, Optional<FailoverResult> patroni) {
-    add(title(runs) + what + ", median", median, Sample::median, values, patroni);
-    add(title(runs) + what + ", worst", worst, Collections::max, values, patroni);
-  }
+    private void save(List<Outage> outages) throws IOException {
+        Path directory = Report.results(PART);
+        String what = cause == Cause.STANDBYS_RESTART ? "their start until the next commit" : "time without commits";
+        add(what, cause.median, cause.worst, gaps(outages), FailoverResult.ofPatroni(directory, cause));
+        if (cause == Cause.KILL) {
+            // the clusters of Patroni are repaired at the same time, which takes longer than on an idle machine
+            add(
+                    "start of the old primary until it streams",
+                    Row.NO_LIMIT,
+                    15,
+                    outages.stream().map(Outage::repair).toList(),
+                    Optional.empty());
+        }
+        new FailoverResult(
+                        cause.label,
+                        LocalDate.now() + ", " + bench.conditions(),
+                        bench.rows(),
+                        Map.of("pgraft", gaps(outages)))
+                .save(directory, cause);
+    }
 
-  private void add(String what, double limit, ToDoubleFunction<List<Double>> figure, List<Double> values,
-      Optional<FailoverResult> patroni) {
-    double ours = figure.applyAsDouble(values);
-    Row row = Row.limited(what, limit, ours, "s");
-    bench.add(patroni.map(other -> row.comparedWith(ours, figure.applyAsDouble(other.seconds().get(FailoverResult.PATRONI)), "s",
-        "Patroni, " + other.date())).orElse(row));
-  }
+    /** Begins the name of a row. */
+    private String title(int count) {
+        return cause.label + " (" + count + " outages, " + LocalDate.now() + "): ";
+    }
 
-  /** Waits until the next outage may begin. */
-  private void awaitTurn(FailoverCluster cluster) throws InterruptedException {
-    if (cause == Cause.BACKEND_CRASH) {
-      // crashes do not wait until the standbys have recovered
-      TimeUnit.NANOSECONDS.sleep(nextCrashNanos - System.nanoTime());
-      nextCrashNanos = System.nanoTime() + BACKEND_CRASH_NANOS;
-      return;
+    /** Adds the median and the highest value. */
+    private void add(String what, double median, double worst, List<Double> values, Optional<FailoverResult> patroni) {
+        add(title(runs) + what + ", median", median, Sample::median, values, patroni);
+        add(title(runs) + what + ", worst", worst, Collections::max, values, patroni);
     }
-    cluster.awaitStreaming();
-    if (cluster instanceof PatroniCluster patroni) {
-      patroni.awaitRandomMoment();
-    } else {
-      // a few seconds after each election, the leadership moves there anyway
-      cluster.makeLeader(cluster.primary());
-    }
-  }
 
-  /** Causes an outage while clients write. */
-  private Outage outage(FailoverCluster cluster) throws Exception {
-    awaitTurn(cluster);
-    TestNode old = cluster.primary();
-    try (Session session = cluster.connect()) {
-      // the clients insert the same numbers again
-      session.run("DROP TABLE IF EXISTS load");
+    private void add(
+            String what,
+            double limit,
+            ToDoubleFunction<List<Double>> figure,
+            List<Double> values,
+            Optional<FailoverResult> patroni) {
+        double ours = figure.applyAsDouble(values);
+        Row row = Row.limited(what, limit, ours, "s");
+        bench.add(patroni.map(other -> row.comparedWith(
+                        ours,
+                        figure.applyAsDouble(other.seconds().get(FailoverResult.PATRONI)),
+                        "s",
+                        "Patroni, " + other.date()))
+                .orElse(row));
     }
-    boolean beginsWithRepair = cause == Cause.STANDBYS_RESTART;
-    TableLoad.Timeouts timeouts = cause == Cause.FREEZE ? FREEZE_TIMEOUTS : TableLoad.Timeouts.DEFAULT;
-    TableLoad load = TableLoad.during(cluster, CLIENTS, PAUSE_MILLIS, timeouts, running -> {
-      if (cause == Cause.LOADED_KILL) {
-        FullLoad.start(old);
-      }
-      running.awaitMore(ROWS);
-      running.resetGap();
-      cause.end.run(cluster, old);
-      if (beginsWithRepair) {
-        running.beginGap();
-        cause.repair.run(cluster, old);
-      }
-      running.awaitMore(ROWS);
-    });
-    final long begin = System.nanoTime();
-    if (!beginsWithRepair) {
-      cause.repair.run(cluster, old);
-    }
-    if (cause.replacesPrimary()) {
-      Standby.awaitStreaming(old);
-    }
-    final double repair = (System.nanoTime() - begin) / 1e9;
-    // a commit that Patroni loses must not end a run of hours
-    if (!(cluster instanceof PatroniCluster)) {
-      load.assertKept();
-    }
-    return new Outage(cluster, load.longestGap(), repair);
-  }
 
-  private void isolations(FailoverCluster cluster) throws Exception {
-    int count = Math.min(ISOLATIONS, runs);
-    List<IsolatedPrimary.LastAnswers> answers = new ArrayList<>();
-    for (int run = 0; run < count; run++) {
-      answers.add(IsolatedPrimary.measure(cluster));
-      System.out.println("isolated primary: " + answers.get(run));
-      cluster.awaitStreaming();
+    /** Waits until the next outage may begin. */
+    private void awaitTurn(FailoverCluster cluster) throws InterruptedException {
+        if (cause == Cause.BACKEND_CRASH) {
+            // crashes do not wait until the standbys have recovered
+            TimeUnit.NANOSECONDS.sleep(nextCrashNanos - System.nanoTime());
+            nextCrashNanos = System.nanoTime() + BACKEND_CRASH_NANOS;
+            return;
+        }
+        cluster.awaitStreaming();
+        if (cluster instanceof PatroniCluster patroni) {
+            patroni.awaitRandomMoment();
+        } else {
+            // a few seconds after each election, the leadership moves there anyway
+            cluster.makeLeader(cluster.primary());
+        }
     }
-    bench.add(Row.limited(title(count) + "last commit on the isolated primary, worst", LEASE_SECONDS,
-        answers.stream().mapToDouble(IsolatedPrimary.LastAnswers::commit).max().orElseThrow(), "s"));
-    bench.add(Row.limited(title(count) + "last read on the isolated primary, worst", LEASE_SECONDS,
-        answers.stream().mapToDouble(IsolatedPrimary.LastAnswers::read).max().orElseThrow(), "s"));
-  }
 
-  /** Saves the server logs of the median outage, of the longest, and of all that took at least twice as long as the median. */
-  private void saveLogs(List<Outage> results) throws IOException {
-    List<Double> gaps = gaps(results);
-    double limit = Math.min(2 * Sample.median(gaps), Collections.max(gaps));
-    Outage median = results.stream().sorted(Comparator.comparing(outage -> outage.gap().length())).toList()
-        .get((results.size() - 1) / 2);
-    for (int i = 0; i < results.size(); i++) {
-      FailoverCluster cluster = results.get(i).cluster();
-      TableLoad.Gap gap = results.get(i).gap();
-      boolean isMedian = results.get(i).equals(median);
-      if (isMedian || gap.seconds() >= limit) {
-        Path file = bench.saveLog(cluster, cause + "-" + (isMedian ? "median" : i + 1), gap.begin(), gap.begin().plus(gap.length()));
-        System.out.printf("%s, %s: %.2f s without commits; server logs: %s%n", cluster.software(), cause.label, gap.seconds(), file);
-      }
+    /** Causes an outage while clients write. */
+    private Outage outage(FailoverCluster cluster) throws Exception {
+        awaitTurn(cluster);
+        TestNode old = cluster.primary();
+        try (Session session = cluster.connect()) {
+            // the clients insert the same numbers again
+            session.run("DROP TABLE IF EXISTS load");
+        }
+        boolean beginsWithRepair = cause == Cause.STANDBYS_RESTART;
+        TableLoad.Timeouts timeouts = cause == Cause.FREEZE ? FREEZE_TIMEOUTS : TableLoad.Timeouts.DEFAULT;
+        TableLoad load = TableLoad.during(cluster, CLIENTS, PAUSE_MILLIS, timeouts, running -> {
+            if (cause == Cause.LOADED_KILL) {
+                FullLoad.start(old);
+            }
+            running.awaitMore(ROWS);
+            running.resetGap();
+            cause.end.run(cluster, old);
+            if (beginsWithRepair) {
+                running.beginGap();
+                cause.repair.run(cluster, old);
+            }
+            running.awaitMore(ROWS);
+        });
+        final long begin = System.nanoTime();
+        if (!beginsWithRepair) {
+            cause.repair.run(cluster, old);
+        }
+        if (cause.replacesPrimary()) {
+            Standby.awaitStreaming(old);
+        }
+        final double repair = (System.nanoTime() - begin) / 1e9;
+        // a commit that Patroni loses must not end a run of hours
+        if (!(cluster instanceof PatroniCluster)) {
+            load.assertKept();
+        }
+        return new Outage(cluster, load.longestGap(), repair);
     }
-  }
+
+    private void isolations(FailoverCluster cluster) throws Exception {
+        int count = Math.min(ISOLATIONS, runs);
+        List<IsolatedPrimary.LastAnswers> answers = new ArrayList<>();
+        for (int run = 0; run < count; run++) {
+            answers.add(IsolatedPrimary.measure(cluster));
+            System.out.println("isolated primary: " + answers.get(run));
+            cluster.awaitStreaming();
+        }
+        bench.add(Row.limited(
+                title(count) + "last commit on the isolated primary, worst",
+                LEASE_SECONDS,
+                answers.stream()
+                        .mapToDouble(IsolatedPrimary.LastAnswers::commit)
+                        .max()
+                        .orElseThrow(),
+                "s"));
+        bench.add(Row.limited(
+                title(count) + "last read on the isolated primary, worst",
+                LEASE_SECONDS,
+                answers.stream()
+                        .mapToDouble(IsolatedPrimary.LastAnswers::read)
+                        .max()
+                        .orElseThrow(),
+                "s"));
+    }
+
+    /**
+     * Saves the server logs of the median outage, of the longest, and of all that took at least twice as long as the
+     * median.
+     */
+    private void saveLogs(List<Outage> results) throws IOException {
+        List<Double> gaps = gaps(results);
+        double limit = Math.min(2 * Sample.median(gaps), Collections.max(gaps));
+        Outage median = results.stream()
+                .sorted(Comparator.comparing(outage -> outage.gap().length()))
+                .toList()
+                .get((results.size() - 1) / 2);
+        for (int i = 0; i < results.size(); i++) {
+            FailoverCluster cluster = results.get(i).cluster();
+            TableLoad.Gap gap = results.get(i).gap();
+            boolean isMedian = results.get(i).equals(median);
+            if (isMedian || gap.seconds() >= limit) {
+                Path file = bench.saveLog(
+                        cluster,
+                        cause + "-" + (isMedian ? "median" : i + 1),
+                        gap.begin(),
+                        gap.begin().plus(gap.length()));
+                System.out.printf(
+                        "%s, %s: %.2f s without commits; server logs: %s%n",
+                        cluster.software(), cause.label, gap.seconds(), file);
+            }
+        }
+    }
 }

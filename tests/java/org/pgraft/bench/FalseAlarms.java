@@ -13,71 +13,77 @@ import org.pgraft.harness.FalseAlarm;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
-/** Counts how often a short fault replaces the primary. The Raft leader is alternately on the node of the primary and on another one. */
+/**
+ * Counts how often a short fault replaces the primary. The Raft leader is alternately on the node of the primary and on
+ * another one.
+ */
 final class FalseAlarms {
-  private static final Duration LENGTH = Duration.ofMillis(500);
+    private static final Duration LENGTH = Duration.ofMillis(500);
 
-  /** An election that the fault causes begins within this time. */
-  private static final long OBSERVE_MILLIS = 2000;
+    /** An election that the fault causes begins within this time. */
+    private static final long OBSERVE_MILLIS = 2000;
 
-  private final FailoverBench bench;
-  private final Cause cause;
-  private final FalseAlarm alarm;
-  private final int runs;
-  private final List<Double> gaps = new ArrayList<>();
-  private int replaced;
+    private final FailoverBench bench;
+    private final Cause cause;
+    private final FalseAlarm alarm;
+    private final int runs;
+    private final List<Double> gaps = new ArrayList<>();
+    private int replaced;
 
-  FalseAlarms(FailoverBench bench, Cause cause) {
-    this.bench = bench;
-    this.cause = cause;
-    this.alarm = cause.falseAlarm.orElseThrow();
-    this.runs = bench.options().outages().orElse(Failovers.RUNS);
-  }
+    FalseAlarms(FailoverBench bench, Cause cause) {
+        this.bench = bench;
+        this.cause = cause;
+        this.alarm = cause.falseAlarm.orElseThrow();
+        this.runs = bench.options().outages().orElse(Failovers.RUNS);
+    }
 
-  /** Measures, and saves the result. */
-  void run() throws Exception {
-    bench.measureWithFaultyDisks(Failovers.LOG, cluster -> {
-      Optional<String> obstacle = alarm.obstacle(cluster);
-      if (obstacle.isPresent()) {
-        System.out.println(cause.label + " is not measured: " + obstacle.get());
-        return;
-      }
-      TableLoad.during(cluster, Failovers.CLIENTS, Failovers.PAUSE_MILLIS, load -> {
-        for (int run = 1; run <= runs; run++) {
-          inject(cluster, load, run);
+    /** Measures, and saves the result. */
+    void run() throws Exception {
+        bench.measureWithFaultyDisks(Failovers.LOG, cluster -> {
+            Optional<String> obstacle = alarm.obstacle(cluster);
+            if (obstacle.isPresent()) {
+                System.out.println(cause.label + " is not measured: " + obstacle.get());
+                return;
+            }
+            TableLoad.during(cluster, Failovers.CLIENTS, Failovers.PAUSE_MILLIS, load -> {
+                        for (int run = 1; run <= runs; run++) {
+                            inject(cluster, load, run);
+                        }
+                    })
+                    .assertKept();
+        });
+        if (gaps.isEmpty()) {
+            return;
         }
-      }).assertKept();
-    });
-    if (gaps.isEmpty()) {
-      return;
+        String title = cause.label + " (" + runs + " times, " + LocalDate.now() + "): ";
+        bench.add(new Row(title + "new primaries", "0", replaced + " of " + runs, "", "", replaced == 0));
+        bench.add(Row.figure(title + "time without commits, worst", Collections.max(gaps), "s"));
+        new FailoverResult(cause.label, LocalDate.now() + ", " + bench.conditions(), bench.rows(), Map.of())
+                .save(Report.results(Failovers.PART), cause);
     }
-    String title = cause.label + " (" + runs + " times, " + LocalDate.now() + "): ";
-    bench.add(new Row(title + "new primaries", "0", replaced + " of " + runs, "", "", replaced == 0));
-    bench.add(Row.figure(title + "time without commits, worst", Collections.max(gaps), "s"));
-    new FailoverResult(cause.label, LocalDate.now() + ", " + bench.conditions(), bench.rows(), Map.of())
-        .save(Report.results(Failovers.PART), cause);
-  }
 
-  private void inject(FailoverCluster cluster, TableLoad load, int run) throws Exception {
-    // otherwise no standby could take over
-    cluster.awaitRecordedQuorum();
-    TestNode primary = cluster.primary();
-    final long epoch = cluster.epoch();
-    TestNode leader = run % 2 == 1 ? primary : cluster.cluster().others(primary).get(0);
-    cluster.makeLeader(leader);
-    load.awaitMore(Failovers.ROWS);
-    load.resetGap();
-    final Instant begin = Instant.now();
-    alarm.inject(cluster, primary, LENGTH);
-    Thread.sleep(OBSERVE_MILLIS);
-    load.awaitMore(Failovers.ROWS);
-    gaps.add(load.longestGap().seconds());
-    boolean isReplaced = cluster.newPrimariesAfter(epoch) > 0;
-    System.out.printf("pgraft, %s %d, primary %s, leader %s: %s, %.2f s without commits%n", cause.label, run, primary, leader,
-        isReplaced ? "new primary" : "same primary", gaps.get(run - 1));
-    if (isReplaced) {
-      replaced++;
-      System.out.println("server logs: " + bench.saveLog(cluster, cause + "-" + run, begin, Instant.now()));
+    private void inject(FailoverCluster cluster, TableLoad load, int run) throws Exception {
+        // otherwise no standby could take over
+        cluster.awaitRecordedQuorum();
+        TestNode primary = cluster.primary();
+        final long epoch = cluster.epoch();
+        TestNode leader =
+                run % 2 == 1 ? primary : cluster.cluster().others(primary).get(0);
+        cluster.makeLeader(leader);
+        load.awaitMore(Failovers.ROWS);
+        load.resetGap();
+        final Instant begin = Instant.now();
+        alarm.inject(cluster, primary, LENGTH);
+        Thread.sleep(OBSERVE_MILLIS);
+        load.awaitMore(Failovers.ROWS);
+        gaps.add(load.longestGap().seconds());
+        boolean isReplaced = cluster.newPrimariesAfter(epoch) > 0;
+        System.out.printf(
+                "pgraft, %s %d, primary %s, leader %s: %s, %.2f s without commits%n",
+                cause.label, run, primary, leader, isReplaced ? "new primary" : "same primary", gaps.get(run - 1));
+        if (isReplaced) {
+            replaced++;
+            System.out.println("server logs: " + bench.saveLog(cluster, cause + "-" + run, begin, Instant.now()));
+        }
     }
-  }
 }

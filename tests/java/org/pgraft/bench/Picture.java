@@ -5,12 +5,12 @@ import java.nio.file.Path;
 
 /** A picture in the report. */
 interface Picture {
-  /** Name of the SVG file. */
-  String file();
+    /** Name of the SVG file. */
+    String file();
 
-  /** Alternative text. */
-  String text();
+    /** Alternative text. */
+    String text();
 
-  /** Writes the file into a directory. Returns false if the necessary program is not installed. */
-  boolean draw(Path directory) throws IOException, InterruptedException;
+    /** Writes the file into a directory. Returns false if the necessary program is not installed. */
+    boolean draw(Path directory) throws IOException, InterruptedException;
 }

@@ -12,9 +12,9 @@ import org.pgraft.harness.LogsOnFailure;
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 final class BriefChaosTest {
-  @Test
-  void when_faults_are_injected_then_all_responses_are_consistent_and_the_cluster_recovers() throws Exception {
-    ChaosRun.run(Options.brief(1, "kill9_leader", "worker_pause", "isolate_leader", "transfer_leadership",
-        "heap_exhaustion"));
-  }
+    @Test
+    void when_faults_are_injected_then_all_responses_are_consistent_and_the_cluster_recovers() throws Exception {
+        ChaosRun.run(Options.brief(
+                1, "kill9_leader", "worker_pause", "isolate_leader", "transfer_leadership", "heap_exhaustion"));
+    }
 }

@@ -19,71 +19,80 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.pgraft.harness.TestNode;
 
 /**
- * Requests a vote in the name of another member, with a log that is more up to date than any other. See RequestVote
- * in figure 2 of the Raft paper.
+ * Requests a vote in the name of another member, with a log that is more up to date than any other. See RequestVote in
+ * figure 2 of the Raft paper.
  */
 final class Candidate {
-  private static final int CONNECT_MILLIS = 2_000;
-  private static final long RESPONSE_SECONDS = 10;
+    private static final int CONNECT_MILLIS = 2_000;
+    private static final long RESPONSE_SECONDS = 10;
 
-  private final TestNode candidate;
-  private final TestNode voter;
+    private final TestNode candidate;
+    private final TestNode voter;
 
-  /**
-   * The response of a node.
-   *
-   * @param granted whether the node voted for the candidate
-   * @param term the current term of the node
-   */
-  record Response(boolean granted, long term) {}
+    /**
+     * The response of a node.
+     *
+     * @param granted whether the node voted for the candidate
+     * @param term the current term of the node
+     */
+    record Response(boolean granted, long term) {}
 
-  Candidate(TestNode candidate, TestNode voter) {
-    this.candidate = candidate;
-    this.voter = voter;
-  }
-
-  /** The reason why the test cannot connect to the peer port; empty if it can. */
-  static Optional<String> obstacle(TestNode node) {
-    try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(node.host().address(), node.host().raftPort()), CONNECT_MILLIS);
-      return Optional.empty();
-    } catch (IOException e) {
-      return Optional.of("cannot connect to the peer port: " + e.getMessage());
+    Candidate(TestNode candidate, TestNode voter) {
+        this.candidate = candidate;
+        this.voter = voter;
     }
-  }
 
-  /** Sends one request. Throws an exception of gRPC if the node does not respond. */
-  Response requestVote(long term) throws InterruptedException {
-    ManagedChannel channel = NettyChannelBuilder.forAddress(voter.host().address(), voter.host().raftPort())
-        .usePlaintext().build();
-    try {
-      RequestVoteReplyProto reply = RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(RESPONSE_SECONDS, TimeUnit.SECONDS).requestVote(request(term));
-      return new Response(reply.getServerReply().getSuccess(), reply.getTerm());
-    } finally {
-      channel.shutdownNow().awaitTermination(RESPONSE_SECONDS, TimeUnit.SECONDS);
+    /** The reason why the test cannot connect to the peer port; empty if it can. */
+    static Optional<String> obstacle(TestNode node) {
+        try (Socket socket = new Socket()) {
+            socket.connect(
+                    new InetSocketAddress(node.host().address(), node.host().raftPort()), CONNECT_MILLIS);
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("cannot connect to the peer port: " + e.getMessage());
+        }
     }
-  }
 
-  private RequestVoteRequestProto request(long term) {
-    return RequestVoteRequestProto.newBuilder()
-        .setServerRequest(RaftRpcRequestProto.newBuilder()
-            .setRequestorId(id(candidate))
-            .setReplyId(id(voter))
-            .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group()))
-            .setCallId(1))
-        .setCandidateTerm(term)
-        .setCandidateLastEntry(TermIndexProto.newBuilder().setTerm(term - 1).setIndex(Long.MAX_VALUE / 2))
-        .build();
-  }
+    /** Sends one request. Throws an exception of gRPC if the node does not respond. */
+    Response requestVote(long term) throws InterruptedException {
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        voter.host().address(), voter.host().raftPort())
+                .usePlaintext()
+                .build();
+        try {
+            RequestVoteReplyProto reply = RaftServerProtocolServiceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(RESPONSE_SECONDS, TimeUnit.SECONDS)
+                    .requestVote(request(term));
+            return new Response(reply.getServerReply().getSuccess(), reply.getTerm());
+        } finally {
+            channel.shutdownNow().awaitTermination(RESPONSE_SECONDS, TimeUnit.SECONDS);
+        }
+    }
 
-  private static ByteString id(TestNode node) {
-    return ByteString.copyFromUtf8(Integer.toString(node.number()));
-  }
+    private RequestVoteRequestProto request(long term) {
+        return RequestVoteRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(id(candidate))
+                        .setReplyId(id(voter))
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group()))
+                        .setCallId(1))
+                .setCandidateTerm(term)
+                .setCandidateLastEntry(
+                        TermIndexProto.newBuilder().setTerm(term - 1).setIndex(Long.MAX_VALUE / 2))
+                .build();
+    }
 
-  /** The group id is the name of the directory that contains the log. */
-  private ByteString group() {
-    String name = voter.host().run("ls", voter.engineData() + "/raft").orFail("ls").text().strip();
-    return RaftGroupId.valueOf(UUID.fromString(name)).toByteString();
-  }
+    private static ByteString id(TestNode node) {
+        return ByteString.copyFromUtf8(Integer.toString(node.number()));
+    }
+
+    /** The group id is the name of the directory that contains the log. */
+    private ByteString group() {
+        String name = voter.host()
+                .run("ls", voter.engineData() + "/raft")
+                .orFail("ls")
+                .text()
+                .strip();
+        return RaftGroupId.valueOf(UUID.fromString(name)).toByteString();
+    }
 }

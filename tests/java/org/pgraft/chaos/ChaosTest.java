@@ -9,8 +9,8 @@ import org.pgraft.harness.LogsOnFailure;
 @Tag("chaos")
 @ExtendWith(LogsOnFailure.class)
 final class ChaosTest {
-  @Test
-  void when_faults_are_injected_then_all_responses_are_consistent_and_the_cluster_recovers() throws Exception {
-    ChaosRun.run(Options.fromProperties(false));
-  }
+    @Test
+    void when_faults_are_injected_then_all_responses_are_consistent_and_the_cluster_recovers() throws Exception {
+        ChaosRun.run(Options.fromProperties(false));
+    }
 }

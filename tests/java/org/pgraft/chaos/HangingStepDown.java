@@ -12,96 +12,102 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /**
- * Replaces a leader that does not step down, because the thread for that hangs. After the election, the old leader can send log
- * messages again, but does not receive those of the new leader. It receives the responses to its own messages: first those from
- * before the election, which were lost and are sent again by TCP, and then those of the new term. None of them may extend its
- * lease beyond the start of the next one.
+ * Replaces a leader that does not step down, because the thread for that hangs. After the election, the old leader can
+ * send log messages again, but does not receive those of the new leader. It receives the responses to its own messages:
+ * first those from before the election, which were lost and are sent again by TCP, and then those of the new term. None
+ * of them may extend its lease beyond the start of the next one.
  *
- * <p>The old leader has a longer lease than the others, so that the new leader has to wait. The clients of the old leader only
- * read meanwhile.
+ * <p>The old leader has a longer lease than the others, so that the new leader has to wait. The clients of the old
+ * leader only read meanwhile.
  */
 record HangingStepDown(String name) implements Fault {
-  /** The thread of Ratis that makes a leader step down. */
-  private static final String THREAD = "-LeaderStateImpl";
+    /** The thread of Ratis that makes a leader step down. */
+    private static final String THREAD = "-LeaderStateImpl";
 
-  /** Longer than the time between two heartbeats. */
-  private static final long HEARTBEAT_MILLIS = 500;
+    /** Longer than the time between two heartbeats. */
+    private static final long HEARTBEAT_MILLIS = 500;
 
-  @Override
-  public Optional<String> obstacle(TestCluster cluster) {
-    return cluster.isolationObstacle();
-  }
-
-  @Override
-  public Set<Injector> injectors() {
-    return Set.of(Injector.JVM_AGENT);
-  }
-
-  /** Long enough for the retransmission by TCP, which waits up to 3.2 seconds, and for the wait of the new leader. */
-  @Override
-  public Duration duration(Random random) {
-    return Duration.ofMillis(random.nextInt(8_000, 9_000));
-  }
-
-  /** Leadership transfers would end the fault. */
-  @Override
-  public Set<Operator.Task> allowedTasks() {
-    return Set.of(Operator.Task.SNAPSHOT);
-  }
-
-  @Override
-  public Injection inject(ChaosCluster cluster, Random random) throws Exception {
-    TestNode leader = cluster.randomFollower(random);
-    LongLeaseLeader.makeLeader(cluster, leader, LongLeaseLeader.LONG_TIMEOUT);
-    cluster.workload().readOnly(cluster.nodes());
-    Thread.sleep(HEARTBEAT_MILLIS);
-    long term = cluster.term();
-    long worker = leader.worker();
-    suspend(cluster.agent(leader));
-    List<NodeHost> others = cluster.others(leader).stream().map(TestNode::host).toList();
-    leader.host().dropFrom(others);
-    // the others still respond to heartbeats
-    Thread.sleep(HEARTBEAT_MILLIS);
-    leader.host().dropTo(others);
-    cluster.workload().readOnly(List.of(leader));
-    Await.until("the others elect a leader", () -> cluster.term() > term);
-    acceptResponses(leader.host(), others);
-    return new Injection() {
-      private boolean hung;
-
-      @Override
-      public void heal() throws Exception {
-        hung = leader.worker() == worker && leader.number("SELECT coalesce(pgraft_get_term(), 0)") == term;
-        cluster.workload().readOnly(List.of());
-        cluster.testCluster().heal();
-        leader.unset(LongLeaseLeader.TIMEOUT);
-        // does not wait for the suspended thread
-        leader.stop("immediate");
-        leader.start();
-      }
-
-      @Override
-      public String verify() throws Exception {
-        Injection.require(hung, leader + " has stepped down or restarted");
-        return leader + " did not step down after term " + term + " and received only responses, now term " + cluster.term();
-      }
-    };
-  }
-
-  private static void suspend(JvmAgent agent) throws InterruptedException {
-    String thread = agent.threads().stream().filter(name -> name.endsWith(THREAD)).findFirst()
-        .orElseThrow(() -> new AssertionError("no thread has a name that ends with " + THREAD));
-    if (!agent.suspend(thread)) {
-      throw new AssertionError("cannot suspend " + thread);
+    @Override
+    public Optional<String> obstacle(TestCluster cluster) {
+        return cluster.isolationObstacle();
     }
-  }
 
-  /** Lets packets pass on the connections that the host has opened to the peer ports of the others. */
-  private static void acceptResponses(NodeHost host, List<NodeHost> others) {
-    for (NodeHost other : others) {
-      String port = Integer.toString(other.raftPort());
-      host.firewall("-I", "INPUT", "-p", "tcp", "-s", other.address(), "--sport", port, "-j", "ACCEPT").orFail("iptables");
-      host.firewall("-I", "OUTPUT", "-p", "tcp", "-d", other.address(), "--dport", port, "-j", "ACCEPT").orFail("iptables");
+    @Override
+    public Set<Injector> injectors() {
+        return Set.of(Injector.JVM_AGENT);
     }
-  }
+
+    /** Long enough for the retransmission by TCP, which waits up to 3.2 seconds, and for the wait of the new leader. */
+    @Override
+    public Duration duration(Random random) {
+        return Duration.ofMillis(random.nextInt(8_000, 9_000));
+    }
+
+    /** Leadership transfers would end the fault. */
+    @Override
+    public Set<Operator.Task> allowedTasks() {
+        return Set.of(Operator.Task.SNAPSHOT);
+    }
+
+    @Override
+    public Injection inject(ChaosCluster cluster, Random random) throws Exception {
+        TestNode leader = cluster.randomFollower(random);
+        LongLeaseLeader.makeLeader(cluster, leader, LongLeaseLeader.LONG_TIMEOUT);
+        cluster.workload().readOnly(cluster.nodes());
+        Thread.sleep(HEARTBEAT_MILLIS);
+        long term = cluster.term();
+        long worker = leader.worker();
+        suspend(cluster.agent(leader));
+        List<NodeHost> others =
+                cluster.others(leader).stream().map(TestNode::host).toList();
+        leader.host().dropFrom(others);
+        // the others still respond to heartbeats
+        Thread.sleep(HEARTBEAT_MILLIS);
+        leader.host().dropTo(others);
+        cluster.workload().readOnly(List.of(leader));
+        Await.until("the others elect a leader", () -> cluster.term() > term);
+        acceptResponses(leader.host(), others);
+        return new Injection() {
+            private boolean hung;
+
+            @Override
+            public void heal() throws Exception {
+                hung = leader.worker() == worker && leader.number("SELECT coalesce(pgraft_get_term(), 0)") == term;
+                cluster.workload().readOnly(List.of());
+                cluster.testCluster().heal();
+                leader.unset(LongLeaseLeader.TIMEOUT);
+                // does not wait for the suspended thread
+                leader.stop("immediate");
+                leader.start();
+            }
+
+            @Override
+            public String verify() throws Exception {
+                Injection.require(hung, leader + " has stepped down or restarted");
+                return leader + " did not step down after term " + term + " and received only responses, now term "
+                        + cluster.term();
+            }
+        };
+    }
+
+    private static void suspend(JvmAgent agent) throws InterruptedException {
+        String thread = agent.threads().stream()
+                .filter(name -> name.endsWith(THREAD))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("no thread has a name that ends with " + THREAD));
+        if (!agent.suspend(thread)) {
+            throw new AssertionError("cannot suspend " + thread);
+        }
+    }
+
+    /** Lets packets pass on the connections that the host has opened to the peer ports of the others. */
+    private static void acceptResponses(NodeHost host, List<NodeHost> others) {
+        for (NodeHost other : others) {
+            String port = Integer.toString(other.raftPort());
+            host.firewall("-I", "INPUT", "-p", "tcp", "-s", other.address(), "--sport", port, "-j", "ACCEPT")
+                    .orFail("iptables");
+            host.firewall("-I", "OUTPUT", "-p", "tcp", "-d", other.address(), "--dport", port, "-j", "ACCEPT")
+                    .orFail("iptables");
+        }
+    }
 }

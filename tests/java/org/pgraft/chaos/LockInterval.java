@@ -9,8 +9,8 @@ package org.pgraft.chaos;
  * @param until when the lease could expire at the earliest, or when the client started to release the lock
  */
 record LockInterval(int client, long token, long from, long until) {
-  @Override
-  public String toString() {
-    return "client " + client + " with token " + token;
-  }
+    @Override
+    public String toString() {
+        return "client " + client + " with token " + token;
+    }
 }

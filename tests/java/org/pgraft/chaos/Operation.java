@@ -9,50 +9,60 @@ package org.pgraft.chaos;
  * @param value value that a put or compare-and-set writes
  * @param result response, or error if the call was not OK
  */
-public record Operation(int client, int node, Kind kind, String key, String expected, String value, long invoked,
-    long returned, Outcome outcome, String result) {
-  /** What the client called. */
-  public enum Kind {
-    /** Returns the revision. */
-    PUT,
-    /** A linearizable read. Returns the value or null. */
-    GET,
-    /** Returns t or f. */
-    COMPARE_AND_SET,
-    /** Returns whether the key existed, t or f. */
-    DELETE
-  }
+public record Operation(
+        int client,
+        int node,
+        Kind kind,
+        String key,
+        String expected,
+        String value,
+        long invoked,
+        long returned,
+        Outcome outcome,
+        String result) {
+    /** What the client called. */
+    public enum Kind {
+        /** Returns the revision. */
+        PUT,
+        /** A linearizable read. Returns the value or null. */
+        GET,
+        /** Returns t or f. */
+        COMPARE_AND_SET,
+        /** Returns whether the key existed, t or f. */
+        DELETE
+    }
 
-  /** What the client knows about the effect of a call. */
-  public enum Outcome {
-    OK,
-    /** The call had no effect and will not have one. */
-    FAILED,
-    /** The call may take effect at any time after its start, or never. */
-    UNKNOWN
-  }
+    /** What the client knows about the effect of a call. */
+    public enum Outcome {
+        OK,
+        /** The call had no effect and will not have one. */
+        FAILED,
+        /** The call may take effect at any time after its start, or never. */
+        UNKNOWN
+    }
 
-  boolean ok() {
-    return outcome == Outcome.OK;
-  }
+    boolean ok() {
+        return outcome == Outcome.OK;
+    }
 
-  boolean unknown() {
-    return outcome == Outcome.UNKNOWN;
-  }
+    boolean unknown() {
+        return outcome == Outcome.UNKNOWN;
+    }
 
-  boolean writes() {
-    return kind != Kind.GET;
-  }
+    boolean writes() {
+        return kind != Kind.GET;
+    }
 
-  /** One line of text, with times in milliseconds since a start time. */
-  String describe(long start) {
-    String call = switch (kind) {
-      case PUT -> "put(" + value + ")";
-      case GET -> "get()";
-      case COMPARE_AND_SET -> "compare_and_set(" + expected + ", " + value + ")";
-      case DELETE -> "delete()";
-    };
-    return String.format("%10.3f %10.3f  client %-4d node %d  %s  %s -> %s %s", (invoked - start) / 1e6,
-        (returned - start) / 1e6, client, node, key, call, outcome, result);
-  }
+    /** One line of text, with times in milliseconds since a start time. */
+    String describe(long start) {
+        String call = switch (kind) {
+            case PUT -> "put(" + value + ")";
+            case GET -> "get()";
+            case COMPARE_AND_SET -> "compare_and_set(" + expected + ", " + value + ")";
+            case DELETE -> "delete()";
+        };
+        return String.format(
+                "%10.3f %10.3f  client %-4d node %d  %s  %s -> %s %s",
+                (invoked - start) / 1e6, (returned - start) / 1e6, client, node, key, call, outcome, result);
+    }
 }

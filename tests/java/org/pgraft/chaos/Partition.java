@@ -11,103 +11,108 @@ import org.pgraft.harness.TestNode;
 
 /** Drops packets between nodes. Clients can still connect to every node. */
 record Partition(String name, Shape shape) implements Fault {
-  /** Which connections are affected. */
-  enum Shape {
-    /** The leader is isolated, so another one must be elected. */
-    LEADER,
-    FOLLOWER,
-    /** A random minority is isolated from the majority. */
-    HALVES,
-    /** A node cannot send to the others, or cannot receive from them. */
-    ONE_WAY,
-    /** Two halves are isolated from each other, but one node reaches both. */
-    BRIDGE,
-    /** A part of the packets between all nodes is lost. */
-    LOSS
-  }
-
-  @Override
-  public Optional<String> obstacle(TestCluster cluster) {
-    if (shape == Shape.LOSS && cluster.isolationObstacle().isEmpty()) {
-      NodeHost host = cluster.node(1).host();
-      String[] rule = {"-A", "INPUT", "-s", "192.0.2.1", "-m", "statistic", "--mode", "random", "--probability", "0.5"};
-      if (host.firewall(rule).status() != 0) {
-        return Optional.of("iptables does not support the match \"statistic\"");
-      }
-      host.heal();
+    /** Which connections are affected. */
+    enum Shape {
+        /** The leader is isolated, so another one must be elected. */
+        LEADER,
+        FOLLOWER,
+        /** A random minority is isolated from the majority. */
+        HALVES,
+        /** A node cannot send to the others, or cannot receive from them. */
+        ONE_WAY,
+        /** Two halves are isolated from each other, but one node reaches both. */
+        BRIDGE,
+        /** A part of the packets between all nodes is lost. */
+        LOSS
     }
-    return cluster.isolationObstacle();
-  }
 
-  @Override
-  public Injection inject(ChaosCluster cluster, Random random) throws Exception {
-    TestNode leader = cluster.leader();
-    long term = cluster.term();
-    String what = inject(cluster, leader, random);
-    return new Injection() {
-      private long dropped;
-
-      @Override
-      public void heal() {
-        dropped = cluster.nodes().stream().mapToLong(node -> node.host().dropped()).sum();
-        cluster.testCluster().heal();
-      }
-
-      @Override
-      public String verify() throws Exception {
-        Injection.require(dropped > 0, "no packet was dropped: " + what);
-        long now = cluster.term();
-        Injection.require(shape != Shape.LEADER || now > term, "no election while the leader was isolated");
-        return what + "; " + dropped + " packets dropped, terms " + term + " to " + now;
-      }
-    };
-  }
-
-  private String inject(ChaosCluster cluster, TestNode leader, Random random) throws InterruptedException {
-    List<TestNode> shuffled = new ArrayList<>(cluster.nodes());
-    Collections.shuffle(shuffled, random);
-    int half = (shuffled.size() - 1) / 2;
-    if (shape == Shape.BRIDGE) {
-      // if the leader reached both halves, there would be no election
-      Collections.swap(shuffled, half, shuffled.indexOf(cluster.randomFollower(random)));
+    @Override
+    public Optional<String> obstacle(TestCluster cluster) {
+        if (shape == Shape.LOSS && cluster.isolationObstacle().isEmpty()) {
+            NodeHost host = cluster.node(1).host();
+            String[] rule = {
+                "-A", "INPUT", "-s", "192.0.2.1", "-m", "statistic", "--mode", "random", "--probability", "0.5"
+            };
+            if (host.firewall(rule).status() != 0) {
+                return Optional.of("iptables does not support the match \"statistic\"");
+            }
+            host.heal();
+        }
+        return cluster.isolationObstacle();
     }
-    return switch (shape) {
-      case LEADER -> split(List.of(leader), cluster.testCluster().others(leader));
-      case FOLLOWER -> {
-        TestNode follower = cluster.randomFollower(random);
-        yield split(List.of(follower), cluster.testCluster().others(follower));
-      }
-      case HALVES -> split(shuffled.subList(0, half), shuffled.subList(half, shuffled.size()));
-      case BRIDGE -> split(shuffled.subList(0, half), shuffled.subList(half + 1, shuffled.size()))
-          + ", " + shuffled.get(half) + " reaches both";
-      case ONE_WAY -> oneWay(random.nextBoolean() ? leader : shuffled.get(0), cluster, random.nextBoolean());
-      case LOSS -> lossy(cluster, random.nextInt(5, 30));
-    };
-  }
 
-  private static String split(List<TestNode> one, List<TestNode> other) {
-    one.forEach(node -> node.host().isolateFrom(hosts(other)));
-    return one + " isolated from " + other;
-  }
+    @Override
+    public Injection inject(ChaosCluster cluster, Random random) throws Exception {
+        TestNode leader = cluster.leader();
+        long term = cluster.term();
+        String what = inject(cluster, leader, random);
+        return new Injection() {
+            private long dropped;
 
-  private static String oneWay(TestNode node, ChaosCluster cluster, boolean inbound) {
-    List<NodeHost> others = hosts(cluster.testCluster().others(node));
-    if (inbound) {
-      node.host().dropFrom(others);
-    } else {
-      node.host().dropTo(others);
+            @Override
+            public void heal() {
+                dropped = cluster.nodes().stream()
+                        .mapToLong(node -> node.host().dropped())
+                        .sum();
+                cluster.testCluster().heal();
+            }
+
+            @Override
+            public String verify() throws Exception {
+                Injection.require(dropped > 0, "no packet was dropped: " + what);
+                long now = cluster.term();
+                Injection.require(shape != Shape.LEADER || now > term, "no election while the leader was isolated");
+                return what + "; " + dropped + " packets dropped, terms " + term + " to " + now;
+            }
+        };
     }
-    return node + (inbound ? " cannot receive" : " cannot send");
-  }
 
-  private static String lossy(ChaosCluster cluster, int percent) {
-    for (TestNode node : cluster.nodes()) {
-      node.host().dropSomeFrom(hosts(cluster.testCluster().others(node)), percent / 100.0);
+    private String inject(ChaosCluster cluster, TestNode leader, Random random) throws InterruptedException {
+        List<TestNode> shuffled = new ArrayList<>(cluster.nodes());
+        Collections.shuffle(shuffled, random);
+        int half = (shuffled.size() - 1) / 2;
+        if (shape == Shape.BRIDGE) {
+            // if the leader reached both halves, there would be no election
+            Collections.swap(shuffled, half, shuffled.indexOf(cluster.randomFollower(random)));
+        }
+        return switch (shape) {
+            case LEADER -> split(List.of(leader), cluster.testCluster().others(leader));
+            case FOLLOWER -> {
+                TestNode follower = cluster.randomFollower(random);
+                yield split(List.of(follower), cluster.testCluster().others(follower));
+            }
+            case HALVES -> split(shuffled.subList(0, half), shuffled.subList(half, shuffled.size()));
+            case BRIDGE ->
+                split(shuffled.subList(0, half), shuffled.subList(half + 1, shuffled.size())) + ", "
+                        + shuffled.get(half) + " reaches both";
+            case ONE_WAY -> oneWay(random.nextBoolean() ? leader : shuffled.get(0), cluster, random.nextBoolean());
+            case LOSS -> lossy(cluster, random.nextInt(5, 30));
+        };
     }
-    return percent + " % packet loss";
-  }
 
-  private static List<NodeHost> hosts(List<TestNode> nodes) {
-    return nodes.stream().map(TestNode::host).toList();
-  }
+    private static String split(List<TestNode> one, List<TestNode> other) {
+        one.forEach(node -> node.host().isolateFrom(hosts(other)));
+        return one + " isolated from " + other;
+    }
+
+    private static String oneWay(TestNode node, ChaosCluster cluster, boolean inbound) {
+        List<NodeHost> others = hosts(cluster.testCluster().others(node));
+        if (inbound) {
+            node.host().dropFrom(others);
+        } else {
+            node.host().dropTo(others);
+        }
+        return node + (inbound ? " cannot receive" : " cannot send");
+    }
+
+    private static String lossy(ChaosCluster cluster, int percent) {
+        for (TestNode node : cluster.nodes()) {
+            node.host().dropSomeFrom(hosts(cluster.testCluster().others(node)), percent / 100.0);
+        }
+        return percent + " % packet loss";
+    }
+
+    private static List<NodeHost> hosts(List<TestNode> nodes) {
+        return nodes.stream().map(TestNode::host).toList();
+    }
 }

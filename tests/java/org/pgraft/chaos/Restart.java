@@ -9,34 +9,34 @@ import org.pgraft.harness.TestNode;
 
 /** Restarts servers one after the other. The restarts are complete when {@link #inject} returns. */
 record Restart(String name, boolean all) implements Fault {
-  @Override
-  public Injection inject(ChaosCluster cluster, Random random) throws Exception {
-    TestNode leader = cluster.leader();
-    List<TestNode> order = new ArrayList<>(all ? cluster.nodes() : List.of(leader));
-    Map<TestNode, Long> before = postmasters(order);
-    for (TestNode node : order) {
-      node.restart();
-    }
-    return new Injection() {
-      @Override
-      public void heal() {
-        // all servers are running
-      }
-
-      @Override
-      public String verify() throws NoEffect {
-        Map<TestNode, Long> after = postmasters(order);
+    @Override
+    public Injection inject(ChaosCluster cluster, Random random) throws Exception {
+        TestNode leader = cluster.leader();
+        List<TestNode> order = new ArrayList<>(all ? cluster.nodes() : List.of(leader));
+        Map<TestNode, Long> before = postmasters(order);
         for (TestNode node : order) {
-          Injection.require(!before.get(node).equals(after.get(node)), node + " was not restarted");
+            node.restart();
         }
-        return "postmasters " + before + " replaced by " + after;
-      }
-    };
-  }
+        return new Injection() {
+            @Override
+            public void heal() {
+                // all servers are running
+            }
 
-  private static Map<TestNode, Long> postmasters(List<TestNode> nodes) {
-    Map<TestNode, Long> pids = new LinkedHashMap<>();
-    nodes.forEach(node -> pids.put(node, node.processes().get(0)));
-    return pids;
-  }
+            @Override
+            public String verify() throws NoEffect {
+                Map<TestNode, Long> after = postmasters(order);
+                for (TestNode node : order) {
+                    Injection.require(!before.get(node).equals(after.get(node)), node + " was not restarted");
+                }
+                return "postmasters " + before + " replaced by " + after;
+            }
+        };
+    }
+
+    private static Map<TestNode, Long> postmasters(List<TestNode> nodes) {
+        Map<TestNode, Long> pids = new LinkedHashMap<>();
+        nodes.forEach(node -> pids.put(node, node.processes().get(0)));
+        return pids;
+    }
 }

@@ -7,8 +7,8 @@ package org.pgraft.chaos;
  * @param what description, with the operations around it
  */
 public record Violation(String check, String what) {
-  @Override
-  public String toString() {
-    return check + ": " + what;
-  }
+    @Override
+    public String toString() {
+        return check + ": " + what;
+    }
 }

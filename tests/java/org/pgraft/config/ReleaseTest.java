@@ -12,27 +12,27 @@ import org.junit.jupiter.api.Test;
 
 /** All files that contain the version agree. */
 final class ReleaseTest {
-  @Test
-  void when_the_version_changes_then_all_files_have_the_new_one() throws IOException {
-    final String version = first("pom.xml", "<artifactId>pgraft</artifactId>\\s*<version>([^<]+)</version>");
-    assertEquals(version, first("pgraft.control", "default_version = '([^']+)'"));
-    assertTrue(Files.exists(Path.of("sql/pgraft--" + version + ".sql")));
+    @Test
+    void when_the_version_changes_then_all_files_have_the_new_one() throws IOException {
+        final String version = first("pom.xml", "<artifactId>pgraft</artifactId>\\s*<version>([^<]+)</version>");
+        assertEquals(version, first("pgraft.control", "default_version = '([^']+)'"));
+        assertTrue(Files.exists(Path.of("sql/pgraft--" + version + ".sql")));
 
-    final String meta = Files.readString(Path.of("META.json"));
-    final Matcher versions =
-        Pattern.compile("\"version\": \"([^\"]+)\"").matcher(meta.substring(0, meta.indexOf("meta-spec")));
-    int count = 0;
-    while (versions.find()) {
-      assertEquals(version + ".0", versions.group(1), "PGXN requires three numbers");
-      count++;
+        final String meta = Files.readString(Path.of("META.json"));
+        final Matcher versions =
+                Pattern.compile("\"version\": \"([^\"]+)\"").matcher(meta.substring(0, meta.indexOf("meta-spec")));
+        int count = 0;
+        while (versions.find()) {
+            assertEquals(version + ".0", versions.group(1), "PGXN requires three numbers");
+            count++;
+        }
+        assertEquals(2, count, "versions of the distribution and of the extension");
+        assertTrue(meta.contains("\"file\": \"sql/pgraft--" + version + ".sql\""));
     }
-    assertEquals(2, count, "versions of the distribution and of the extension");
-    assertTrue(meta.contains("\"file\": \"sql/pgraft--" + version + ".sql\""));
-  }
 
-  private static String first(String file, String pattern) throws IOException {
-    final Matcher matcher = Pattern.compile(pattern).matcher(Files.readString(Path.of(file)));
-    assertTrue(matcher.find(), file);
-    return matcher.group(1);
-  }
+    private static String first(String file, String pattern) throws IOException {
+        final Matcher matcher = Pattern.compile(pattern).matcher(Files.readString(Path.of(file)));
+        assertTrue(matcher.find(), file);
+        return matcher.group(1);
+    }
 }

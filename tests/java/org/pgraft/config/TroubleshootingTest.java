@@ -14,41 +14,44 @@ import org.junit.jupiter.api.Test;
 
 /** The troubleshooting page only quotes messages that exist. */
 final class TroubleshootingTest {
-  private static final Pattern MESSAGE = Pattern.compile("`([^`]+)`");
+    private static final Pattern MESSAGE = Pattern.compile("`([^`]+)`");
 
-  @Test
-  void when_the_troubleshooting_page_quotes_a_message_then_the_sources_contain_it() throws IOException {
-    final String sources = sources();
-    final List<String> messages =
-        Files.readAllLines(Path.of("docs/how-to/troubleshooting.md")).stream()
-            .filter(line -> line.startsWith("### "))
-            .flatMap(heading -> MESSAGE.matcher(heading).results())
-            .map(match -> match.group(1))
-            .toList();
-    assertTrue(messages.size() > 25, messages::toString);
-    for (String message : messages) {
-      for (String part : message.split("…")) {
-        final String fixed = part.replace("\"", "").strip();
-        assertTrue(fixed.isEmpty() || sources.contains(fixed), () -> "no source contains \"" + fixed + "\" of: " + message);
-      }
+    @Test
+    void when_the_troubleshooting_page_quotes_a_message_then_the_sources_contain_it() throws IOException {
+        final String sources = sources();
+        final List<String> messages = Files.readAllLines(Path.of("docs/how-to/troubleshooting.md")).stream()
+                .filter(line -> line.startsWith("### "))
+                .flatMap(heading -> MESSAGE.matcher(heading).results())
+                .map(match -> match.group(1))
+                .toList();
+        assertTrue(messages.size() > 25, messages::toString);
+        for (String message : messages) {
+            for (String part : message.split("…")) {
+                final String fixed = part.replace("\"", "").strip();
+                assertTrue(
+                        fixed.isEmpty() || sources.contains(fixed),
+                        () -> "no source contains \"" + fixed + "\" of: " + message);
+            }
+        }
     }
-  }
 
-  /** The sources, with concatenated string literals joined and without quotes inside of literals. */
-  private static String sources() throws IOException {
-    try (Stream<Path> java = Files.walk(Path.of("java")); Stream<Path> c = Files.walk(Path.of("native"))) {
-      return Stream.concat(java, c)
-          .filter(file -> file.toString().endsWith(".java") || file.toString().endsWith(".c"))
-          .map(TroubleshootingTest::read)
-          .collect(Collectors.joining("\n"));
+    /** The sources, with concatenated string literals joined and without quotes inside of literals. */
+    private static String sources() throws IOException {
+        try (Stream<Path> java = Files.walk(Path.of("java"));
+                Stream<Path> c = Files.walk(Path.of("native"))) {
+            return Stream.concat(java, c)
+                    .filter(file ->
+                            file.toString().endsWith(".java") || file.toString().endsWith(".c"))
+                    .map(TroubleshootingTest::read)
+                    .collect(Collectors.joining("\n"));
+        }
     }
-  }
 
-  private static String read(Path file) {
-    try {
-      return Files.readString(file).replaceAll("\"\\s*\\+?\\s*\"", "").replace("\\\"", "");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    private static String read(Path file) {
+        try {
+            return Files.readString(file).replaceAll("\"\\s*\\+?\\s*\"", "").replace("\\\"", "");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
-  }
 }

@@ -17,78 +17,89 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the links of README.md and docs, except links to other sites. */
 final class LinksTest {
-  @Test
-  void when_a_page_has_a_link_then_its_file_and_heading_exist() {
-    List<String> broken = new ArrayList<>();
-    int checked = 0;
-    for (Document page : Document.all()) {
-      for (Document.Link link : page.links()) {
-        if (link.target().matches("[a-z]+:.*")) {
-          continue;
+    @Test
+    void when_a_page_has_a_link_then_its_file_and_heading_exist() {
+        List<String> broken = new ArrayList<>();
+        int checked = 0;
+        for (Document page : Document.all()) {
+            for (Document.Link link : page.links()) {
+                if (link.target().matches("[a-z]+:.*")) {
+                    continue;
+                }
+                checked++;
+                if (!exists(page, link.target())) {
+                    broken.add(page.path() + ":" + link.line() + ": " + link.target());
+                }
+            }
         }
-        checked++;
-        if (!exists(page, link.target())) {
-          broken.add(page.path() + ":" + link.line() + ": " + link.target());
+        assertEquals(List.of(), broken, "broken links");
+        assertTrue(checked > 120, "links found: " + checked);
+    }
+
+    @Test
+    void when_a_page_or_picture_exists_then_links_lead_to_it_from_the_readme() {
+        Set<Path> reached = new HashSet<>();
+        Deque<Path> open = new ArrayDeque<>(List.of(Path.of("README.md"), Path.of("docs/index.md")));
+        while (!open.isEmpty()) {
+            Path path = open.remove();
+            if (reached.add(path) && path.toString().endsWith(".md")) {
+                for (Document.Link link : Document.read(path).links()) {
+                    String file = link.target().replaceFirst("#.*", "");
+                    if (!file.isEmpty() && !file.contains(":")) {
+                        open.add(path.resolveSibling(file).normalize());
+                    }
+                }
+            }
         }
-      }
-    }
-    assertEquals(List.of(), broken, "broken links");
-    assertTrue(checked > 120, "links found: " + checked);
-  }
-
-  @Test
-  void when_a_page_or_picture_exists_then_links_lead_to_it_from_the_readme() {
-    Set<Path> reached = new HashSet<>();
-    Deque<Path> open = new ArrayDeque<>(List.of(Path.of("README.md"), Path.of("docs/index.md")));
-    while (!open.isEmpty()) {
-      Path path = open.remove();
-      if (reached.add(path) && path.toString().endsWith(".md")) {
-        for (Document.Link link : Document.read(path).links()) {
-          String file = link.target().replaceFirst("#.*", "");
-          if (!file.isEmpty() && !file.contains(":")) {
-            open.add(path.resolveSibling(file).normalize());
-          }
+        List<Path> unreachable = new ArrayList<>();
+        for (Document page : Document.all()) {
+            if (!reached.contains(page.path()) && !page.path().equals(Path.of("README.md"))) {
+                unreachable.add(page.path());
+            }
         }
-      }
+        for (Path picture : pictures()) {
+            if (!reached.contains(picture)) {
+                unreachable.add(picture);
+            }
+        }
+        assertEquals(List.of(), unreachable, "unreachable files");
     }
-    List<Path> unreachable = new ArrayList<>();
-    for (Document page : Document.all()) {
-      if (!reached.contains(page.path()) && !page.path().equals(Path.of("README.md"))) {
-        unreachable.add(page.path());
-      }
-    }
-    for (Path picture : pictures()) {
-      if (!reached.contains(picture)) {
-        unreachable.add(picture);
-      }
-    }
-    assertEquals(List.of(), unreachable, "unreachable files");
-  }
 
-  @Test
-  void when_a_page_exists_then_the_site_menu_lists_it() throws IOException {
-    List<String> menu = Files.readAllLines(Path.of("mkdocs.yml")).stream().filter(line -> line.endsWith(".md"))
-        .map(line -> line.replaceFirst(".*[ ]", "")).sorted().toList();
-    List<String> pages = Document.all().stream().map(Document::path).filter(path -> path.startsWith("docs"))
-        .map(path -> Path.of("docs").relativize(path).toString()).sorted().toList();
-    assertEquals(pages, menu);
-  }
-
-  private static List<Path> pictures() {
-    try (Stream<Path> files = Files.list(Path.of("docs/images"))) {
-      return files.sorted().toList();
-    } catch (IOException e) {
-      throw new IllegalStateException("cannot read docs/images", e);
+    @Test
+    void when_a_page_exists_then_the_site_menu_lists_it() throws IOException {
+        List<String> menu = Files.readAllLines(Path.of("mkdocs.yml")).stream()
+                .filter(line -> line.endsWith(".md"))
+                .map(line -> line.replaceFirst(".*[ ]", ""))
+                .sorted()
+                .toList();
+        List<String> pages = Document.all().stream()
+                .map(Document::path)
+                .filter(path -> path.startsWith("docs"))
+                .map(path -> Path.of("docs").relativize(path).toString())
+                .sorted()
+                .toList();
+        assertEquals(pages, menu);
     }
-  }
 
-  private static boolean exists(Document page, String target) {
-    String[] parts = target.split("#", 2);
-    Path file = parts[0].isEmpty() ? page.path()
-        : (page.path().getParent() == null ? Path.of(parts[0]) : page.path().resolveSibling(parts[0])).normalize();
-    if (!Files.exists(file)) {
-      return false;
+    private static List<Path> pictures() {
+        try (Stream<Path> files = Files.list(Path.of("docs/images"))) {
+            return files.sorted().toList();
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot read docs/images", e);
+        }
     }
-    return parts.length == 1 || Document.read(file).anchors().contains(parts[1]);
-  }
+
+    private static boolean exists(Document page, String target) {
+        String[] parts = target.split("#", 2);
+        Path file = parts[0].isEmpty()
+                ? page.path()
+                : (page.path().getParent() == null
+                                ? Path.of(parts[0])
+                                : page.path().resolveSibling(parts[0]))
+                        .normalize();
+        if (!Files.exists(file)) {
+            return false;
+        }
+        return parts.length == 1 || Document.read(file).anchors().contains(parts[1]);
+    }
 }

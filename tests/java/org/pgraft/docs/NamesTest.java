@@ -23,90 +23,113 @@ import org.pgraft.chaos.Faults;
 
 /** Checks that make targets, files, tool commands and test classes in the documentation exist. */
 final class NamesTest {
-  /** Start of a command: inline code, the start of a line, or the text after a prompt. */
-  private static final String TYPED = "(?m)(?:`|^(?:\\S*[#$] )?(?:[A-Z_]+=\\S+ )*)";
+    /** Start of a command: inline code, the start of a line, or the text after a prompt. */
+    private static final String TYPED = "(?m)(?:`|^(?:\\S*[#$] )?(?:[A-Z_]+=\\S+ )*)";
 
-  private static final Pattern MAKE = Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
-  private static final Pattern PATH = Pattern.compile("(?<![\\w./…-])(?:scripts|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
-  private static final Pattern TOOL = Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler)((?: --[a-z-]+ (?:'[^']*'|\\S+))*) ([a-z][a-z-]+)");
+    private static final Pattern MAKE =
+            Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
+    private static final Pattern PATH =
+            Pattern.compile("(?<![\\w./…-])(?:scripts|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
+    private static final Pattern TOOL = Pattern.compile(
+            "\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler)((?: --[a-z-]+ (?:'[^']*'|\\S+))*) ([a-z][a-z-]+)");
 
-  @Test
-  void when_a_page_names_a_make_target_then_it_exists() throws IOException {
-    Set<String> targets = Files.readAllLines(Path.of("Makefile")).stream().filter(line -> line.matches("[a-z]+:.*"))
-        .map(line -> line.replaceFirst(":.*", "")).collect(Collectors.toSet());
-    check(MAKE, 20, name -> targets.contains(name.group(2)));
-  }
-
-  @Test
-  void when_a_page_names_a_source_file_then_it_exists() throws IOException {
-    List<Path> files;
-    try (Stream<Path> all = Files.walk(Path.of(""))) {
-      files = all.filter(path -> !path.startsWith("target") && !path.startsWith(".git")).toList();
+    @Test
+    void when_a_page_names_a_make_target_then_it_exists() throws IOException {
+        Set<String> targets = Files.readAllLines(Path.of("Makefile")).stream()
+                .filter(line -> line.matches("[a-z]+:.*"))
+                .map(line -> line.replaceFirst(":.*", ""))
+                .collect(Collectors.toSet());
+        check(MAKE, 20, name -> targets.contains(name.group(2)));
     }
-    check(PATH, 40, name -> {
-      PathMatcher matcher = FileSystems.getDefault().getPathMatcher("glob:" + name.group().replace("NAME", "*"));
-      return files.stream().anyMatch(matcher::matches);
-    });
-  }
 
-  @Test
-  void when_a_page_names_a_tool_command_then_it_exists() {
-    check(TOOL, 20, name -> read(Path.of("scripts", name.group(1))).matches("(?s).*\n  " + name.group(3) + "\\s.*")
-        || name.group(3).equals("help"));
-  }
-
-  @Test
-  void when_a_page_names_an_option_then_it_exists() {
-    check(Pattern.compile(TYPED + "make [^`\n#]*"), 40, call -> {
-      String makefile = read(Path.of("Makefile"));
-      String environment = read(Path.of("scripts/cluster_tests"));
-      return Pattern.compile("\\b([A-Z_]+)=").matcher(call.group()).results()
-          .allMatch(variable -> makefile.contains("$(" + variable.group(1) + ")") || environment.contains("${" + variable.group(1)));
-    });
-    check(Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler) [^`\n|;&]*"), 40, call -> {
-      String help = read(Path.of("scripts", call.group(1)));
-      return Pattern.compile(" (--[a-z-]+)").matcher(call.group()).results().allMatch(option -> help.contains(option.group(1)));
-    });
-  }
-
-  @Test
-  void when_a_fault_exists_then_the_page_about_tests_lists_it() {
-    String page = read(Path.of("docs/testing.md"));
-    Set<String> listed = Pattern.compile("`([a-z]\\w+)`").matcher(page.substring(page.indexOf("## Faults"), page.indexOf("`long_lease`")))
-        .results().map(name -> name.group(1)).collect(Collectors.toCollection(TreeSet::new));
-    assertEquals(Faults.named(List.of()).stream().map(Fault::name).collect(Collectors.toCollection(TreeSet::new)), listed);
-  }
-
-  @Test
-  void when_a_page_names_a_test_class_then_it_exists() throws IOException {
-    Set<String> classes;
-    try (Stream<Path> all = Files.walk(Path.of("tests/java"))) {
-      classes = all.map(path -> path.getFileName().toString()).collect(Collectors.toCollection(TreeSet::new));
-    }
-    check(Pattern.compile("(?<=[`=/,])([A-Z]\\w+Test)\\b"), 5, name -> classes.contains(name.group(1) + ".java"));
-  }
-
-  private static void check(Pattern pattern, int least, Predicate<MatchResult> there) {
-    List<String> missing = new ArrayList<>();
-    int found = 0;
-    for (Document page : Document.all()) {
-      String text = String.join("\n", page.lines());
-      for (MatchResult name : pattern.matcher(text).results().toList()) {
-        found++;
-        if (!there.test(name)) {
-          missing.add(page.path() + ":" + text.substring(0, name.start()).lines().count() + ": " + name.group().strip());
+    @Test
+    void when_a_page_names_a_source_file_then_it_exists() throws IOException {
+        List<Path> files;
+        try (Stream<Path> all = Files.walk(Path.of(""))) {
+            files = all.filter(path -> !path.startsWith("target") && !path.startsWith(".git"))
+                    .toList();
         }
-      }
+        check(PATH, 40, name -> {
+            PathMatcher matcher = FileSystems.getDefault()
+                    .getPathMatcher("glob:" + name.group().replace("NAME", "*"));
+            return files.stream().anyMatch(matcher::matches);
+        });
     }
-    assertEquals(List.of(), missing, "missing");
-    assertTrue(found >= least, "found " + found);
-  }
 
-  private static String read(Path path) {
-    try {
-      return Files.readString(path);
-    } catch (IOException e) {
-      throw new IllegalStateException("cannot read " + path, e);
+    @Test
+    void when_a_page_names_a_tool_command_then_it_exists() {
+        check(
+                TOOL,
+                20,
+                name -> read(Path.of("scripts", name.group(1))).matches("(?s).*\n  " + name.group(3) + "\\s.*")
+                        || name.group(3).equals("help"));
     }
-  }
+
+    @Test
+    void when_a_page_names_an_option_then_it_exists() {
+        check(Pattern.compile(TYPED + "make [^`\n#]*"), 40, call -> {
+            String makefile = read(Path.of("Makefile"));
+            String environment = read(Path.of("scripts/cluster_tests"));
+            return Pattern.compile("\\b([A-Z_]+)=")
+                    .matcher(call.group())
+                    .results()
+                    .allMatch(variable -> makefile.contains("$(" + variable.group(1) + ")")
+                            || environment.contains("${" + variable.group(1)));
+        });
+        check(Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler) [^`\n|;&]*"), 40, call -> {
+            String help = read(Path.of("scripts", call.group(1)));
+            return Pattern.compile(" (--[a-z-]+)")
+                    .matcher(call.group())
+                    .results()
+                    .allMatch(option -> help.contains(option.group(1)));
+        });
+    }
+
+    @Test
+    void when_a_fault_exists_then_the_page_about_tests_lists_it() {
+        String page = read(Path.of("docs/testing.md"));
+        Set<String> listed = Pattern.compile("`([a-z]\\w+)`")
+                .matcher(page.substring(page.indexOf("## Faults"), page.indexOf("`long_lease`")))
+                .results()
+                .map(name -> name.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
+        assertEquals(
+                Faults.named(List.of()).stream().map(Fault::name).collect(Collectors.toCollection(TreeSet::new)),
+                listed);
+    }
+
+    @Test
+    void when_a_page_names_a_test_class_then_it_exists() throws IOException {
+        Set<String> classes;
+        try (Stream<Path> all = Files.walk(Path.of("tests/java"))) {
+            classes = all.map(path -> path.getFileName().toString()).collect(Collectors.toCollection(TreeSet::new));
+        }
+        check(Pattern.compile("(?<=[`=/,])([A-Z]\\w+Test)\\b"), 5, name -> classes.contains(name.group(1) + ".java"));
+    }
+
+    private static void check(Pattern pattern, int least, Predicate<MatchResult> there) {
+        List<String> missing = new ArrayList<>();
+        int found = 0;
+        for (Document page : Document.all()) {
+            String text = String.join("\n", page.lines());
+            for (MatchResult name : pattern.matcher(text).results().toList()) {
+                found++;
+                if (!there.test(name)) {
+                    missing.add(page.path() + ":"
+                            + text.substring(0, name.start()).lines().count() + ": "
+                            + name.group().strip());
+                }
+            }
+        }
+        assertEquals(List.of(), missing, "missing");
+        assertTrue(found >= least, "found " + found);
+    }
+
+    private static String read(Path path) {
+        try {
+            return Files.readString(path);
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot read " + path, e);
+        }
+    }
 }

@@ -10,40 +10,43 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Executes every terminal block of the tutorial pages on the machine in its prompt, and compares the output.
- */
+/** Executes every terminal block of the tutorial pages on the machine in its prompt, and compares the output. */
 @Tag("cluster")
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class TutorialTest {
-  /** This test executes all commands of these pages. */
-  static final Set<Path> PAGES = Set.of(Path.of("docs/tutorial.md"), Path.of("docs/get-started.md"));
+    /** This test executes all commands of these pages. */
+    static final Set<Path> PAGES = Set.of(Path.of("docs/tutorial.md"), Path.of("docs/get-started.md"));
 
-  /** Prometheus needs more than two minutes until an alert fires. */
-  private static final Duration UNTIL = Duration.ofMinutes(4);
+    /** Prometheus needs more than two minutes until an alert fires. */
+    private static final Duration UNTIL = Duration.ofMinutes(4);
 
-  @TempDir private Path shared;
+    @TempDir
+    private Path shared;
 
-  @Test
-  void when_the_tutorial_is_executed_then_its_output_matches() throws Exception {
-    execute(Path.of("docs/tutorial.md"), "prometheus", "promtool", "curl", "openssl");
-  }
-
-  @Test
-  void when_the_get_started_page_is_executed_then_its_output_matches() throws Exception {
-    execute(Path.of("docs/get-started.md"));
-  }
-
-  private void execute(Path path, String... programs) throws Exception {
-    Document page = Document.read(path);
-    List<Document.Block> blocks = Commands.of(page, TutorialTest.class);
-    try (Machines machines = new Machines(shared, programs); Typist typist = new Typist(page, machines, UNTIL)) {
-      machines.create(blocks.stream().flatMap(block -> Transcript.of(block, Typist.prompt(block)).stream())
-          .map(Transcript::machine).distinct().toList());
-      for (Document.Block block : blocks) {
-        typist.type(block);
-      }
+    @Test
+    void when_the_tutorial_is_executed_then_its_output_matches() throws Exception {
+        execute(Path.of("docs/tutorial.md"), "prometheus", "promtool", "curl", "openssl");
     }
-  }
+
+    @Test
+    void when_the_get_started_page_is_executed_then_its_output_matches() throws Exception {
+        execute(Path.of("docs/get-started.md"));
+    }
+
+    private void execute(Path path, String... programs) throws Exception {
+        Document page = Document.read(path);
+        List<Document.Block> blocks = Commands.of(page, TutorialTest.class);
+        try (Machines machines = new Machines(shared, programs);
+                Typist typist = new Typist(page, machines, UNTIL)) {
+            machines.create(blocks.stream()
+                    .flatMap(block -> Transcript.of(block, Typist.prompt(block)).stream())
+                    .map(Transcript::machine)
+                    .distinct()
+                    .toList());
+            for (Document.Block block : blocks) {
+                typist.type(block);
+            }
+        }
+    }
 }

@@ -5,39 +5,43 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.pgraft.harness.TestNode;
 
-/** Gives the members host names, and simulates an outage of the name servers with the library in tests/faults/network/names.c. */
+/**
+ * Gives the members host names, and simulates an outage of the name servers with the library in
+ * tests/faults/network/names.c.
+ */
 public final class NameServer {
-  private final List<TestNode> nodes;
+    private final List<TestNode> nodes;
 
-  private NameServer(List<TestNode> nodes) {
-    this.nodes = nodes;
-  }
-
-  /** Installs the name server for nodes that have not been started yet. */
-  public static NameServer install(List<TestNode> nodes) throws IOException {
-    String members = nodes.stream()
-        .map(node -> node.name() + "=" + node.host().address().replace('.', '-') + ".example.com:" + node.host().raftPort())
-        .collect(Collectors.joining(","));
-    for (TestNode node : nodes) {
-      String library = node.compile("tests/faults/network/names.c", "names.so", "-shared", "-fPIC", "-ldl");
-      node.setEnvironment(List.of("LD_PRELOAD=" + library, "NAMES_OUTAGE=" + outage(node)));
-      node.set("pgraft.initial_cluster", members);
-      // otherwise, the JVM remembers names for 30 seconds
-      node.set("pgraft.jvm_options", "-Dsun.net.inetaddr.ttl=0");
+    private NameServer(List<TestNode> nodes) {
+        this.nodes = nodes;
     }
-    return new NameServer(nodes);
-  }
 
-  private static String outage(TestNode node) {
-    return node.host().directory() + "/outage";
-  }
+    /** Installs the name server for nodes that have not been started yet. */
+    public static NameServer install(List<TestNode> nodes) throws IOException {
+        String members = nodes.stream()
+                .map(node -> node.name() + "=" + node.host().address().replace('.', '-') + ".example.com:"
+                        + node.host().raftPort())
+                .collect(Collectors.joining(","));
+        for (TestNode node : nodes) {
+            String library = node.compile("tests/faults/network/names.c", "names.so", "-shared", "-fPIC", "-ldl");
+            node.setEnvironment(List.of("LD_PRELOAD=" + library, "NAMES_OUTAGE=" + outage(node)));
+            node.set("pgraft.initial_cluster", members);
+            // otherwise, the JVM remembers names for 30 seconds
+            node.set("pgraft.jvm_options", "-Dsun.net.inetaddr.ttl=0");
+        }
+        return new NameServer(nodes);
+    }
 
-  /** From now on, requests wait for an answer. */
-  public void stop() {
-    nodes.forEach(node -> node.write(outage(node), ""));
-  }
+    private static String outage(TestNode node) {
+        return node.host().directory() + "/outage";
+    }
 
-  public void start() {
-    nodes.forEach(node -> node.host().run("rm", outage(node)).orFail("rm"));
-  }
+    /** From now on, requests wait for an answer. */
+    public void stop() {
+        nodes.forEach(node -> node.write(outage(node), ""));
+    }
+
+    public void start() {
+        nodes.forEach(node -> node.host().run("rm", outage(node)).orFail("rm"));
+    }
 }

@@ -6,61 +6,61 @@ import java.util.function.Predicate;
 
 /** Waits until a condition holds. Tests use this class instead of sleeping for a fixed time. */
 public final class Await {
-  /** Long enough for a busy machine with two cores. */
-  public static final Duration DEADLINE = Duration.ofSeconds(90);
+    /** Long enough for a busy machine with two cores. */
+    public static final Duration DEADLINE = Duration.ofSeconds(90);
 
-  /** For a change of the primary on slow disks, which takes about a hundred fsyncs, one after the other. */
-  public static final Duration SLOW_DEADLINE = Duration.ofMinutes(3);
+    /** For a change of the primary on slow disks, which takes about a hundred fsyncs, one after the other. */
+    public static final Duration SLOW_DEADLINE = Duration.ofMinutes(3);
 
-  private static final long PAUSE_MILLIS = 50;
+    private static final long PAUSE_MILLIS = 50;
 
-  private Await() {}
+    private Await() {}
 
-  /**
-   * Waits until a condition holds.
-   *
-   * @param what the condition, for the error message
-   * @param condition evaluated repeatedly; an exception counts as false
-   * @throws AssertionError if the condition does not hold before the deadline; the last exception is its cause
-   */
-  public static void until(String what, Callable<Boolean> condition) throws InterruptedException {
-    value(what, condition, Boolean::booleanValue);
-  }
+    /**
+     * Waits until a condition holds.
+     *
+     * @param what the condition, for the error message
+     * @param condition evaluated repeatedly; an exception counts as false
+     * @throws AssertionError if the condition does not hold before the deadline; the last exception is its cause
+     */
+    public static void until(String what, Callable<Boolean> condition) throws InterruptedException {
+        value(what, condition, Boolean::booleanValue);
+    }
 
-  /**
-   * Waits until a probe returns an expected value.
-   *
-   * @param what the condition, for the error message
-   * @param probe called repeatedly; exceptions are ignored until the deadline
-   * @param good whether the value is the expected one; never called with null
-   * @return the first expected value
-   * @throws AssertionError if the probe returns no expected value before the deadline
-   */
-  public static <T> T value(String what, Callable<T> probe, Predicate<? super T> good) throws InterruptedException {
-    return value(what, DEADLINE, probe, good);
-  }
+    /**
+     * Waits until a probe returns an expected value.
+     *
+     * @param what the condition, for the error message
+     * @param probe called repeatedly; exceptions are ignored until the deadline
+     * @param good whether the value is the expected one; never called with null
+     * @return the first expected value
+     * @throws AssertionError if the probe returns no expected value before the deadline
+     */
+    public static <T> T value(String what, Callable<T> probe, Predicate<? super T> good) throws InterruptedException {
+        return value(what, DEADLINE, probe, good);
+    }
 
-  /** As above, with another deadline. */
-  public static <T> T value(String what, Duration deadline, Callable<T> probe, Predicate<? super T> good)
-      throws InterruptedException {
-    long end = System.nanoTime() + deadline.toNanos();
-    T last = null;
-    Exception failure = null;
-    do {
-      try {
-        failure = null;
-        last = probe.call();
-        if (last != null && good.test(last)) {
-          return last;
-        }
-      } catch (InterruptedException e) {
-        throw e;
-      } catch (Exception e) {
-        failure = e;
-      }
-      Thread.sleep(PAUSE_MILLIS);
-    } while (System.nanoTime() < end);
-    throw new AssertionError(
-        "timed out after " + deadline.toSeconds() + " s: " + what + "; last value: " + last, failure);
-  }
+    /** As above, with another deadline. */
+    public static <T> T value(String what, Duration deadline, Callable<T> probe, Predicate<? super T> good)
+            throws InterruptedException {
+        long end = System.nanoTime() + deadline.toNanos();
+        T last = null;
+        Exception failure = null;
+        do {
+            try {
+                failure = null;
+                last = probe.call();
+                if (last != null && good.test(last)) {
+                    return last;
+                }
+            } catch (InterruptedException e) {
+                throw e;
+            } catch (Exception e) {
+                failure = e;
+            }
+            Thread.sleep(PAUSE_MILLIS);
+        } while (System.nanoTime() < end);
+        throw new AssertionError(
+                "timed out after " + deadline.toSeconds() + " s: " + what + "; last value: " + last, failure);
+    }
 }

@@ -9,8 +9,8 @@ import java.nio.file.Path;
  * @param disk directory with the sources of the disk fault injection library
  */
 public record Build(String binaries, Path disk) {
-  /** The unmodified build. The system property {@code pgraft.test.bindir} is its location. */
-  public static Build plain() {
-    return new Build(System.getProperty("pgraft.test.bindir", ""), Path.of("tests/faults/disk"));
-  }
+    /** The unmodified build. The system property {@code pgraft.test.bindir} is its location. */
+    public static Build plain() {
+        return new Build(System.getProperty("pgraft.test.bindir", ""), Path.of("tests/faults/disk"));
+    }
 }

@@ -18,162 +18,172 @@ import org.testcontainers.DockerClientFactory;
  * removes those of processes that no longer exist. Each container also stops automatically after six hours.
  */
 public final class ContainerBackend implements Backend {
-  /** Label with the {@link Owner} of a container or network. */
-  public static final String OWNER = "org.pgraft.test.owner";
+    /** Label with the {@link Owner} of a container or network. */
+    public static final String OWNER = "org.pgraft.test.owner";
 
-  private static final int SERVER_PORT = 5432;
-  private static final int RAFT_PORT = 7001;
+    private static final int SERVER_PORT = 5432;
+    private static final int RAFT_PORT = 7001;
 
-  /** Contains everything that the servers write, except temporary files. */
-  private static final String DIRECTORY = "/srv/pgraft";
+    /** Contains everything that the servers write, except temporary files. */
+    private static final String DIRECTORY = "/srv/pgraft";
 
-  private static boolean cleaned;
+    private static boolean cleaned;
 
-  private final String image = System.getProperty("pgraft.test.image", "");
-  private final ContainerNetwork network;
-  private final AtomicBoolean closed = new AtomicBoolean();
+    private final String image = System.getProperty("pgraft.test.image", "");
+    private final ContainerNetwork network;
+    private final AtomicBoolean closed = new AtomicBoolean();
 
-  ContainerBackend() {
-    if (image.isEmpty()) {
-      throw new IllegalStateException("the system property pgraft.test.image is not set (use \"make it\")");
-    }
-    removeAbandoned(DockerClientFactory.instance().client());
-    network = ContainerNetwork.open(image);
-  }
-
-  @Override
-  public String describe() {
-    return "containers of image " + image;
-  }
-
-  @Override
-  public NodeHost host(String name) {
-    ContainerHost host = new ContainerHost(name, network.machine(name));
-    host.asRoot("install", "-d", "-o", "postgres", "-m", "755", host.directory()).orFail("install");
-    return host;
-  }
-
-  @Override
-  public void close() {
-    if (!closed.getAndSet(true)) {
-      network.close(DIRECTORY);
-    }
-  }
-
-  /** Removes containers and networks of processes that no longer exist. */
-  public static synchronized void removeAbandoned(DockerClient docker) {
-    if (cleaned) {
-      return;
-    }
-    cleaned = true;
-    for (Container container : docker.listContainersCmd().withShowAll(true).withLabelFilter(List.of(OWNER)).exec()) {
-      if (!Owner.alive(container.getLabels().get(OWNER))) {
-        ignoreConflicts(() -> docker.removeContainerCmd(container.getId()).withForce(true).withRemoveVolumes(true).exec());
-      }
-    }
-    docker.listNetworksCmd().exec().stream()
-        .filter(candidate -> candidate.getLabels() != null && candidate.getLabels().containsKey(OWNER))
-        .filter(candidate -> !Owner.alive(candidate.getLabels().get(OWNER)))
-        .forEach(abandoned -> ignoreConflicts(() -> docker.removeNetworkCmd(abandoned.getId()).exec()));
-  }
-
-  /** A concurrent test run may remove the same objects. */
-  private static void ignoreConflicts(Runnable removal) {
-    try {
-      removal.run();
-    } catch (NotFoundException | ConflictException e) {
-      System.err.println("already removed by another run: " + e.getMessage().strip());
-    }
-  }
-
-  private final class ContainerHost implements NodeHost {
-    private final String name;
-    private final ContainerNetwork.Machine machine;
-
-    ContainerHost(String name, ContainerNetwork.Machine machine) {
-      this.name = name;
-      this.machine = machine;
+    ContainerBackend() {
+        if (image.isEmpty()) {
+            throw new IllegalStateException("the system property pgraft.test.image is not set (use \"make it\")");
+        }
+        removeAbandoned(DockerClientFactory.instance().client());
+        network = ContainerNetwork.open(image);
     }
 
     @Override
-    public String name() {
-      return name;
+    public String describe() {
+        return "containers of image " + image;
     }
 
     @Override
-    public String address() {
-      return machine.address();
+    public NodeHost host(String name) {
+        ContainerHost host = new ContainerHost(name, network.machine(name));
+        host.asRoot("install", "-d", "-o", "postgres", "-m", "755", host.directory())
+                .orFail("install");
+        return host;
     }
 
     @Override
-    public int raftPort() {
-      return RAFT_PORT;
+    public void close() {
+        if (!closed.getAndSet(true)) {
+            network.close(DIRECTORY);
+        }
     }
 
-    @Override
-    public String listenAddresses() {
-      return "*";
+    /** Removes containers and networks of processes that no longer exist. */
+    public static synchronized void removeAbandoned(DockerClient docker) {
+        if (cleaned) {
+            return;
+        }
+        cleaned = true;
+        for (Container container : docker.listContainersCmd()
+                .withShowAll(true)
+                .withLabelFilter(List.of(OWNER))
+                .exec()) {
+            if (!Owner.alive(container.getLabels().get(OWNER))) {
+                ignoreConflicts(() -> docker.removeContainerCmd(container.getId())
+                        .withForce(true)
+                        .withRemoveVolumes(true)
+                        .exec());
+            }
+        }
+        docker.listNetworksCmd().exec().stream()
+                .filter(candidate ->
+                        candidate.getLabels() != null && candidate.getLabels().containsKey(OWNER))
+                .filter(candidate -> !Owner.alive(candidate.getLabels().get(OWNER)))
+                .forEach(abandoned -> ignoreConflicts(
+                        () -> docker.removeNetworkCmd(abandoned.getId()).exec()));
     }
 
-    @Override
-    public int serverPort() {
-      return SERVER_PORT;
+    /** A concurrent test run may remove the same objects. */
+    private static void ignoreConflicts(Runnable removal) {
+        try {
+            removal.run();
+        } catch (NotFoundException | ConflictException e) {
+            System.err.println(
+                    "already removed by another run: " + e.getMessage().strip());
+        }
     }
 
-    @Override
-    public String clientAddress() {
-      // a published port would accept connections even if the server is down
-      return address() + ":" + SERVER_PORT;
-    }
+    private final class ContainerHost implements NodeHost {
+        private final String name;
+        private final ContainerNetwork.Machine machine;
 
-    @Override
-    public String binaries() {
-      return "/usr/lib/postgresql/17/bin";
-    }
+        ContainerHost(String name, ContainerNetwork.Machine machine) {
+            this.name = name;
+            this.machine = machine;
+        }
 
-    @Override
-    public String directory() {
-      return DIRECTORY;
-    }
+        @Override
+        public String name() {
+            return name;
+        }
 
-    @Override
-    public Output run(String... command) {
-      return execute("postgres", command);
-    }
+        @Override
+        public String address() {
+            return machine.address();
+        }
 
-    Output asRoot(String... command) {
-      return execute("root", command);
-    }
+        @Override
+        public int raftPort() {
+            return RAFT_PORT;
+        }
 
-    private Output execute(String user, String... command) {
-      if (closed.get()) {
-        throw new IllegalStateException("the cluster of " + name + " is closed");
-      }
-      return machine.run(user, command);
-    }
+        @Override
+        public String listenAddresses() {
+            return "*";
+        }
 
-    @Override
-    public Optional<String> isolationObstacle() {
-      return Optional.empty();
-    }
+        @Override
+        public int serverPort() {
+            return SERVER_PORT;
+        }
 
-    @Override
-    public Output firewall(String... arguments) {
-      List<String> line = new ArrayList<>(List.of("iptables", "-w"));
-      line.addAll(List.of(arguments));
-      return asRoot(line.toArray(String[]::new));
-    }
+        @Override
+        public String clientAddress() {
+            // a published port would accept connections even if the server is down
+            return address() + ":" + SERVER_PORT;
+        }
 
-    @Override
-    public Output sockets(String... arguments) {
-      List<String> line = new ArrayList<>(List.of("ss"));
-      line.addAll(List.of(arguments));
-      return asRoot(line.toArray(String[]::new));
-    }
+        @Override
+        public String binaries() {
+            return "/usr/lib/postgresql/17/bin";
+        }
 
-    @Override
-    public Output mountMemory(String directory, int megabytes) {
-      return asRoot("mount", "-t", "tmpfs", "-o", "mode=1777,size=" + megabytes + "m", "tmpfs", directory);
+        @Override
+        public String directory() {
+            return DIRECTORY;
+        }
+
+        @Override
+        public Output run(String... command) {
+            return execute("postgres", command);
+        }
+
+        Output asRoot(String... command) {
+            return execute("root", command);
+        }
+
+        private Output execute(String user, String... command) {
+            if (closed.get()) {
+                throw new IllegalStateException("the cluster of " + name + " is closed");
+            }
+            return machine.run(user, command);
+        }
+
+        @Override
+        public Optional<String> isolationObstacle() {
+            return Optional.empty();
+        }
+
+        @Override
+        public Output firewall(String... arguments) {
+            List<String> line = new ArrayList<>(List.of("iptables", "-w"));
+            line.addAll(List.of(arguments));
+            return asRoot(line.toArray(String[]::new));
+        }
+
+        @Override
+        public Output sockets(String... arguments) {
+            List<String> line = new ArrayList<>(List.of("ss"));
+            line.addAll(List.of(arguments));
+            return asRoot(line.toArray(String[]::new));
+        }
+
+        @Override
+        public Output mountMemory(String directory, int megabytes) {
+            return asRoot("mount", "-t", "tmpfs", "-o", "mode=1777,size=" + megabytes + "m", "tmpfs", directory);
+        }
     }
-  }
 }

@@ -16,33 +16,37 @@ import org.junit.jupiter.api.Assertions;
  * @param until end, exclusive
  */
 public record LeaseInterval(int node, long term, long from, long until) {
-  /** The intervals of one node, oldest first. */
-  public static List<LeaseInterval> history(TestNode node) throws SQLException {
-    List<LeaseInterval> leases = new ArrayList<>();
-    for (List<String> row : node.rows("SELECT node_id, term, from_ns, until_ns FROM pgraft_lease_history()")) {
-      leases.add(new LeaseInterval(Integer.parseInt(row.get(0)), Long.parseLong(row.get(1)),
-          Long.parseLong(row.get(2)), Long.parseLong(row.get(3))));
-    }
-    leases.sort(Comparator.comparingLong(LeaseInterval::from));
-    return leases;
-  }
-
-  /** Asserts that the intervals of different nodes do not overlap. Returns all intervals, ordered by time. */
-  public static List<LeaseInterval> assertDisjoint(List<TestNode> nodes) throws SQLException {
-    List<LeaseInterval> all = new ArrayList<>();
-    for (TestNode node : nodes) {
-      all.addAll(history(node));
-    }
-    all.sort(Comparator.comparingLong(LeaseInterval::from));
-    for (LeaseInterval one : all) {
-      Assertions.assertTrue(one.from <= one.until, () -> "the interval ends before it starts: " + one);
-      for (LeaseInterval other : all) {
-        if (one.node < other.node) {
-          Assertions.assertTrue(one.until <= other.from || other.until <= one.from,
-              () -> "two nodes held the leader lease at the same time: " + one + " and " + other);
+    /** The intervals of one node, oldest first. */
+    public static List<LeaseInterval> history(TestNode node) throws SQLException {
+        List<LeaseInterval> leases = new ArrayList<>();
+        for (List<String> row : node.rows("SELECT node_id, term, from_ns, until_ns FROM pgraft_lease_history()")) {
+            leases.add(new LeaseInterval(
+                    Integer.parseInt(row.get(0)),
+                    Long.parseLong(row.get(1)),
+                    Long.parseLong(row.get(2)),
+                    Long.parseLong(row.get(3))));
         }
-      }
+        leases.sort(Comparator.comparingLong(LeaseInterval::from));
+        return leases;
     }
-    return all;
-  }
+
+    /** Asserts that the intervals of different nodes do not overlap. Returns all intervals, ordered by time. */
+    public static List<LeaseInterval> assertDisjoint(List<TestNode> nodes) throws SQLException {
+        List<LeaseInterval> all = new ArrayList<>();
+        for (TestNode node : nodes) {
+            all.addAll(history(node));
+        }
+        all.sort(Comparator.comparingLong(LeaseInterval::from));
+        for (LeaseInterval one : all) {
+            Assertions.assertTrue(one.from <= one.until, () -> "the interval ends before it starts: " + one);
+            for (LeaseInterval other : all) {
+                if (one.node < other.node) {
+                    Assertions.assertTrue(
+                            one.until <= other.from || other.until <= one.from,
+                            () -> "two nodes held the leader lease at the same time: " + one + " and " + other);
+                }
+            }
+        }
+        return all;
+    }
 }

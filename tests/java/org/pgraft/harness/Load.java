@@ -16,131 +16,133 @@ import java.util.concurrent.atomic.AtomicInteger;
  * overwrites. It records acknowledged writes, continues after errors, and reconnects when its session ends.
  */
 public final class Load {
-  /** Errors that are expected while nodes fail. Any other error fails the test. */
-  private static final Set<String> ALLOWED = Set.of(
-      "PGR01", // not accepted
-      "08007", // outcome unknown
-      "57P01", "57P02", "57P03", // shutdown, restart after a crash, starting
-      "08001", "08006", "08003"); // no connection
+    /** Errors that are expected while nodes fail. Any other error fails the test. */
+    private static final Set<String> ALLOWED = Set.of(
+            "PGR01", // not accepted
+            "08007", // outcome unknown
+            "57P01", "57P02", "57P03", // shutdown, restart after a crash, starting
+            "08001", "08006", "08003"); // no connection
 
-  private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
-  private final Map<Integer, Integer> registers = new ConcurrentHashMap<>();
-  private final Queue<String> unexpectedErrors = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger errors = new AtomicInteger();
-  private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean stopped;
+    private final Map<String, String> acknowledged = new ConcurrentHashMap<>();
+    private final Map<Integer, Integer> registers = new ConcurrentHashMap<>();
+    private final Queue<String> unexpectedErrors = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger errors = new AtomicInteger();
+    private final List<Thread> threads = new ArrayList<>();
+    private volatile boolean stopped;
 
-  private Load() {}
+    private Load() {}
 
-  /** What a test does while the clients write. */
-  @FunctionalInterface
-  public interface Scenario {
-    void run(Load load) throws Exception;
-  }
-
-  /** Runs a scenario while clients write on the given nodes. The clients have stopped when this method returns. */
-  public static Load during(List<TestNode> nodes, int clients, Scenario scenario) throws Exception {
-    Load load = new Load();
-    for (int i = 0; i < clients; i++) {
-      int client = i;
-      TestNode node = nodes.get(i % nodes.size());
-      Thread thread = new Thread(() -> load.write(client, node), "client " + client + " of " + node);
-      load.threads.add(thread);
-      thread.start();
+    /** What a test does while the clients write. */
+    @FunctionalInterface
+    public interface Scenario {
+        void run(Load load) throws Exception;
     }
-    try {
-      scenario.run(load);
-    } finally {
-      load.stopped = true;
-      for (Thread thread : load.threads) {
-        thread.join();
-      }
-    }
-    return load;
-  }
 
-  private void write(int client, TestNode node) {
-    int count = 0;
-    while (!stopped) {
-      try (Session session = node.connect()) {
-        session.run("SET pgraft.command_timeout = '10s'");
+    /** Runs a scenario while clients write on the given nodes. The clients have stopped when this method returns. */
+    public static Load during(List<TestNode> nodes, int clients, Scenario scenario) throws Exception {
+        Load load = new Load();
+        for (int i = 0; i < clients; i++) {
+            int client = i;
+            TestNode node = nodes.get(i % nodes.size());
+            Thread thread = new Thread(() -> load.write(client, node), "client " + client + " of " + node);
+            load.threads.add(thread);
+            thread.start();
+        }
+        try {
+            scenario.run(load);
+        } finally {
+            load.stopped = true;
+            for (Thread thread : load.threads) {
+                thread.join();
+            }
+        }
+        return load;
+    }
+
+    private void write(int client, TestNode node) {
+        int count = 0;
         while (!stopped) {
-          count++;
-          String key = "load/" + client + "/" + count;
-          String value = "value " + count + " of client " + client;
-          if (session.truth("SELECT pgraft_kv_put(?, ?)", key, value)) {
-            acknowledged.put(key, value);
-          }
-          if (session.truth("SELECT pgraft_kv_put(?, ?)", "register/" + client, Integer.toString(count))) {
-            registers.put(client, count);
-          }
+            try (Session session = node.connect()) {
+                session.run("SET pgraft.command_timeout = '10s'");
+                while (!stopped) {
+                    count++;
+                    String key = "load/" + client + "/" + count;
+                    String value = "value " + count + " of client " + client;
+                    if (session.truth("SELECT pgraft_kv_put(?, ?)", key, value)) {
+                        acknowledged.put(key, value);
+                    }
+                    if (session.truth("SELECT pgraft_kv_put(?, ?)", "register/" + client, Integer.toString(count))) {
+                        registers.put(client, count);
+                    }
+                }
+            } catch (SQLException e) {
+                errors.incrementAndGet();
+                if (!ALLOWED.contains(String.valueOf(e.getSQLState()))) {
+                    unexpectedErrors.add(e.getSQLState() + " on " + node + ": " + e.getMessage());
+                }
+                pause();
+            }
         }
-      } catch (SQLException e) {
-        errors.incrementAndGet();
-        if (!ALLOWED.contains(String.valueOf(e.getSQLState()))) {
-          unexpectedErrors.add(e.getSQLState() + " on " + node + ": " + e.getMessage());
-        }
-        pause();
-      }
     }
-  }
 
-  private static void pause() {
-    try {
-      Thread.sleep(50);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  /** Number of acknowledged writes so far. */
-  public int count() {
-    return acknowledged.size();
-  }
-
-  /** Number of failed calls so far. */
-  public int errors() {
-    return errors.get();
-  }
-
-  /** Waits until the given number of further writes is acknowledged. */
-  public void awaitMore(int more) throws InterruptedException {
-    int wanted = count() + more;
-    Await.until(more + " further writes are acknowledged", () -> count() >= wanted);
-  }
-
-  /** Asserts that the local store of each node has all acknowledged writes. Call this after the clients have stopped. */
-  public void assertKept(List<TestNode> nodes) throws Exception {
-    if (!unexpectedErrors.isEmpty()) {
-      throw new AssertionError("unexpected errors: " + unexpectedErrors);
-    }
-    for (TestNode node : nodes) {
-      // the engine of a restarted node may still be starting
-      Await.until(node + " has caught up", () -> node.truth("SELECT pgraft_log_sync_with_leader()"));
-      try (Session session = node.connect()) {
-        session.run("SET pgraft.read_consistency = local");
-        Map<String, String> found = new ConcurrentHashMap<>();
-        for (List<String> row : session.rows("SELECT key, value FROM pgraft_kv_list('load/', NULL)")) {
-          found.put(row.get(0), row.get(1));
+    private static void pause() {
+        try {
+            Thread.sleep(50);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
-        Set<String> lost = new TreeSet<>();
-        acknowledged.forEach((key, value) -> {
-          if (!value.equals(found.get(key))) {
-            lost.add(key + " is " + found.get(key));
-          }
-        });
-        if (!lost.isEmpty()) {
-          throw new AssertionError(node + " lost " + lost.size() + " of " + acknowledged.size()
-              + " acknowledged writes: " + lost.stream().limit(10).toList());
-        }
-        for (Map.Entry<Integer, Integer> register : registers.entrySet()) {
-          long value = session.number("SELECT pgraft_kv_get(?)::bigint", "register/" + register.getKey());
-          if (value < register.getValue()) {
-            throw new AssertionError(node + " has " + value + " in register " + register.getKey()
-                + " , but " + register.getValue() + " was acknowledged");
-          }
-        }
-      }
     }
-  }
+
+    /** Number of acknowledged writes so far. */
+    public int count() {
+        return acknowledged.size();
+    }
+
+    /** Number of failed calls so far. */
+    public int errors() {
+        return errors.get();
+    }
+
+    /** Waits until the given number of further writes is acknowledged. */
+    public void awaitMore(int more) throws InterruptedException {
+        int wanted = count() + more;
+        Await.until(more + " further writes are acknowledged", () -> count() >= wanted);
+    }
+
+    /**
+     * Asserts that the local store of each node has all acknowledged writes. Call this after the clients have stopped.
+     */
+    public void assertKept(List<TestNode> nodes) throws Exception {
+        if (!unexpectedErrors.isEmpty()) {
+            throw new AssertionError("unexpected errors: " + unexpectedErrors);
+        }
+        for (TestNode node : nodes) {
+            // the engine of a restarted node may still be starting
+            Await.until(node + " has caught up", () -> node.truth("SELECT pgraft_log_sync_with_leader()"));
+            try (Session session = node.connect()) {
+                session.run("SET pgraft.read_consistency = local");
+                Map<String, String> found = new ConcurrentHashMap<>();
+                for (List<String> row : session.rows("SELECT key, value FROM pgraft_kv_list('load/', NULL)")) {
+                    found.put(row.get(0), row.get(1));
+                }
+                Set<String> lost = new TreeSet<>();
+                acknowledged.forEach((key, value) -> {
+                    if (!value.equals(found.get(key))) {
+                        lost.add(key + " is " + found.get(key));
+                    }
+                });
+                if (!lost.isEmpty()) {
+                    throw new AssertionError(node + " lost " + lost.size() + " of " + acknowledged.size()
+                            + " acknowledged writes: " + lost.stream().limit(10).toList());
+                }
+                for (Map.Entry<Integer, Integer> register : registers.entrySet()) {
+                    long value = session.number("SELECT pgraft_kv_get(?)::bigint", "register/" + register.getKey());
+                    if (value < register.getValue()) {
+                        throw new AssertionError(node + " has " + value + " in register " + register.getKey()
+                                + " , but " + register.getValue() + " was acknowledged");
+                    }
+                }
+            }
+        }
+    }
 }

@@ -6,23 +6,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Clusters in use by this process. A shutdown hook closes them if a test run is interrupted. */
 final class OpenClusters {
-  private static final List<TestCluster> OPEN = new CopyOnWriteArrayList<>();
+    private static final List<TestCluster> OPEN = new CopyOnWriteArrayList<>();
 
-  static {
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> OPEN.forEach(TestCluster::close), "close clusters"));
-  }
+    static {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> OPEN.forEach(TestCluster::close), "close clusters"));
+    }
 
-  private OpenClusters() {}
+    private OpenClusters() {}
 
-  static void add(TestCluster cluster) {
-    OPEN.add(cluster);
-  }
+    static void add(TestCluster cluster) {
+        OPEN.add(cluster);
+    }
 
-  static void remove(TestCluster cluster) {
-    OPEN.remove(cluster);
-  }
+    static void remove(TestCluster cluster) {
+        OPEN.remove(cluster);
+    }
 
-  static List<TestCluster> all() {
-    return Collections.unmodifiableList(OPEN);
-  }
+    static List<TestCluster> all() {
+        return Collections.unmodifiableList(OPEN);
+    }
 }

@@ -17,39 +17,45 @@ import java.util.Map;
  * @param targets queries of the panel
  */
 public record Panel(String title, String unit, List<Target> targets) {
-  /**
-   * A query of a panel.
-   *
-   * @param query PromQL query for the test cluster
-   * @param legend Grafana's legend format, with labels in double braces
-   */
-  public record Target(String query, String legend) {
-    /** Legend of the series with the given labels. */
-    public String name(Map<String, String> labels) {
-      String name = legend;
-      for (Map.Entry<String, String> label : labels.entrySet()) {
-        name = name.replace("{{" + label.getKey() + "}}", label.getValue());
-      }
-      return name;
+    /**
+     * A query of a panel.
+     *
+     * @param query PromQL query for the test cluster
+     * @param legend Grafana's legend format, with labels in double braces
+     */
+    public record Target(String query, String legend) {
+        /** Legend of the series with the given labels. */
+        public String name(Map<String, String> labels) {
+            String name = legend;
+            for (Map.Entry<String, String> label : labels.entrySet()) {
+                name = name.replace("{{" + label.getKey() + "}}", label.getValue());
+            }
+            return name;
+        }
     }
-  }
 
-  /** All panels, in the order of the dashboard. */
-  public static List<Panel> ofTheDashboard() throws IOException {
-    List<Panel> panels = new ArrayList<>();
-    JsonObject dashboard =
-        JsonParser.parseString(Files.readString(Prometheus.DOCUMENTS.resolve("dashboard.json"))).getAsJsonObject();
-    for (JsonElement element : dashboard.getAsJsonArray("panels")) {
-      JsonObject panel = element.getAsJsonObject();
-      List<Target> targets = new ArrayList<>();
-      for (JsonElement each : panel.getAsJsonArray("targets")) {
-        JsonObject target = each.getAsJsonObject();
-        targets.add(new Target(target.get("expr").getAsString().replace("$job", Prometheus.JOB),
-            target.get("legendFormat").getAsString()));
-      }
-      panels.add(new Panel(panel.get("title").getAsString(),
-          panel.getAsJsonObject("fieldConfig").getAsJsonObject("defaults").get("unit").getAsString(), targets));
+    /** All panels, in the order of the dashboard. */
+    public static List<Panel> ofTheDashboard() throws IOException {
+        List<Panel> panels = new ArrayList<>();
+        JsonObject dashboard = JsonParser.parseString(Files.readString(Prometheus.DOCUMENTS.resolve("dashboard.json")))
+                .getAsJsonObject();
+        for (JsonElement element : dashboard.getAsJsonArray("panels")) {
+            JsonObject panel = element.getAsJsonObject();
+            List<Target> targets = new ArrayList<>();
+            for (JsonElement each : panel.getAsJsonArray("targets")) {
+                JsonObject target = each.getAsJsonObject();
+                targets.add(new Target(
+                        target.get("expr").getAsString().replace("$job", Prometheus.JOB),
+                        target.get("legendFormat").getAsString()));
+            }
+            panels.add(new Panel(
+                    panel.get("title").getAsString(),
+                    panel.getAsJsonObject("fieldConfig")
+                            .getAsJsonObject("defaults")
+                            .get("unit")
+                            .getAsString(),
+                    targets));
+        }
+        return panels;
     }
-    return panels;
-  }
 }

@@ -9,47 +9,49 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds pgraft with a patch, using scripts/patched_build. The sources and the normal build do not change. */
 public final class PatchedBuild {
-  private static final long MINUTES = 5;
+    private static final long MINUTES = 5;
 
-  private PatchedBuild() {}
+    private PatchedBuild() {}
 
-  /**
-   * Checks that a patch applies and compiles.
-   *
-   * @throws AssertionError if it does not
-   */
-  public static void check(Path patch) throws IOException, InterruptedException {
-    run(patch, List.of());
-  }
-
-  /** Returns a copy of a build with the patch applied. It is deleted at the end of the test run. */
-  public static Build of(Path patch, Build plain) throws IOException, InterruptedException {
-    List<String> lines = run(patch, List.of(plain.binaries()));
-    if (lines.size() != 2) {
-      throw new AssertionError("unexpected output of patched_build: " + lines);
+    /**
+     * Checks that a patch applies and compiles.
+     *
+     * @throws AssertionError if it does not
+     */
+    public static void check(Path patch) throws IOException, InterruptedException {
+        run(patch, List.of());
     }
-    return new Build(lines.get(0), Path.of(lines.get(1)).resolve(plain.disk()));
-  }
 
-  private static List<String> run(Path patch, List<String> more) throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>(List.of("scripts/patched_build", patch.toString()));
-    command.addAll(more);
-    Path output = Files.createTempFile("pgraft-patched", ".txt");
-    Path errors = Files.createTempFile("pgraft-patched", ".txt");
-    try {
-      Process process = new ProcessBuilder(command)
-          .redirectOutput(output.toFile()).redirectError(errors.toFile()).start();
-      if (!process.waitFor(MINUTES, TimeUnit.MINUTES)) {
-        process.destroyForcibly();
-        throw new AssertionError("timed out: " + command);
-      }
-      if (process.exitValue() != 0) {
-        throw new AssertionError(command + " failed:\n" + Files.readString(errors));
-      }
-      return Files.readAllLines(output);
-    } finally {
-      Files.deleteIfExists(output);
-      Files.deleteIfExists(errors);
+    /** Returns a copy of a build with the patch applied. It is deleted at the end of the test run. */
+    public static Build of(Path patch, Build plain) throws IOException, InterruptedException {
+        List<String> lines = run(patch, List.of(plain.binaries()));
+        if (lines.size() != 2) {
+            throw new AssertionError("unexpected output of patched_build: " + lines);
+        }
+        return new Build(lines.get(0), Path.of(lines.get(1)).resolve(plain.disk()));
     }
-  }
+
+    private static List<String> run(Path patch, List<String> more) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of("scripts/patched_build", patch.toString()));
+        command.addAll(more);
+        Path output = Files.createTempFile("pgraft-patched", ".txt");
+        Path errors = Files.createTempFile("pgraft-patched", ".txt");
+        try {
+            Process process = new ProcessBuilder(command)
+                    .redirectOutput(output.toFile())
+                    .redirectError(errors.toFile())
+                    .start();
+            if (!process.waitFor(MINUTES, TimeUnit.MINUTES)) {
+                process.destroyForcibly();
+                throw new AssertionError("timed out: " + command);
+            }
+            if (process.exitValue() != 0) {
+                throw new AssertionError(command + " failed:\n" + Files.readString(errors));
+            }
+            return Files.readAllLines(output);
+        } finally {
+            Files.deleteIfExists(output);
+            Files.deleteIfExists(errors);
+        }
+    }
 }

@@ -2,80 +2,82 @@ package org.pgraft.harness;
 
 /** Resource usage of a process, usually the worker of a node. */
 public final class ProcessUsage {
-  /** Clock ticks per second in /proc/PID/stat, the same on all supported platforms. */
-  private static final double TICKS = 100;
+    /** Clock ticks per second in /proc/PID/stat, the same on all supported platforms. */
+    private static final double TICKS = 100;
 
-  private static final String MEMORY = """
-      awk -v only="$2" -v skip='/dev/zero|/SYSV|/dev/shm|/data\\\\.mdb|/lock\\\\.mdb|/etcd/member' '
-        /^[0-9a-f]+-[0-9a-f]+ / { counted = $0 !~ skip && (only == "" || index($0, only)); file = $6 ~ /^\\// }
-        !counted { next }
-        /^Anonymous:/ { anonymous += $2 }
-        /^Private_(Clean|Dirty):/ { private += $2 }
-        /^Rss:/ && file { files += $2 }
-        /^Anonymous:/ && file { files -= $2 }
-        END { print anonymous + 0, private + 0, files + 0 }' /proc/"$1"/smaps
-      """;
+    private static final String MEMORY = """
+        awk -v only="$2" -v skip='/dev/zero|/SYSV|/dev/shm|/data\\\\.mdb|/lock\\\\.mdb|/etcd/member' '
+          /^[0-9a-f]+-[0-9a-f]+ / { counted = $0 !~ skip && (only == "" || index($0, only)); file = $6 ~ /^\\// }
+          !counted { next }
+          /^Anonymous:/ { anonymous += $2 }
+          /^Private_(Clean|Dirty):/ { private += $2 }
+          /^Rss:/ && file { files += $2 }
+          /^Anonymous:/ && file { files -= $2 }
+          END { print anonymous + 0, private + 0, files + 0 }' /proc/"$1"/smaps
+        """;
 
-  private final NodeHost host;
-  private final long pid;
+    private final NodeHost host;
+    private final long pid;
 
-  public ProcessUsage(NodeHost host, long pid) {
-    this.host = host;
-    this.pid = pid;
-  }
+    public ProcessUsage(NodeHost host, long pid) {
+        this.host = host;
+        this.pid = pid;
+    }
 
-  public static ProcessUsage ofWorker(TestNode node) throws InterruptedException {
-    return new ProcessUsage(node.host(), node.worker());
-  }
+    public static ProcessUsage ofWorker(TestNode node) throws InterruptedException {
+        return new ProcessUsage(node.host(), node.worker());
+    }
 
-  /**
-   * Memory in kB, without PostgreSQL's shared memory and the memory-mapped store.
-   *
-   * @param anonymous pages that are not backed by a file, and modified pages of files
-   * @param privately pages used by this process only: anonymous pages and unshared pages of files
-   * @param files unmodified pages of files, including shared ones
-   */
-  public record Memory(long anonymous, long privately, long files) {}
+    /**
+     * Memory in kB, without PostgreSQL's shared memory and the memory-mapped store.
+     *
+     * @param anonymous pages that are not backed by a file, and modified pages of files
+     * @param privately pages used by this process only: anonymous pages and unshared pages of files
+     * @param files unmodified pages of files, including shared ones
+     */
+    public record Memory(long anonymous, long privately, long files) {}
 
-  public Memory memory() {
-    return memoryOf("");
-  }
+    public Memory memory() {
+        return memoryOf("");
+    }
 
-  /** Memory of the mapped files whose path contains the given text. */
-  public Memory memoryOf(String path) {
-    String[] values = run(MEMORY, path).split(" ");
-    return new Memory(Long.parseLong(values[0]), Long.parseLong(values[1]), Long.parseLong(values[2]));
-  }
+    /** Memory of the mapped files whose path contains the given text. */
+    public Memory memoryOf(String path) {
+        String[] values = run(MEMORY, path).split(" ");
+        return new Memory(Long.parseLong(values[0]), Long.parseLong(values[1]), Long.parseLong(values[2]));
+    }
 
-  /** Resident set size in kB, including shared memory. */
-  public long residentKilobytes() {
-    return Long.parseLong(run("sed -n 's/^VmRSS:[^0-9]*\\([0-9]*\\) kB/\\1/p' /proc/\"$1\"/status", ""));
-  }
+    /** Resident set size in kB, including shared memory. */
+    public long residentKilobytes() {
+        return Long.parseLong(run("sed -n 's/^VmRSS:[^0-9]*\\([0-9]*\\) kB/\\1/p' /proc/\"$1\"/status", ""));
+    }
 
-  /** Number of open files and connections. */
-  public long descriptors() {
-    return Long.parseLong(run("ls /proc/\"$1\"/fd | wc -l", ""));
-  }
+    /** Number of open files and connections. */
+    public long descriptors() {
+        return Long.parseLong(run("ls /proc/\"$1\"/fd | wc -l", ""));
+    }
 
-  /** CPU time used so far, in seconds. */
-  public double cpuSeconds() {
-    return userAndSystemSeconds(11);
-  }
+    /** CPU time used so far, in seconds. */
+    public double cpuSeconds() {
+        return userAndSystemSeconds(11);
+    }
 
-  /** CPU time of all child processes that have ended so far, in seconds. */
-  public double endedChildrenCpuSeconds() {
-    return userAndSystemSeconds(13);
-  }
+    /** CPU time of all child processes that have ended so far, in seconds. */
+    public double endedChildrenCpuSeconds() {
+        return userAndSystemSeconds(13);
+    }
 
-  /** Adds two successive fields of /proc/PID/stat. The first field after the name of the process has the number 0. */
-  private double userAndSystemSeconds(int field) {
-    String stat = run("cat /proc/\"$1\"/stat", "");
-    String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
-    return (Long.parseLong(fields[field]) + Long.parseLong(fields[field + 1])) / TICKS;
-  }
+    /** Adds two successive fields of /proc/PID/stat. The first field after the name of the process has the number 0. */
+    private double userAndSystemSeconds(int field) {
+        String stat = run("cat /proc/\"$1\"/stat", "");
+        String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ");
+        return (Long.parseLong(fields[field]) + Long.parseLong(fields[field + 1])) / TICKS;
+    }
 
-  private String run(String script, String argument) {
-    return host.run("sh", "-c", script, "sh", Long.toString(pid), argument).orFail("reading /proc/" + pid).text()
-        .strip();
-  }
+    private String run(String script, String argument) {
+        return host.run("sh", "-c", script, "sh", Long.toString(pid), argument)
+                .orFail("reading /proc/" + pid)
+                .text()
+                .strip();
+    }
 }

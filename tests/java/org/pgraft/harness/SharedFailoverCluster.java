@@ -10,77 +10,79 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A {@link FailoverCluster} for all tests of a class, because its start takes longer than many tests. Tests receive it as a
- * parameter.
+ * A {@link FailoverCluster} for all tests of a class, because its start takes longer than many tests. Tests receive it
+ * as a parameter.
  *
- * <p>After each test, all faults end. Then each server must be able to take over, all must have the same data, and the tables are
- * dropped. After a failure, the next test receives a new cluster. So tests do not depend on their order.
+ * <p>After each test, all faults end. Then each server must be able to take over, all must have the same data, and the
+ * tables are dropped. After a failure, the next test receives a new cluster. So tests do not depend on their order.
  */
-public final class SharedFailoverCluster implements BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
-  private static final String DROP_TABLES = """
-      DO $$
-      DECLARE name regclass;
-      BEGIN
-        FOR name IN SELECT oid FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace LOOP
-          EXECUTE 'DROP TABLE ' || name;
-        END LOOP;
-      END $$""";
+public final class SharedFailoverCluster
+        implements BeforeEachCallback, AfterEachCallback, AfterAllCallback, ParameterResolver {
+    private static final String DROP_TABLES = """
+        DO $$
+        DECLARE name regclass;
+        BEGIN
+          FOR name IN SELECT oid FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace LOOP
+            EXECUTE 'DROP TABLE ' || name;
+          END LOOP;
+        END $$\
+        """;
 
-  private final Map<String, String> settings;
-  private FailoverCluster cluster;
+    private final Map<String, String> settings;
+    private FailoverCluster cluster;
 
-  /** @param settings additional settings of all servers */
-  public SharedFailoverCluster(Map<String, String> settings) {
-    this.settings = settings;
-  }
-
-  @Override
-  public void beforeEach(ExtensionContext context) throws Exception {
-    if (cluster == null) {
-      cluster = FailoverCluster.started(settings);
+    /** @param settings additional settings of all servers */
+    public SharedFailoverCluster(Map<String, String> settings) {
+        this.settings = settings;
     }
-  }
 
-  @Override
-  public void afterEach(ExtensionContext context) throws Exception {
-    Throwable failure = context.getExecutionException().orElse(null);
-    if (cluster == null || failure != null && !(failure instanceof TestAbortedException)) {
-      close();
-      return;
+    @Override
+    public void beforeEach(ExtensionContext context) throws Exception {
+        if (cluster == null) {
+            cluster = FailoverCluster.started(settings);
+        }
     }
-    try {
-      cluster.repair();
-      cluster.awaitRecordedQuorum();
-      cluster.assertSameData();
-      try (Session session = cluster.connect()) {
-        session.run(DROP_TABLES);
-      }
-    } catch (Exception | AssertionError e) {
-      LogsOnFailure.save(context);
-      close();
-      throw e;
+
+    @Override
+    public void afterEach(ExtensionContext context) throws Exception {
+        Throwable failure = context.getExecutionException().orElse(null);
+        if (cluster == null || failure != null && !(failure instanceof TestAbortedException)) {
+            close();
+            return;
+        }
+        try {
+            cluster.repair();
+            cluster.awaitRecordedQuorum();
+            cluster.assertSameData();
+            try (Session session = cluster.connect()) {
+                session.run(DROP_TABLES);
+            }
+        } catch (Exception | AssertionError e) {
+            LogsOnFailure.save(context);
+            close();
+            throw e;
+        }
     }
-  }
 
-  @Override
-  public void afterAll(ExtensionContext context) {
-    close();
-  }
-
-  private void close() {
-    if (cluster != null) {
-      cluster.cluster().close();
-      cluster = null;
+    @Override
+    public void afterAll(ExtensionContext context) {
+        close();
     }
-  }
 
-  @Override
-  public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
-    return parameter.getParameter().getType() == FailoverCluster.class;
-  }
+    private void close() {
+        if (cluster != null) {
+            cluster.cluster().close();
+            cluster = null;
+        }
+    }
 
-  @Override
-  public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return cluster;
-  }
+    @Override
+    public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
+        return parameter.getParameter().getType() == FailoverCluster.class;
+    }
+
+    @Override
+    public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
+        return cluster;
+    }
 }

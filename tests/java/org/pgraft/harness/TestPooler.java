@@ -9,173 +9,226 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The machine of an application, on which {@code pgraft_pooler} runs. The application has the role {@code app} with an empty schema of
- * the same name. The servers require passwords from this role and from that of the pooler.
+ * The machine of an application, on which {@code pgraft_pooler} runs. The application has the role {@code app} with an
+ * empty schema of the same name. The servers require passwords from this role and from that of the pooler.
  */
 public final class TestPooler implements AutoCloseable {
-  public static final String ROLE = "pgraft_pooler_test";
-  private static final String PASSWORD = "secret";
-  private static final AtomicInteger MACHINES = new AtomicInteger();
+    public static final String ROLE = "pgraft_pooler_test";
+    private static final String PASSWORD = "secret";
+    private static final AtomicInteger MACHINES = new AtomicInteger();
 
-  private final FailoverCluster cluster;
-  private final TestNode machine;
-  private final NodeHost host;
-  private final String directory;
-  private final String name;
-  private boolean preparesStatements;
+    private final FailoverCluster cluster;
+    private final TestNode machine;
+    private final NodeHost host;
+    private final String directory;
+    private final String name;
+    private boolean preparesStatements;
 
-  private TestPooler(FailoverCluster cluster, String name) {
-    this.cluster = cluster;
-    this.name = name;
-    this.machine = cluster.cluster().addMachine("app" + MACHINES.incrementAndGet());
-    this.host = machine.host();
-    this.directory = host.directory() + "/pooler";
-  }
-
-  /** Creates the machine and the role of the application. */
-  public static TestPooler prepared(FailoverCluster cluster) throws Exception {
-    String line = "host all app," + ROLE + ",pgraft_pooler_second all scram-sha-256";
-    for (TestNode node : cluster.nodes()) {
-      node.host().run("sh", "-c", "grep -qx \"$1\" \"$2\" || sed -i \"1i $1\" \"$2\"", "sh", line, node.data() + "/pg_hba.conf").orFail("sed");
-      node.reload();
+    private TestPooler(FailoverCluster cluster, String name) {
+        this.cluster = cluster;
+        this.name = name;
+        this.machine = cluster.cluster().addMachine("app" + MACHINES.incrementAndGet());
+        this.host = machine.host();
+        this.directory = host.directory() + "/pooler";
     }
-    try (Session session = cluster.connect()) {
-      session.run("DROP SCHEMA IF EXISTS app CASCADE");
-      session.run("DROP ROLE IF EXISTS app");
-      session.run("CREATE ROLE app LOGIN PASSWORD '" + PASSWORD + "'");
-      session.run("CREATE SCHEMA AUTHORIZATION app");
+
+    /** Creates the machine and the role of the application. */
+    public static TestPooler prepared(FailoverCluster cluster) throws Exception {
+        String line = "host all app," + ROLE + ",pgraft_pooler_second all scram-sha-256";
+        for (TestNode node : cluster.nodes()) {
+            node.host()
+                    .run(
+                            "sh",
+                            "-c",
+                            "grep -qx \"$1\" \"$2\" || sed -i \"1i $1\" \"$2\"",
+                            "sh",
+                            line,
+                            node.data() + "/pg_hba.conf")
+                    .orFail("sed");
+            node.reload();
+        }
+        try (Session session = cluster.connect()) {
+            session.run("DROP SCHEMA IF EXISTS app CASCADE");
+            session.run("DROP ROLE IF EXISTS app");
+            session.run("CREATE ROLE app LOGIN PASSWORD '" + PASSWORD + "'");
+            session.run("CREATE SCHEMA AUTHORIZATION app");
+        }
+        cluster.awaitReplay();
+        Await.until(
+                "earlier poolers have left",
+                () -> cluster.primary().number("SELECT count(*) FROM pgraft.poolers") == 0);
+        return new TestPooler(cluster, "test");
     }
-    cluster.awaitReplay();
-    Await.until("earlier poolers have left", () -> cluster.primary().number("SELECT count(*) FROM pgraft.poolers") == 0);
-    return new TestPooler(cluster, "test");
-  }
 
-  /** As above, and starts the pooler. */
-  public static TestPooler started(FailoverCluster cluster, String... options) throws Exception {
-    TestPooler pooler = prepared(cluster);
-    pooler.start(options);
-    return pooler;
-  }
-
-  /** Starts a pooler on another machine, for the same application. */
-  public TestPooler startSecond() throws Exception {
-    TestPooler second = new TestPooler(cluster, "second");
-    second.start();
-    return second;
-  }
-
-  /** Runs {@code pgraft_pooler setup} with the addresses of all servers. */
-  public Output setUp(String... options) {
-    List<String> command = new ArrayList<>(List.of(host.binaries() + "/pgraft_pooler", "--dir", directory, "setup", "--name", name,
-        "--listen", host.address(), "--port", Integer.toString(host.serverPort()), "--read-port", Integer.toString(host.raftPort())));
-    command.addAll(List.of(options));
-    cluster.nodes().forEach(node -> command.add(node.host().clientAddress()));
-    return host.run(command.toArray(String[]::new));
-  }
-
-  /** Sets up and starts the pooler, and waits until it works. */
-  public void start(String... options) throws Exception {
-    preparesStatements = !setUp(options).orFail("setup").text().contains("does not support prepared statements");
-    host.run("sh", "-c", "setsid \"$1\" --dir \"$2\" run >\"$2.log\" 2>&1 &", "sh", host.binaries() + "/pgraft_pooler", directory).orFail("run");
-    awaitConnected();
-  }
-
-  /** Waits until all servers know this pooler, and reads use standbys. */
-  public void awaitConnected() throws InterruptedException {
-    for (TestNode node : cluster.nodes()) {
-      await("the agent reports to " + node, () -> node.truth("SELECT count(version) = 1 FROM pgraft.poolers WHERE name = '" + name + "'"));
+    /** As above, and starts the pooler. */
+    public static TestPooler started(FailoverCluster cluster, String... options) throws Exception {
+        TestPooler pooler = prepared(cluster);
+        pooler.start(options);
+        return pooler;
     }
-    await("reads use standbys", this::readsFromStandby);
-  }
 
-  /** As {@link Await#until}. A failure shows the log of the pooler. */
-  public void await(String what, Callable<Boolean> condition) throws InterruptedException {
-    try {
-      Await.until(what, condition);
-    } catch (AssertionError e) {
-      throw new AssertionError(e.getMessage() + "\n" + log(), e);
+    /** Starts a pooler on another machine, for the same application. */
+    public TestPooler startSecond() throws Exception {
+        TestPooler second = new TestPooler(cluster, "second");
+        second.start();
+        return second;
     }
-  }
 
-  public TestNode machine() {
-    return machine;
-  }
-
-  /** False with PgBouncer before 1.21. */
-  public boolean preparesStatements() {
-    return preparesStatements;
-  }
-
-  /** False with PgBouncer before 1.24. */
-  public boolean canEndClients() {
-    return host.run("sh", "-c", "{ echo PgBouncer 1.24; PATH=$PATH:/usr/sbin pgbouncer --version | head -n 1; } | sort -CV").status() == 0;
-  }
-
-  /** Connects as the application to the port for the primary. */
-  public Session connect() throws SQLException {
-    return connect("app", PASSWORD, "postgres");
-  }
-
-  /** As above, with another role and database, which can be followed by parameters of the driver. */
-  public Session connect(String user, String password, String database) throws SQLException {
-    return connect(host.serverPort(), user, password, database);
-  }
-
-  /** Connects as the application to the port for reads. */
-  public Session connectForReads() throws SQLException {
-    return connect(host.raftPort(), "app", PASSWORD, "postgres");
-  }
-
-  public boolean readsFromStandby() throws SQLException {
-    try (Session session = connectForReads()) {
-      return session.truth("SELECT pg_is_in_recovery()");
+    /** Runs {@code pgraft_pooler setup} with the addresses of all servers. */
+    public Output setUp(String... options) {
+        List<String> command = new ArrayList<>(List.of(
+                host.binaries() + "/pgraft_pooler",
+                "--dir",
+                directory,
+                "setup",
+                "--name",
+                name,
+                "--listen",
+                host.address(),
+                "--port",
+                Integer.toString(host.serverPort()),
+                "--read-port",
+                Integer.toString(host.raftPort())));
+        command.addAll(List.of(options));
+        cluster.nodes().forEach(node -> command.add(node.host().clientAddress()));
+        return host.run(command.toArray(String[]::new));
     }
-  }
 
-  private Session connect(int port, String user, String password, String database) throws SQLException {
-    Properties properties = new Properties();
-    properties.setProperty("user", user);
-    properties.setProperty("password", password);
-    properties.setProperty("socketTimeout", "120");
-    properties.setProperty("prepareThreshold", preparesStatements ? "1" : "0");
-    return new Session(DriverManager.getConnection("jdbc:postgresql://" + host.address() + ":" + port + "/" + database, properties));
-  }
+    /** Sets up and starts the pooler, and waits until it works. */
+    public void start(String... options) throws Exception {
+        preparesStatements = !setUp(options).orFail("setup").text().contains("does not support prepared statements");
+        host.run(
+                        "sh",
+                        "-c",
+                        "setsid \"$1\" --dir \"$2\" run >\"$2.log\" 2>&1 &",
+                        "sh",
+                        host.binaries() + "/pgraft_pooler",
+                        directory)
+                .orFail("run");
+        awaitConnected();
+    }
 
-  /** The variables with which libpq connects as the application. */
-  public List<String> environment() {
-    return List.of("PGHOST=" + host.address(), "PGPORT=" + host.serverPort(), "PGUSER=app", "PGPASSWORD=" + PASSWORD, "PGDATABASE=postgres");
-  }
+    /** Waits until all servers know this pooler, and reads use standbys. */
+    public void awaitConnected() throws InterruptedException {
+        for (TestNode node : cluster.nodes()) {
+            await(
+                    "the agent reports to " + node,
+                    () -> node.truth("SELECT count(version) = 1 FROM pgraft.poolers WHERE name = '" + name + "'"));
+        }
+        await("reads use standbys", this::readsFromStandby);
+    }
 
-  /** Sends a signal to {@code agent}, to the PgBouncer {@code writes} or {@code reads}, or to {@code run}, which has started them. */
-  public void signal(String program, String signal) {
-    host.run("bash", "-c", "kill -$1 $(cat \"$2\")", "bash", signal, directory + "/state/" + program + ".pid").orFail("kill");
-  }
+    /** As {@link Await#until}. A failure shows the log of the pooler. */
+    public void await(String what, Callable<Boolean> condition) throws InterruptedException {
+        try {
+            Await.until(what, condition);
+        } catch (AssertionError e) {
+            throw new AssertionError(e.getMessage() + "\n" + log(), e);
+        }
+    }
 
-  /** Changes a setting of PgBouncer as an operator does. The agent restarts. */
-  public void configure(String line) throws InterruptedException {
-    String routed = "writes: new transactions use";
-    int before = logged(routed);
-    machine.write(directory + "/local.ini", line + "\n");
-    host.run(host.binaries() + "/pgraft_pooler", "--dir", directory, "reload").orFail("reload");
-    await("the agent has restarted", () -> logged(routed) > before);
-    awaitConnected();
-  }
+    public TestNode machine() {
+        return machine;
+    }
 
-  /** The last lines that the agent and PgBouncer have written. */
-  public String log() {
-    return host.run("tail", "-n", "80", directory + ".log").text();
-  }
+    /** False with PgBouncer before 1.21. */
+    public boolean preparesStatements() {
+        return preparesStatements;
+    }
 
-  /** The number of lines with this text that the agent and PgBouncer have written. */
-  public int logged(String text) {
-    return Integer.parseInt(host.run("grep", "-cF", text, directory + ".log").text().strip());
-  }
+    /** False with PgBouncer before 1.24. */
+    public boolean canEndClients() {
+        return host.run(
+                                "sh",
+                                "-c",
+                                "{ echo PgBouncer 1.24; PATH=$PATH:/usr/sbin pgbouncer --version | head -n 1; } | sort"
+                                        + " -CV")
+                        .status()
+                == 0;
+    }
 
-  /** Stops the pooler, if it runs, and the drivers that a failed test has left. */
-  @Override
-  public void close() {
-    DriverLoad.stop(host);
-    host.run("bash", "-c", "[ ! -e \"$1/run.pid\" ] || { kill $(cat \"$1/run.pid\") && flock \"$1/lock\" true; }", "bash", directory + "/state")
-        .orFail("stopping the pooler");
-  }
+    /** Connects as the application to the port for the primary. */
+    public Session connect() throws SQLException {
+        return connect("app", PASSWORD, "postgres");
+    }
+
+    /** As above, with another role and database, which can be followed by parameters of the driver. */
+    public Session connect(String user, String password, String database) throws SQLException {
+        return connect(host.serverPort(), user, password, database);
+    }
+
+    /** Connects as the application to the port for reads. */
+    public Session connectForReads() throws SQLException {
+        return connect(host.raftPort(), "app", PASSWORD, "postgres");
+    }
+
+    public boolean readsFromStandby() throws SQLException {
+        try (Session session = connectForReads()) {
+            return session.truth("SELECT pg_is_in_recovery()");
+        }
+    }
+
+    private Session connect(int port, String user, String password, String database) throws SQLException {
+        Properties properties = new Properties();
+        properties.setProperty("user", user);
+        properties.setProperty("password", password);
+        properties.setProperty("socketTimeout", "120");
+        properties.setProperty("prepareThreshold", preparesStatements ? "1" : "0");
+        return new Session(DriverManager.getConnection(
+                "jdbc:postgresql://" + host.address() + ":" + port + "/" + database, properties));
+    }
+
+    /** The variables with which libpq connects as the application. */
+    public List<String> environment() {
+        return List.of(
+                "PGHOST=" + host.address(),
+                "PGPORT=" + host.serverPort(),
+                "PGUSER=app",
+                "PGPASSWORD=" + PASSWORD,
+                "PGDATABASE=postgres");
+    }
+
+    /**
+     * Sends a signal to {@code agent}, to the PgBouncer {@code writes} or {@code reads}, or to {@code run}, which has
+     * started them.
+     */
+    public void signal(String program, String signal) {
+        host.run("bash", "-c", "kill -$1 $(cat \"$2\")", "bash", signal, directory + "/state/" + program + ".pid")
+                .orFail("kill");
+    }
+
+    /** Changes a setting of PgBouncer as an operator does. The agent restarts. */
+    public void configure(String line) throws InterruptedException {
+        String routed = "writes: new transactions use";
+        int before = logged(routed);
+        machine.write(directory + "/local.ini", line + "\n");
+        host.run(host.binaries() + "/pgraft_pooler", "--dir", directory, "reload")
+                .orFail("reload");
+        await("the agent has restarted", () -> logged(routed) > before);
+        awaitConnected();
+    }
+
+    /** The last lines that the agent and PgBouncer have written. */
+    public String log() {
+        return host.run("tail", "-n", "80", directory + ".log").text();
+    }
+
+    /** The number of lines with this text that the agent and PgBouncer have written. */
+    public int logged(String text) {
+        return Integer.parseInt(
+                host.run("grep", "-cF", text, directory + ".log").text().strip());
+    }
+
+    /** Stops the pooler, if it runs, and the drivers that a failed test has left. */
+    @Override
+    public void close() {
+        DriverLoad.stop(host);
+        host.run(
+                        "bash",
+                        "-c",
+                        "[ ! -e \"$1/run.pid\" ] || { kill $(cat \"$1/run.pid\") && flock \"$1/lock\" true; }",
+                        "bash",
+                        directory + "/state")
+                .orFail("stopping the pooler");
+    }
 }

@@ -23,22 +23,23 @@ import org.pgraft.scenarios.RollingUpgradeTest;
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 final class BriefMutationTest {
-  @Test
-  void when_a_patch_is_applied_then_pgraft_compiles() throws Exception {
-    List<Path> patches = Arrays.stream(Mutation.values()).map(Mutation::patch).sorted().toList();
-    try (Stream<Path> files = Files.list(Mutation.PATCHES)) {
-      assertEquals(patches, files.sorted().toList());
+    @Test
+    void when_a_patch_is_applied_then_pgraft_compiles() throws Exception {
+        List<Path> patches =
+                Arrays.stream(Mutation.values()).map(Mutation::patch).sorted().toList();
+        try (Stream<Path> files = Files.list(Mutation.PATCHES)) {
+            assertEquals(patches, files.sorted().toList());
+        }
+        for (Path patch : patches) {
+            PatchedBuild.check(patch);
+        }
+        PatchedBuild.check(RollingUpgradeTest.NEXT_VERSION);
     }
-    for (Path patch : patches) {
-      PatchedBuild.check(patch);
-    }
-    PatchedBuild.check(RollingUpgradeTest.NEXT_VERSION);
-  }
 
-  @ParameterizedTest
-  @Tag("processes")
-  @EnumSource(names = {"SKIP_VOTE_FSYNC", "RETRY_WITH_NEW_ID"})
-  void when_a_bug_is_inserted_then_the_fault_tests_detect_it(Mutation mutation) throws Exception {
-    MutationRun.assertDetected(mutation, 1);
-  }
+    @ParameterizedTest
+    @Tag("processes")
+    @EnumSource(names = {"SKIP_VOTE_FSYNC", "RETRY_WITH_NEW_ID"})
+    void when_a_bug_is_inserted_then_the_fault_tests_detect_it(Mutation mutation) throws Exception {
+        MutationRun.assertDetected(mutation, 1);
+    }
 }

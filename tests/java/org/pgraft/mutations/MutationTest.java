@@ -19,38 +19,41 @@ import org.pgraft.harness.LogsOnFailure;
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 final class MutationTest {
-  private static final long SEED = 1;
+    private static final long SEED = 1;
 
-  /** All mutations, or the one that the system property {@code pgraft.mutation} selects. */
-  static Stream<Mutation> selected() {
-    String name = System.getProperty("pgraft.mutation", "");
-    return Arrays.stream(Mutation.values()).filter(mutation -> name.isEmpty() || name.equals(mutation.toString()));
-  }
-
-  @ParameterizedTest
-  @MethodSource("selected")
-  void when_a_bug_is_inserted_then_the_fault_tests_detect_it(Mutation mutation) throws Exception {
-    MutationRun.assertDetected(mutation, SEED);
-  }
-
-  @Test
-  void when_no_bug_is_inserted_then_the_same_faults_cause_no_violation() throws Exception {
-    String[] store = faults(false);
-    if (store.length > 0) {
-      ChaosRun.run(Options.control(SEED, store));
+    /** All mutations, or the one that the system property {@code pgraft.mutation} selects. */
+    static Stream<Mutation> selected() {
+        String name = System.getProperty("pgraft.mutation", "");
+        return Arrays.stream(Mutation.values()).filter(mutation -> name.isEmpty() || name.equals(mutation.toString()));
     }
-  }
 
-  @Test
-  void when_no_bug_is_inserted_then_the_same_faults_of_the_database_cause_no_violation() throws Exception {
-    String[] database = faults(true);
-    if (database.length > 0) {
-      DatabaseChaosRun.run(Options.control(SEED, database));
+    @ParameterizedTest
+    @MethodSource("selected")
+    void when_a_bug_is_inserted_then_the_fault_tests_detect_it(Mutation mutation) throws Exception {
+        MutationRun.assertDetected(mutation, SEED);
     }
-  }
 
-  private static String[] faults(boolean ofDatabase) {
-    return selected().filter(mutation -> mutation.ofDatabase() == ofDatabase).flatMap(mutation -> mutation.faults().stream()).distinct()
-        .toArray(String[]::new);
-  }
+    @Test
+    void when_no_bug_is_inserted_then_the_same_faults_cause_no_violation() throws Exception {
+        String[] store = faults(false);
+        if (store.length > 0) {
+            ChaosRun.run(Options.control(SEED, store));
+        }
+    }
+
+    @Test
+    void when_no_bug_is_inserted_then_the_same_faults_of_the_database_cause_no_violation() throws Exception {
+        String[] database = faults(true);
+        if (database.length > 0) {
+            DatabaseChaosRun.run(Options.control(SEED, database));
+        }
+    }
+
+    private static String[] faults(boolean ofDatabase) {
+        return selected()
+                .filter(mutation -> mutation.ofDatabase() == ofDatabase)
+                .flatMap(mutation -> mutation.faults().stream())
+                .distinct()
+                .toArray(String[]::new);
+    }
 }

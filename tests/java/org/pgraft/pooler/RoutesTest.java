@@ -8,96 +8,96 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.pooler.ServerView.State;
 
 final class RoutesTest {
-  private static final Address A = new Address("a", 5432);
-  private static final Address B = new Address("b", 5432);
-  private static final Address C = new Address("c", 5432);
-  private static final long MAX_LAG = 5;
-  private static final Optional<List<Address>> UNCHANGED = Optional.empty();
+    private static final Address A = new Address("a", 5432);
+    private static final Address B = new Address("b", 5432);
+    private static final Address C = new Address("c", 5432);
+    private static final long MAX_LAG = 5;
+    private static final Optional<List<Address>> UNCHANGED = Optional.empty();
 
-  private final Routes routes = new Routes(List.of(A, B, C), MAX_LAG, 2);
+    private final Routes routes = new Routes(List.of(A, B, C), MAX_LAG, 2);
 
-  private static Optional<List<Address>> to(Address... servers) {
-    return Optional.of(List.of(servers));
-  }
+    private static Optional<List<Address>> to(Address... servers) {
+        return Optional.of(List.of(servers));
+    }
 
-  private void seeHealthyCluster() {
-    routes.see(A, new ServerView(State.PRIMARY, 2, 100), 0);
-    routes.see(B, new ServerView(State.STANDBY, 2, 100), 0);
-    routes.see(C, new ServerView(State.STANDBY, 2, 100), 0);
-  }
+    private void seeHealthyCluster() {
+        routes.see(A, new ServerView(State.PRIMARY, 2, 100), 0);
+        routes.see(B, new ServerView(State.STANDBY, 2, 100), 0);
+        routes.see(C, new ServerView(State.STANDBY, 2, 100), 0);
+    }
 
-  private Optional<List<Address>> reads() {
-    return routes.forReads(List.of(B, C), routes.forWrites(List.of(A)));
-  }
+    private Optional<List<Address>> reads() {
+        return routes.forReads(List.of(B, C), routes.forWrites(List.of(A)));
+    }
 
-  @Test
-  void when_the_agent_has_not_asked_the_current_servers_then_it_changes_nothing() {
-    routes.see(B, new ServerView(State.STANDBY, 2, 100), 0);
-    assertEquals(UNCHANGED, routes.forWrites(List.of(A)));
-    assertEquals(UNCHANGED, reads());
-  }
+    @Test
+    void when_the_agent_has_not_asked_the_current_servers_then_it_changes_nothing() {
+        routes.see(B, new ServerView(State.STANDBY, 2, 100), 0);
+        assertEquals(UNCHANGED, routes.forWrites(List.of(A)));
+        assertEquals(UNCHANGED, reads());
+    }
 
-  @Test
-  void when_the_current_servers_close_during_the_start_of_the_agent_then_it_does_not_wait_for_the_others() {
-    routes.see(A, new ServerView(State.CLOSING, 2, 100), 0);
-    assertEquals(to(), routes.forWrites(List.of(A)));
-    assertEquals(to(), routes.forReads(List.of(A), to()));
-  }
+    @Test
+    void when_the_current_servers_close_during_the_start_of_the_agent_then_it_does_not_wait_for_the_others() {
+        routes.see(A, new ServerView(State.CLOSING, 2, 100), 0);
+        assertEquals(to(), routes.forWrites(List.of(A)));
+        assertEquals(to(), routes.forReads(List.of(A), to()));
+    }
 
-  @Test
-  void when_the_primary_closes_then_writes_wait_and_reads_continue() {
-    seeHealthyCluster();
-    assertEquals(to(A), routes.forWrites(List.of()));
-    routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
-    assertEquals(to(), routes.forWrites(List.of(A)));
-    assertEquals(to(B, C), reads());
-  }
+    @Test
+    void when_the_primary_closes_then_writes_wait_and_reads_continue() {
+        seeHealthyCluster();
+        assertEquals(to(A), routes.forWrites(List.of()));
+        routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
+        assertEquals(to(), routes.forWrites(List.of(A)));
+        assertEquals(to(B, C), reads());
+    }
 
-  @Test
-  void when_a_server_has_a_later_timeline_then_the_last_answer_of_the_primary_is_outdated() {
-    seeHealthyCluster();
-    routes.see(B, new ServerView(State.UNAVAILABLE, 3, 100), 1);
-    assertEquals(to(), routes.forWrites(List.of(A)));
-    routes.see(B, new ServerView(State.PRIMARY, 3, 110), 1);
-    assertEquals(to(B), routes.forWrites(List.of(A)));
-  }
+    @Test
+    void when_a_server_has_a_later_timeline_then_the_last_answer_of_the_primary_is_outdated() {
+        seeHealthyCluster();
+        routes.see(B, new ServerView(State.UNAVAILABLE, 3, 100), 1);
+        assertEquals(to(), routes.forWrites(List.of(A)));
+        routes.see(B, new ServerView(State.PRIMARY, 3, 110), 1);
+        assertEquals(to(B), routes.forWrites(List.of(A)));
+    }
 
-  @Test
-  void when_the_primary_denies_only_the_agent_then_applications_continue() {
-    seeHealthyCluster();
-    routes.see(A, ServerView.withoutAnswer(State.DENIED), 1);
-    assertEquals(to(A), routes.forWrites(List.of(A)));
-  }
+    @Test
+    void when_the_primary_denies_only_the_agent_then_applications_continue() {
+        seeHealthyCluster();
+        routes.see(A, ServerView.withoutAnswer(State.DENIED), 1);
+        assertEquals(to(A), routes.forWrites(List.of(A)));
+    }
 
-  @Test
-  void when_a_former_primary_denies_the_agent_then_writes_wait() {
-    seeHealthyCluster();
-    routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
-    routes.see(A, ServerView.withoutAnswer(State.DENIED), 2);
-    assertEquals(to(), routes.forWrites(List.of(A)));
-  }
+    @Test
+    void when_a_former_primary_denies_the_agent_then_writes_wait() {
+        seeHealthyCluster();
+        routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
+        routes.see(A, ServerView.withoutAnswer(State.DENIED), 2);
+        assertEquals(to(), routes.forWrites(List.of(A)));
+    }
 
-  @Test
-  void when_standbys_lack_what_is_older_than_the_maximum_lag_then_they_receive_no_reads() {
-    seeHealthyCluster();
-    routes.see(A, new ServerView(State.PRIMARY, 2, 200), 1);
-    routes.see(C, new ServerView(State.STANDBY, 2, 200), MAX_LAG);
-    assertEquals(to(B, C), reads());
-    routes.see(A, new ServerView(State.PRIMARY, 2, 300), MAX_LAG + 1);
-    assertEquals(to(C), reads());
-    routes.see(A, new ServerView(State.PRIMARY, 2, 400), MAX_LAG + 2);
-    assertEquals(to(A), reads());
-  }
+    @Test
+    void when_standbys_lack_what_is_older_than_the_maximum_lag_then_they_receive_no_reads() {
+        seeHealthyCluster();
+        routes.see(A, new ServerView(State.PRIMARY, 2, 200), 1);
+        routes.see(C, new ServerView(State.STANDBY, 2, 200), MAX_LAG);
+        assertEquals(to(B, C), reads());
+        routes.see(A, new ServerView(State.PRIMARY, 2, 300), MAX_LAG + 1);
+        assertEquals(to(C), reads());
+        routes.see(A, new ServerView(State.PRIMARY, 2, 400), MAX_LAG + 2);
+        assertEquals(to(A), reads());
+    }
 
-  @Test
-  void when_there_was_no_primary_for_the_maximum_lag_then_reads_wait() {
-    seeHealthyCluster();
-    routes.see(A, ServerView.withoutAnswer(State.UNREACHABLE), MAX_LAG + 1);
-    assertEquals(to(), reads());
-  }
+    @Test
+    void when_there_was_no_primary_for_the_maximum_lag_then_reads_wait() {
+        seeHealthyCluster();
+        routes.see(A, ServerView.withoutAnswer(State.UNREACHABLE), MAX_LAG + 1);
+        assertEquals(to(), reads());
+    }
 
-  @Test
-  void when_a_later_server_has_an_unknown_state_then_it_is_not_used() {
-    assertEquals(State.UNAVAILABLE, State.of("resting"));
-  }
+    @Test
+    void when_a_later_server_has_an_unknown_state_then_it_is_not_used() {
+        assertEquals(State.UNAVAILABLE, State.of("resting"));
+    }
 }

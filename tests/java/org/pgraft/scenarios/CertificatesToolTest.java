@@ -17,80 +17,100 @@ import org.pgraft.harness.Output;
 
 /** {@code scripts/pgraft_certificates}, which creates a certificate authority and member certificates. */
 final class CertificatesToolTest {
-  @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-  private Output tool(String... arguments) {
-    List<String> command = new ArrayList<>(
-        List.of(Path.of("scripts/pgraft_certificates").toAbsolutePath().toString(), "--dir", directory.toString()));
-    command.addAll(List.of(arguments));
-    return Command.run(command);
-  }
+    private Output tool(String... arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                Path.of("scripts/pgraft_certificates").toAbsolutePath().toString(), "--dir", directory.toString()));
+        command.addAll(List.of(arguments));
+        return Command.run(command);
+    }
 
-  private void run(String... arguments) {
-    tool(arguments).orFail(String.join(" ", arguments));
-  }
+    private void run(String... arguments) {
+        tool(arguments).orFail(String.join(" ", arguments));
+    }
 
-  /** The certificate list without expiry dates. */
-  private List<String> listed() {
-    return tool("list").orFail("list").text().lines().skip(1)
-        .map(line -> line.replaceFirst(" +\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d UTC", "").replaceAll(" {2,}", " | ")).toList();
-  }
+    /** The certificate list without expiry dates. */
+    private List<String> listed() {
+        return tool("list")
+                .orFail("list")
+                .text()
+                .lines()
+                .skip(1)
+                .map(line -> line.replaceFirst(" +\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d UTC", "")
+                        .replaceAll(" {2,}", " | "))
+                .toList();
+    }
 
-  @Test
-  void when_certificates_exist_then_the_list_shows_their_issuers_and_addresses() {
-    run("authority");
-    run("member", "n1", "10.0.0.1");
-    run("member", "n2", "10.0.0.2", "db2.example.com");
+    @Test
+    void when_certificates_exist_then_the_list_shows_their_issuers_and_addresses() {
+        run("authority");
+        run("member", "n1", "10.0.0.1");
+        run("member", "n2", "10.0.0.2", "db2.example.com");
 
-    assertEquals(
-        List.of("authority | itself", "n1 | authority | 10.0.0.1", "n2 | authority | 10.0.0.2, db2.example.com"), listed());
-  }
+        assertEquals(
+                List.of(
+                        "authority | itself",
+                        "n1 | authority | 10.0.0.1",
+                        "n2 | authority | 10.0.0.2, db2.example.com"),
+                listed());
+    }
 
-  @Test
-  void when_an_old_authority_has_signed_current_certificates_then_it_cannot_be_removed() throws Exception {
-    run("authority");
-    run("member", "n1", "10.0.0.1");
-    run("member", "n2", "10.0.0.2");
-    run("renew-authority");
-    run("member", "n1", "10.0.0.1");
-    assertEquals(
-        List.of("authority | itself", "n1 | authority | 10.0.0.1", "n2 | an older authority | 10.0.0.2"), listed());
+    @Test
+    void when_an_old_authority_has_signed_current_certificates_then_it_cannot_be_removed() throws Exception {
+        run("authority");
+        run("member", "n1", "10.0.0.1");
+        run("member", "n2", "10.0.0.2");
+        run("renew-authority");
+        run("member", "n1", "10.0.0.1");
+        assertEquals(
+                List.of("authority | itself", "n1 | authority | 10.0.0.1", "n2 | an older authority | 10.0.0.2"),
+                listed());
 
-    Output refused = tool("forget-old-authority");
-    assertNotEquals(0, refused.status());
-    assertTrue(refused.text().contains("n2.crt is signed by an older authority"), refused.text());
-    assertEquals(2, authorities());
+        Output refused = tool("forget-old-authority");
+        assertNotEquals(0, refused.status());
+        assertTrue(refused.text().contains("n2.crt is signed by an older authority"), refused.text());
+        assertEquals(2, authorities());
 
-    run("member", "n2", "10.0.0.2");
-    run("forget-old-authority");
-    assertEquals(1, authorities());
-  }
+        run("member", "n2", "10.0.0.2");
+        run("forget-old-authority");
+        assertEquals(1, authorities());
+    }
 
-  @Test
-  void when_two_authorities_have_the_same_secret_then_they_are_the_same() throws Exception {
-    Path secret = Files.writeString(directory.resolve("secret"), "00112233445566778899aabbccddeeff\n");
-    run("authority", secret.toString());
-    run("member", "n1", "10.0.0.1");
-    String other = directory.resolve("other").toString();
-    run("--dir", other, "authority", secret.toString());
-    Command.run(List.of("openssl", "verify", "-CAfile", other + "/ca.crt", directory + "/n1.crt")).orFail("openssl verify");
+    @Test
+    void when_two_authorities_have_the_same_secret_then_they_are_the_same() throws Exception {
+        Path secret = Files.writeString(directory.resolve("secret"), "00112233445566778899aabbccddeeff\n");
+        run("authority", secret.toString());
+        run("member", "n1", "10.0.0.1");
+        String other = directory.resolve("other").toString();
+        run("--dir", other, "authority", secret.toString());
+        Command.run(List.of("openssl", "verify", "-CAfile", other + "/ca.crt", directory + "/n1.crt"))
+                .orFail("openssl verify");
 
-    Files.writeString(secret, "short");
-    Output refused = tool("--dir", directory + "/third", "authority", secret.toString());
-    assertNotEquals(0, refused.status());
-    assertTrue(refused.text().contains("does not contain the secret"), refused.text());
-  }
+        Files.writeString(secret, "short");
+        Output refused = tool("--dir", directory + "/third", "authority", secret.toString());
+        assertNotEquals(0, refused.status());
+        assertTrue(refused.text().contains("does not contain the secret"), refused.text());
+    }
 
-  @Test
-  void when_the_clock_of_another_machine_is_hours_behind_then_it_accepts_the_certificates() {
-    run("authority");
-    run("member", "n1", "10.0.0.1");
-    long there = Instant.now().minus(Duration.ofHours(12)).getEpochSecond();
-    Command.run(List.of("openssl", "verify", "-attime", Long.toString(there), "-CAfile", directory + "/ca.crt", directory + "/n1.crt"))
-        .orFail("openssl verify");
-  }
+    @Test
+    void when_the_clock_of_another_machine_is_hours_behind_then_it_accepts_the_certificates() {
+        run("authority");
+        run("member", "n1", "10.0.0.1");
+        long there = Instant.now().minus(Duration.ofHours(12)).getEpochSecond();
+        Command.run(List.of(
+                        "openssl",
+                        "verify",
+                        "-attime",
+                        Long.toString(there),
+                        "-CAfile",
+                        directory + "/ca.crt",
+                        directory + "/n1.crt"))
+                .orFail("openssl verify");
+    }
 
-  private int authorities() throws Exception {
-    return Files.readString(directory.resolve("ca.crt")).split("BEGIN CERTIFICATE", -1).length - 1;
-  }
+    private int authorities() throws Exception {
+        return Files.readString(directory.resolve("ca.crt")).split("BEGIN CERTIFICATE", -1).length - 1;
+    }
 }

@@ -12,34 +12,34 @@ import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.TestCluster;
 
 /**
- * Base class of tests with real servers. Sets the tag and the timeout, prints server logs when a test fails, and closes the
- * clusters after each test.
+ * Base class of tests with real servers. Sets the tag and the timeout, prints server logs when a test fails, and closes
+ * the clusters after each test.
  */
 @Tag("cluster")
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 abstract class ClusterTest {
-  private final List<TestCluster> opened = new ArrayList<>();
+    private final List<TestCluster> opened = new ArrayList<>();
 
-  /** Starts a cluster and waits for its leader. The cluster is closed after the test. */
-  TestCluster cluster(int size) throws Exception {
-    return closeAfterTest(TestCluster.started(size));
-  }
+    /** Starts a cluster and waits for its leader. The cluster is closed after the test. */
+    TestCluster cluster(int size) throws Exception {
+        return closeAfterTest(TestCluster.started(size));
+    }
 
-  /** Like {@link #cluster(int)}, with settings. */
-  TestCluster cluster(int size, Map<String, String> settings) throws Exception {
-    return closeAfterTest(TestCluster.started(size, settings));
-  }
+    /** Like {@link #cluster(int)}, with settings. */
+    TestCluster cluster(int size, Map<String, String> settings) throws Exception {
+        return closeAfterTest(TestCluster.started(size, settings));
+    }
 
-  /** Closes a cluster at the end of the test. */
-  TestCluster closeAfterTest(TestCluster cluster) {
-    opened.add(cluster);
-    return cluster;
-  }
+    /** Closes a cluster at the end of the test. */
+    TestCluster closeAfterTest(TestCluster cluster) {
+        opened.add(cluster);
+        return cluster;
+    }
 
-  @AfterEach
-  void closeClusters() {
-    opened.forEach(TestCluster::close);
-    opened.clear();
-  }
+    @AfterEach
+    void closeClusters() {
+        opened.forEach(TestCluster::close);
+        opened.clear();
+    }
 }

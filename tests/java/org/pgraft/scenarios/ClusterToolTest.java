@@ -24,270 +24,405 @@ import org.pgraft.harness.Ports;
 @Tag("cluster")
 @Tag("processes")
 final class ClusterToolTest {
-  private static final String BINDIR = System.getProperty("pgraft.test.bindir", "");
+    private static final String BINDIR = System.getProperty("pgraft.test.bindir", "");
 
-  private Path parent;
+    private Path parent;
 
-  @BeforeEach
-  void createDirectory() throws Exception {
-    Assumptions.assumeFalse(BINDIR.isEmpty(), "needs local servers");
-    parent = Files.createTempDirectory("pgraft-tool");
-    // The user that runs the servers needs access.
-    Command.run(List.of("chmod", "755", parent.toString())).orFail("chmod");
-  }
-
-  @AfterEach
-  void destroy() {
-    if (parent != null) {
-      run("destroy", "--yes");
-      ClusterTool.in(parent.resolve("again")).run("destroy", "--yes");
-      Command.run(List.of("rm", "-rf", parent.toString())).orFail("rm");
+    @BeforeEach
+    void createDirectory() throws Exception {
+        Assumptions.assumeFalse(BINDIR.isEmpty(), "needs local servers");
+        parent = Files.createTempDirectory("pgraft-tool");
+        // The user that runs the servers needs access.
+        Command.run(List.of("chmod", "755", parent.toString())).orFail("chmod");
     }
-  }
 
-  private Output run(String... arguments) {
-    return tool().run(arguments);
-  }
-
-  private ClusterTool tool() {
-    return ClusterTool.in(parent.resolve("cluster"));
-  }
-
-  private String text(String... arguments) {
-    return tool().text(arguments);
-  }
-
-  private String sql(String node, String sql) {
-    return text("psql", node, "-XAtc", sql);
-  }
-
-  /** The node that status shows as the leader. */
-  private String leader() {
-    return text("status").lines().filter(line -> line.contains(" leader ")).map(line -> line.split(" +")[0])
-        .findFirst().orElse("none");
-  }
-
-  @Test
-  void when_init_has_invalid_arguments_then_no_cluster_is_created() {
-    for (List<String> wrong : List.of(
-        List.of("--port", "99999"), List.of("--nodes", "0"), List.of("--pg-config", "/usr/bin"), List.of("--nonsense"))) {
-      List<String> arguments = new ArrayList<>(List.of("init"));
-      arguments.addAll(wrong);
-      assertNotEquals(0, run(arguments.toArray(String[]::new)).status(), () -> "init " + wrong);
-      assertFalse(Files.exists(parent.resolve("cluster")), () -> "init " + wrong + " left files");
+    @AfterEach
+    void destroy() {
+        if (parent != null) {
+            run("destroy", "--yes");
+            ClusterTool.in(parent.resolve("again")).run("destroy", "--yes");
+            Command.run(List.of("rm", "-rf", parent.toString())).orFail("rm");
+        }
     }
-  }
 
-  @Test
-  void when_nodes_are_added_replaced_and_removed_then_the_cluster_has_the_expected_members() {
-    text("init", "--nodes", "3", "--pg-config", BINDIR + "/pg_config", "--port", Integer.toString(Ports.take()),
-        "--raft-port", Integer.toString(Ports.take()), "--set", "application_name=of this cluster");
-    assertEquals("[\"n1\",\"n2\",\"n3\"]", tool().json("select(.leader | test(\"^n[123]$\")).started", "start"),
-        "start reports the leader");
-    assertTrue(sql("n1", "SHOW pgraft.cluster_id").matches("cluster-[0-9a-f]{6}"), "the cluster ID is unique");
-    sql("n1", "CREATE EXTENSION IF NOT EXISTS pgraft");
-    assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
-
-    for (String surplus : List.of("destroy", "status", "add")) {
-      Output refused = run(surplus, "n2");
-      assertTrue(refused.status() != 0 && refused.text().contains("invalid argument for " + surplus + ": n2"), refused.text());
+    private Output run(String... arguments) {
+        return tool().run(arguments);
     }
-    assertTrue(run("destroy", "--dir", parent + "/nowhere").text().contains("no cluster in " + parent + "/nowhere"));
-    assertTrue(tool().error(2, ".hint", "destroy").contains("--yes"), "without a terminal, destroy needs --yes");
-    assertEquals("value", sql("n1", "SELECT pgraft_kv_get('key')"), "the cluster still works");
 
-    assertEquals("added n4", text("add"));
-    assertEquals("of this cluster", Command.run(List.of("grep", "-oP", "^application_name = '\\K[^']*",
-        parent + "/cluster/n4/postgresql.conf")).orFail("grep").text().strip(), "the new node has the common settings");
-    String before = leader();
-    text("transfer");
-    assertNotEquals(before, leader());
-    assertEquals("the leader is n4", text("transfer", "n4"));
-    assertEquals("t", sql("n4", "SELECT pgraft_is_leader()"), "the tool waits until the leader accepts writes");
-
-    String replaced = text("replace", "n1");
-    assertTrue(replaced.startsWith("replaced n1 with n5"), replaced);
-    assertTrue(text("remove", "n2").startsWith("removed n2"));
-    assertEquals("3,4,5", sql("n3", "SELECT string_agg(node_id::text, ',' ORDER BY node_id) FROM pgraft_get_nodes()"));
-
-    assertTrue(text("restart").contains("the leader is n"));
-    assertTrue(text("restart", "n5").contains("stopped n5"));
-    assertEquals("value", sql("n5", "SELECT pgraft_kv_get('key')"));
-    assertEquals("added n6", text("add"), "numbers of removed nodes are not reused");
-    assertEquals("there is no node n1 in " + parent + "/cluster", tool().error(2, ".message", "remove", "n1"));
-    assertEquals(leader(), tool().json(".[] | select(.role == \"leader\") | .member", "list"));
-
-    String file = parent + "/cluster/saved";
-    assertTrue(text("snapshot", "save", file).startsWith("saved and verified " + file + ": 1 keys"));
-    text("stop");
-    assertEquals("there is no leader", tool().error(3, ".message", "add"));
-    ClusterTool again = ClusterTool.in(parent.resolve("again"));
-    assertEquals("restored " + file + " to n1 n2 in " + parent + "/again", again.text("snapshot", "restore", file, "--nodes", "2",
-        "--pg-config", BINDIR + "/pg_config", "--port", Integer.toString(Ports.take()), "--raft-port", Integer.toString(Ports.take())));
-    assertEquals("value", again.text("psql", "n2", "-XAtc", "SELECT pgraft_kv_get('key')"));
-    assertEquals("[1,2]", again.json("map(.id)", "list"));
-  }
-
-  @Test
-  @Tag("long")
-  void when_a_restore_fails_then_no_files_are_left_and_the_old_cluster_still_works() throws Exception {
-    text("init", "--nodes", "1", "--pg-config", BINDIR + "/pg_config", "--port", Integer.toString(Ports.take()),
-        "--raft-port", Integer.toString(Ports.take()));
-    text("start");
-    String file = parent + "/cluster/saved";
-    text("snapshot", "save", file);
-    Command.run(List.of("truncate", "-s", "-1", file)).orFail("truncate");
-    assertEquals("XX001", tool().error(1, ".sqlstate", "snapshot", "verify", file));
-    ClusterTool again = ClusterTool.in(parent.resolve("again"));
-    assertEquals("XX001", again.error(1, ".sqlstate", "snapshot", "restore", file, "--pg-config", BINDIR + "/pg_config",
-        "--port", Integer.toString(Ports.take()), "--raft-port", Integer.toString(Ports.take())));
-    assertFalse(Files.exists(parent.resolve("again")));
-    assertEquals("1", sql("n1", "SELECT count(*) FROM pgraft_members() WHERE is_leader"));
-    assertEquals(0, run("doctor").status());
-  }
-
-  @Test
-  void when_a_cluster_uses_tls_then_its_certificates_can_be_renewed_without_restart() {
-    text("init", "--tls", "--nodes", "3", "--pg-config", BINDIR + "/pg_config", "--port", Integer.toString(Ports.take()),
-        "--raft-port", Integer.toString(Ports.take()));
-    text("start");
-    assertEquals("on", sql("n1", "SHOW pgraft.tls_enabled"));
-    assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
-    String workers = workers();
-    String authority = authorities();
-
-    assertEquals("renewed the certificates of n1 n2 n3", text("certificates"));
-    assertEquals(authority, authorities());
-    assertEquals("renewed the certificates of n1 n2 n3", text("certificates", "--authority"));
-    assertNotEquals(authority, authorities());
-    assertEquals(workers, workers(), "a worker restarted");
-
-    // A restarted node connects only with the new certificates.
-    text("restart", "n2");
-    assertEquals("added n4", text("add"));
-    assertEquals("value", sql("n2", "SELECT pgraft_kv_get('key')"));
-    assertEquals("value", sql("n4", "SELECT pgraft_kv_get('key')"));
-    assertEquals("removed n4", text("remove", "n4").replaceFirst(";.*", ""));
-    assertEquals("renewed the certificates of n1 n2 n3", text("certificates", "--authority"), "the removed node n4 gets none");
-  }
-
-  @Test
-  void when_there_are_problems_then_the_doctor_lists_them_with_solutions() throws Exception {
-    text("init", "--nodes", "3", "--pg-config", BINDIR + "/pg_config", "--port", Integer.toString(Ports.take()),
-        "--raft-port", Integer.toString(Ports.take()));
-    text("start");
-    Await.until("the doctor finds no problems", () -> text("doctor").equals("no problems found on n1 n2 n3"));
-    assertEquals("[\"n1\",\"n2\",\"n3\"]", tool().json("map(select(.process == \"up\" and (.pid | type) == \"number\").node)", "status"));
-
-    text("stop", "n2");
-    sql("n3", "ALTER SYSTEM SET pgraft.election_timeout = '2s'");
-    text("restart", "n3");
-    Await.until("the leader knows that n2 is down", () -> run("doctor").text().contains("n2 is unreachable"));
-    Output findings = run("doctor");
-    assertNotEquals(0, findings.status());
-    for (String part : List.of("n2: the server is not running", "pgraft_cluster start n2",
-        "pgraft.election_timeout is 1s on n1, but 2s on n3")) {
-      assertTrue(findings.text().contains(part), () -> part + " is missing in " + findings.text());
+    private ClusterTool tool() {
+        return ClusterTool.in(parent.resolve("cluster"));
     }
-    assertEquals("n2", tool().json(".[] | select(.process == \"down\" and .pid == null and .state == null).node", "status"),
-        "unknown values are null");
-    assertTrue(ClusterTool.jq("[.findings[].what] | contains([\"n2: the server is not running\"])", run("doctor", "--json").text())
-        .equals("true"), "findings as JSON");
 
-    text("remove", "n2");
-    sql("n3", "DROP EXTENSION pgraft");
-    String rest = run("doctor").text();
-    assertTrue(rest.contains("n3: the extension is not installed in the database postgres"), rest);
-    assertTrue(rest.contains("the cluster has 2 members"), rest);
-  }
-
-  @Test
-  void when_failover_is_on_then_the_tool_shows_the_primary_and_what_replication_lacks() throws Exception {
-    startWithFailover();
-    String primary = sql("primary", "SHOW cluster_name");
-    String standby = primary.equals("n3") ? "n2" : "n3";
-    for (String command : List.of("list", "status")) {
-      String name = command.equals("list") ? ".member" : ".node";
-      Await.until(command + " shows the standbys", () -> "2".equals(
-          tool().json("map(select(.postgres == \"standby\" and .postgres_state == \"streaming\" and .lag_bytes == 0)) | length", command)));
-      assertEquals(primary, tool().json(".[] | select(.postgres == \"primary\") | " + name, command));
-      assertTrue(text(command).lines().anyMatch(line -> line.contains(primary) && line.contains("primary")), text(command));
+    private String text(String... arguments) {
+        return tool().text(arguments);
     }
-    Await.until("the doctor finds no problems", () -> text("doctor").equals("no problems found on n1 n2 n3"));
 
-    // Only the line for replication is left.
-    Command.run(List.of("sed", "-i", "/^host  *all /d", parent + "/cluster/" + standby + "/pg_hba.conf")).orFail("sed");
-    sql(standby, "SELECT pg_reload_conf()");
-    Await.until("the doctor names the missing line", () -> run("doctor").text().matches("(?s).*" + standby + " does not accept replication"
-        + " connections from " + primary + ": [^\n]* no pg_hba.conf entry for [^\n]*host \"127.0.0.1\".*"));
-  }
+    private String sql(String node, String sql) {
+        return text("psql", node, "-XAtc", sql);
+    }
 
-  @Test
-  void when_an_operator_changes_the_servers_then_the_tool_waits_for_the_result() throws Exception {
-    startWithFailover();
-    String first = sql("primary", "SHOW cluster_name");
-    String second = first.equals("n3") ? "n2" : "n3";
-    String socket = parent + "/cluster/run";
-    ClusterTool remote = new ClusterTool("--dsn", "host=" + String.join(",", socket, socket, socket) + " port="
-        + tool().json("map(.port | tostring) | join(\",\")", "status") + " user=postgres dbname=postgres");
+    /** The node that status shows as the leader. */
+    private String leader() {
+        return text("status")
+                .lines()
+                .filter(line -> line.contains(" leader "))
+                .map(line -> line.split(" +")[0])
+                .findFirst()
+                .orElse("none");
+    }
 
-    Await.until("the doctor finds no problems", () -> remote.text("doctor").equals("no problems found on n1"));
-    int length = log("n1").length();
-    remote.run("doctor");
-    assertFalse(log("n1").substring(length).contains("ERROR: "), "a check fails");
-    sql("n1", Command.run(List.of("bash", "-c", ". \"$1\"; service_files \"'postgresql@17-main.service'\"", "bash",
-        Path.of("scripts/cluster_checks.sh").toAbsolutePath().toString())).orFail("service_files").text());
+    @Test
+    void when_init_has_invalid_arguments_then_no_cluster_is_created() {
+        for (List<String> wrong : List.of(
+                List.of("--port", "99999"),
+                List.of("--nodes", "0"),
+                List.of("--pg-config", "/usr/bin"),
+                List.of("--nonsense"))) {
+            List<String> arguments = new ArrayList<>(List.of("init"));
+            arguments.addAll(wrong);
+            assertNotEquals(0, run(arguments.toArray(String[]::new)).status(), () -> "init " + wrong);
+            assertFalse(Files.exists(parent.resolve("cluster")), () -> "init " + wrong + " left files");
+        }
+    }
 
-    assertEquals(second + " " + first, tool().json("\"\\(.primary) \\(.old_primary)\"", "switchover", second));
-    assertEquals(second, sql("primary", "SHOW cluster_name"));
-    assertEquals(second + " switchover", remote.json("last | \"\\(.new_primary) \\(.reason)\"", "history"));
-    assertEquals("55000", remote.error(1, ".sqlstate", "failover", first, "--accept-data-loss"), "there is a primary");
+    @Test
+    void when_nodes_are_added_replaced_and_removed_then_the_cluster_has_the_expected_members() {
+        text(
+                "init",
+                "--nodes",
+                "3",
+                "--pg-config",
+                BINDIR + "/pg_config",
+                "--port",
+                Integer.toString(Ports.take()),
+                "--raft-port",
+                Integer.toString(Ports.take()),
+                "--set",
+                "application_name=of this cluster");
+        assertEquals(
+                "[\"n1\",\"n2\",\"n3\"]",
+                tool().json("select(.leader | test(\"^n[123]$\")).started", "start"),
+                "start reports the leader");
+        assertTrue(sql("n1", "SHOW pgraft.cluster_id").matches("cluster-[0-9a-f]{6}"), "the cluster ID is unique");
+        sql("n1", "CREATE EXTENSION IF NOT EXISTS pgraft");
+        assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
 
-    assertEquals("true", remote.json(".changed", "pause"));
-    assertEquals("failover was already paused", text("pause"));
-    assertTrue(remote.run("doctor").text().contains("failover is paused"));
-    text("kill", second);
-    Await.until("the others miss the primary", () -> sql(first, "SELECT pgraft_primary() IS NULL").equals("t"));
-    assertEquals("55000", remote.error(1, ".sqlstate", "failover", first), "failover is paused");
-    String third = tool().json(".primary", "resume");
-    assertNotEquals(second, third);
-    assertEquals("failover was not paused; the primary is " + third, remote.text("resume"));
+        for (String surplus : List.of("destroy", "status", "add")) {
+            Output refused = run(surplus, "n2");
+            assertTrue(
+                    refused.status() != 0 && refused.text().contains("invalid argument for " + surplus + ": n2"),
+                    refused.text());
+        }
+        assertTrue(
+                run("destroy", "--dir", parent + "/nowhere").text().contains("no cluster in " + parent + "/nowhere"));
+        assertTrue(tool().error(2, ".hint", "destroy").contains("--yes"), "without a terminal, destroy needs --yes");
+        assertEquals("value", sql("n1", "SELECT pgraft_kv_get('key')"), "the cluster still works");
 
-    text("start", second);
-    assertEquals(second, remote.json(".copied", "reinit", second));
-  }
+        assertEquals("added n4", text("add"));
+        assertEquals(
+                "of this cluster",
+                Command.run(List.of(
+                                "grep", "-oP", "^application_name = '\\K[^']*", parent + "/cluster/n4/postgresql.conf"))
+                        .orFail("grep")
+                        .text()
+                        .strip(),
+                "the new node has the common settings");
+        String before = leader();
+        text("transfer");
+        assertNotEquals(before, leader());
+        assertEquals("the leader is n4", text("transfer", "n4"));
+        assertEquals("t", sql("n4", "SELECT pgraft_is_leader()"), "the tool waits until the leader accepts writes");
 
-  @Tag("long") // OperatorTest orders the same failover with SQL
-  @Test
-  void when_a_stopped_primary_is_not_replaced_then_an_operator_can_choose_the_next_one() throws Exception {
-    startWithFailover("--set", "pgraft.failover_on_shutdown=off");
-    String first = sql("primary", "SHOW cluster_name");
-    String second = first.equals("n3") ? "n2" : "n3";
-    text("stop", first);
-    assertEquals(second, tool().json(".primary", "failover", second));
-    assertEquals(second, sql("primary", "SHOW cluster_name"));
-  }
+        String replaced = text("replace", "n1");
+        assertTrue(replaced.startsWith("replaced n1 with n5"), replaced);
+        assertTrue(text("remove", "n2").startsWith("removed n2"));
+        assertEquals(
+                "3,4,5", sql("n3", "SELECT string_agg(node_id::text, ',' ORDER BY node_id) FROM pgraft_get_nodes()"));
 
-  private String log(String node) {
-    return text("logs", node, "-c", "+1");
-  }
+        assertTrue(text("restart").contains("the leader is n"));
+        assertTrue(text("restart", "n5").contains("stopped n5"));
+        assertEquals("value", sql("n5", "SELECT pgraft_kv_get('key')"));
+        assertEquals("added n6", text("add"), "numbers of removed nodes are not reused");
+        assertEquals("there is no node n1 in " + parent + "/cluster", tool().error(2, ".message", "remove", "n1"));
+        assertEquals(leader(), tool().json(".[] | select(.role == \"leader\") | .member", "list"));
 
-  private void startWithFailover(String... options) throws InterruptedException {
-    List<String> command = new ArrayList<>(List.of("init", "--failover", "--pg-config", BINDIR + "/pg_config", "--port",
-        Integer.toString(Ports.take()), "--raft-port", Integer.toString(Ports.take())));
-    command.addAll(List.of(options));
-    text(command.toArray(String[]::new));
-    text("start");
-    Await.until("commits wait for the standbys", () -> "2".equals(
-        sql("primary", "SELECT count(*) FROM pgraft.failover_status WHERE synchronous AND state = 'streaming'")));
-  }
+        String file = parent + "/cluster/saved";
+        assertTrue(text("snapshot", "save", file).startsWith("saved and verified " + file + ": 1 keys"));
+        text("stop");
+        assertEquals("there is no leader", tool().error(3, ".message", "add"));
+        ClusterTool again = ClusterTool.in(parent.resolve("again"));
+        assertEquals(
+                "restored " + file + " to n1 n2 in " + parent + "/again",
+                again.text(
+                        "snapshot",
+                        "restore",
+                        file,
+                        "--nodes",
+                        "2",
+                        "--pg-config",
+                        BINDIR + "/pg_config",
+                        "--port",
+                        Integer.toString(Ports.take()),
+                        "--raft-port",
+                        Integer.toString(Ports.take())));
+        assertEquals("value", again.text("psql", "n2", "-XAtc", "SELECT pgraft_kv_get('key')"));
+        assertEquals("[1,2]", again.json("map(.id)", "list"));
+    }
 
-  private String workers() {
-    return sql("n1", "SELECT worker_pid FROM pgraft_node_status()") + sql("n2", "SELECT worker_pid FROM pgraft_node_status()")
-        + sql("n3", "SELECT worker_pid FROM pgraft_node_status()");
-  }
+    @Test
+    @Tag("long")
+    void when_a_restore_fails_then_no_files_are_left_and_the_old_cluster_still_works() throws Exception {
+        text(
+                "init",
+                "--nodes",
+                "1",
+                "--pg-config",
+                BINDIR + "/pg_config",
+                "--port",
+                Integer.toString(Ports.take()),
+                "--raft-port",
+                Integer.toString(Ports.take()));
+        text("start");
+        String file = parent + "/cluster/saved";
+        text("snapshot", "save", file);
+        Command.run(List.of("truncate", "-s", "-1", file)).orFail("truncate");
+        assertEquals("XX001", tool().error(1, ".sqlstate", "snapshot", "verify", file));
+        ClusterTool again = ClusterTool.in(parent.resolve("again"));
+        assertEquals(
+                "XX001",
+                again.error(
+                        1,
+                        ".sqlstate",
+                        "snapshot",
+                        "restore",
+                        file,
+                        "--pg-config",
+                        BINDIR + "/pg_config",
+                        "--port",
+                        Integer.toString(Ports.take()),
+                        "--raft-port",
+                        Integer.toString(Ports.take())));
+        assertFalse(Files.exists(parent.resolve("again")));
+        assertEquals("1", sql("n1", "SELECT count(*) FROM pgraft_members() WHERE is_leader"));
+        assertEquals(0, run("doctor").status());
+    }
 
-  private String authorities() {
-    return Command.run(List.of("cat", parent + "/cluster/n1/pgraft-ca.crt")).orFail("cat").text();
-  }
+    @Test
+    void when_a_cluster_uses_tls_then_its_certificates_can_be_renewed_without_restart() {
+        text(
+                "init",
+                "--tls",
+                "--nodes",
+                "3",
+                "--pg-config",
+                BINDIR + "/pg_config",
+                "--port",
+                Integer.toString(Ports.take()),
+                "--raft-port",
+                Integer.toString(Ports.take()));
+        text("start");
+        assertEquals("on", sql("n1", "SHOW pgraft.tls_enabled"));
+        assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
+        String workers = workers();
+        String authority = authorities();
+
+        assertEquals("renewed the certificates of n1 n2 n3", text("certificates"));
+        assertEquals(authority, authorities());
+        assertEquals("renewed the certificates of n1 n2 n3", text("certificates", "--authority"));
+        assertNotEquals(authority, authorities());
+        assertEquals(workers, workers(), "a worker restarted");
+
+        // A restarted node connects only with the new certificates.
+        text("restart", "n2");
+        assertEquals("added n4", text("add"));
+        assertEquals("value", sql("n2", "SELECT pgraft_kv_get('key')"));
+        assertEquals("value", sql("n4", "SELECT pgraft_kv_get('key')"));
+        assertEquals("removed n4", text("remove", "n4").replaceFirst(";.*", ""));
+        assertEquals(
+                "renewed the certificates of n1 n2 n3",
+                text("certificates", "--authority"),
+                "the removed node n4 gets none");
+    }
+
+    @Test
+    void when_there_are_problems_then_the_doctor_lists_them_with_solutions() throws Exception {
+        text(
+                "init",
+                "--nodes",
+                "3",
+                "--pg-config",
+                BINDIR + "/pg_config",
+                "--port",
+                Integer.toString(Ports.take()),
+                "--raft-port",
+                Integer.toString(Ports.take()));
+        text("start");
+        Await.until("the doctor finds no problems", () -> text("doctor").equals("no problems found on n1 n2 n3"));
+        assertEquals(
+                "[\"n1\",\"n2\",\"n3\"]",
+                tool().json("map(select(.process == \"up\" and (.pid | type) == \"number\").node)", "status"));
+
+        text("stop", "n2");
+        sql("n3", "ALTER SYSTEM SET pgraft.election_timeout = '2s'");
+        text("restart", "n3");
+        Await.until(
+                "the leader knows that n2 is down", () -> run("doctor").text().contains("n2 is unreachable"));
+        Output findings = run("doctor");
+        assertNotEquals(0, findings.status());
+        for (String part : List.of(
+                "n2: the server is not running",
+                "pgraft_cluster start n2",
+                "pgraft.election_timeout is 1s on n1, but 2s on n3")) {
+            assertTrue(findings.text().contains(part), () -> part + " is missing in " + findings.text());
+        }
+        assertEquals(
+                "n2",
+                tool().json(".[] | select(.process == \"down\" and .pid == null and .state == null).node", "status"),
+                "unknown values are null");
+        assertTrue(
+                ClusterTool.jq(
+                                "[.findings[].what] | contains([\"n2: the server is not running\"])",
+                                run("doctor", "--json").text())
+                        .equals("true"),
+                "findings as JSON");
+
+        text("remove", "n2");
+        sql("n3", "DROP EXTENSION pgraft");
+        String rest = run("doctor").text();
+        assertTrue(rest.contains("n3: the extension is not installed in the database postgres"), rest);
+        assertTrue(rest.contains("the cluster has 2 members"), rest);
+    }
+
+    @Test
+    void when_failover_is_on_then_the_tool_shows_the_primary_and_what_replication_lacks() throws Exception {
+        startWithFailover();
+        String primary = sql("primary", "SHOW cluster_name");
+        String standby = primary.equals("n3") ? "n2" : "n3";
+        for (String command : List.of("list", "status")) {
+            String name = command.equals("list") ? ".member" : ".node";
+            Await.until(
+                    command + " shows the standbys",
+                    () -> "2"
+                            .equals(tool().json(
+                                            "map(select(.postgres == \"standby\" and .postgres_state == \"streaming\""
+                                                    + " and .lag_bytes == 0)) | length",
+                                            command)));
+            assertEquals(primary, tool().json(".[] | select(.postgres == \"primary\") | " + name, command));
+            assertTrue(
+                    text(command).lines().anyMatch(line -> line.contains(primary) && line.contains("primary")),
+                    text(command));
+        }
+        Await.until("the doctor finds no problems", () -> text("doctor").equals("no problems found on n1 n2 n3"));
+
+        // Only the line for replication is left.
+        Command.run(List.of("sed", "-i", "/^host  *all /d", parent + "/cluster/" + standby + "/pg_hba.conf"))
+                .orFail("sed");
+        sql(standby, "SELECT pg_reload_conf()");
+        Await.until(
+                "the doctor names the missing line",
+                () -> run("doctor")
+                        .text()
+                        .matches("(?s).*" + standby + " does not accept replication" + " connections from " + primary
+                                + ": [^\n]* no pg_hba.conf entry for [^\n]*host \"127.0.0.1\".*"));
+    }
+
+    @Test
+    void when_an_operator_changes_the_servers_then_the_tool_waits_for_the_result() throws Exception {
+        startWithFailover();
+        String first = sql("primary", "SHOW cluster_name");
+        String second = first.equals("n3") ? "n2" : "n3";
+        String socket = parent + "/cluster/run";
+        ClusterTool remote = new ClusterTool(
+                "--dsn",
+                "host=" + String.join(",", socket, socket, socket) + " port="
+                        + tool().json("map(.port | tostring) | join(\",\")", "status")
+                        + " user=postgres dbname=postgres");
+
+        Await.until("the doctor finds no problems", () -> remote.text("doctor").equals("no problems found on n1"));
+        int length = log("n1").length();
+        remote.run("doctor");
+        assertFalse(log("n1").substring(length).contains("ERROR: "), "a check fails");
+        sql(
+                "n1",
+                Command.run(List.of(
+                                "bash",
+                                "-c",
+                                ". \"$1\"; service_files \"'postgresql@17-main.service'\"",
+                                "bash",
+                                Path.of("scripts/cluster_checks.sh")
+                                        .toAbsolutePath()
+                                        .toString()))
+                        .orFail("service_files")
+                        .text());
+
+        assertEquals(second + " " + first, tool().json("\"\\(.primary) \\(.old_primary)\"", "switchover", second));
+        assertEquals(second, sql("primary", "SHOW cluster_name"));
+        assertEquals(second + " switchover", remote.json("last | \"\\(.new_primary) \\(.reason)\"", "history"));
+        assertEquals(
+                "55000", remote.error(1, ".sqlstate", "failover", first, "--accept-data-loss"), "there is a primary");
+
+        assertEquals("true", remote.json(".changed", "pause"));
+        assertEquals("failover was already paused", text("pause"));
+        assertTrue(remote.run("doctor").text().contains("failover is paused"));
+        text("kill", second);
+        Await.until(
+                "the others miss the primary",
+                () -> sql(first, "SELECT pgraft_primary() IS NULL").equals("t"));
+        assertEquals("55000", remote.error(1, ".sqlstate", "failover", first), "failover is paused");
+        String third = tool().json(".primary", "resume");
+        assertNotEquals(second, third);
+        assertEquals("failover was not paused; the primary is " + third, remote.text("resume"));
+
+        text("start", second);
+        assertEquals(second, remote.json(".copied", "reinit", second));
+    }
+
+    @Tag("long") // OperatorTest orders the same failover with SQL
+    @Test
+    void when_a_stopped_primary_is_not_replaced_then_an_operator_can_choose_the_next_one() throws Exception {
+        startWithFailover("--set", "pgraft.failover_on_shutdown=off");
+        String first = sql("primary", "SHOW cluster_name");
+        String second = first.equals("n3") ? "n2" : "n3";
+        text("stop", first);
+        assertEquals(second, tool().json(".primary", "failover", second));
+        assertEquals(second, sql("primary", "SHOW cluster_name"));
+    }
+
+    private String log(String node) {
+        return text("logs", node, "-c", "+1");
+    }
+
+    private void startWithFailover(String... options) throws InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                "init",
+                "--failover",
+                "--pg-config",
+                BINDIR + "/pg_config",
+                "--port",
+                Integer.toString(Ports.take()),
+                "--raft-port",
+                Integer.toString(Ports.take())));
+        command.addAll(List.of(options));
+        text(command.toArray(String[]::new));
+        text("start");
+        Await.until(
+                "commits wait for the standbys",
+                () -> "2"
+                        .equals(sql(
+                                "primary",
+                                "SELECT count(*) FROM pgraft.failover_status WHERE synchronous AND state ="
+                                        + " 'streaming'")));
+    }
+
+    private String workers() {
+        return sql("n1", "SELECT worker_pid FROM pgraft_node_status()")
+                + sql("n2", "SELECT worker_pid FROM pgraft_node_status()")
+                + sql("n3", "SELECT worker_pid FROM pgraft_node_status()");
+    }
+
+    private String authorities() {
+        return Command.run(List.of("cat", parent + "/cluster/n1/pgraft-ca.crt"))
+                .orFail("cat")
+                .text();
+    }
 }

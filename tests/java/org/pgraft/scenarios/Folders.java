@@ -5,17 +5,21 @@ import org.pgraft.harness.TestNode;
 
 /** The folders in a data directory that hold copies of a server's files. */
 final class Folders {
-  private static final String PARENT = "/pgsql_tmp_pgraft/pgsql_tmp/";
+    private static final String PARENT = "/pgsql_tmp_pgraft/pgsql_tmp/";
 
-  private Folders() {}
+    private Folders() {}
 
-  static List<String> of(TestNode node) {
-    return node.host().run("sh", "-c", "ls \"$1\" 2>/dev/null || true", "sh", node.data() + PARENT).text().lines().toList();
-  }
-
-  static void create(TestNode node, String... names) {
-    for (String name : names) {
-      node.host().run("mkdir", "-p", node.data() + PARENT + name).orFail("mkdir");
+    static List<String> of(TestNode node) {
+        return node.host()
+                .run("sh", "-c", "ls \"$1\" 2>/dev/null || true", "sh", node.data() + PARENT)
+                .text()
+                .lines()
+                .toList();
     }
-  }
+
+    static void create(TestNode node, String... names) {
+        for (String name : names) {
+            node.host().run("mkdir", "-p", node.data() + PARENT + name).orFail("mkdir");
+        }
+    }
 }

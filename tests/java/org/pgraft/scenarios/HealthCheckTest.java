@@ -9,40 +9,44 @@ import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.Prometheus;
 import org.pgraft.harness.TestNode;
 
-/** Load balancers end the sessions of a server whose health check fails. So the check passes as long as its sessions work. */
+/**
+ * Load balancers end the sessions of a server whose health check fails. So the check passes as long as its sessions
+ * work.
+ */
 final class HealthCheckTest extends ClusterTest {
-  @Test
-  void when_the_leader_or_the_primary_changes_then_load_balancers_end_no_session_that_works() throws Exception {
-    FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
-    closeAfterTest(cluster.cluster());
-    Map<TestNode, String> pages = Prometheus.enableMetrics(cluster.nodes());
-    cluster.form();
-    cluster.awaitRecordedQuorum();
-    TestNode primary = cluster.primary();
-    TestNode leader = cluster.standbys().get(0);
-    TestNode standby = cluster.standbys().get(1);
-    primary.rows("CREATE TABLE item (number int)");
+    @Test
+    void when_the_leader_or_the_primary_changes_then_load_balancers_end_no_session_that_works() throws Exception {
+        FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
+        closeAfterTest(cluster.cluster());
+        Map<TestNode, String> pages = Prometheus.enableMetrics(cluster.nodes());
+        cluster.form();
+        cluster.awaitRecordedQuorum();
+        TestNode primary = cluster.primary();
+        TestNode leader = cluster.standbys().get(0);
+        TestNode standby = cluster.standbys().get(1);
+        primary.rows("CREATE TABLE item (number int)");
 
-    Await.until("a standby is the leader",
-        () -> leader.leads() || leader.truth("SELECT pgraft_transfer_leadership(?)", leader.number()));
-    String writing = "http://" + pages.get(primary) + "/primary";
-    String reading = "http://" + pages.get(standby) + "/replica?lag=10MB";
-    try (BalancedSession writer = new BalancedSession(primary, writing, "INSERT INTO item VALUES (1)");
-        BalancedSession reader = new BalancedSession(standby, reading, "SELECT count(*) FROM item")) {
-      writer.awaitMore(10);
-      reader.awaitMore(10);
-      // the primary lease expires before there is another leader, and statements wait
-      cluster.pause(leader);
-      Await.until("another member is the leader", () -> primary.leads() || standby.leads());
-      writer.awaitMore(10);
-      cluster.resume(leader);
-      cluster.awaitRecordedQuorum();
+        Await.until(
+                "a standby is the leader",
+                () -> leader.leads() || leader.truth("SELECT pgraft_transfer_leadership(?)", leader.number()));
+        String writing = "http://" + pages.get(primary) + "/primary";
+        String reading = "http://" + pages.get(standby) + "/replica?lag=10MB";
+        try (BalancedSession writer = new BalancedSession(primary, writing, "INSERT INTO item VALUES (1)");
+                BalancedSession reader = new BalancedSession(standby, reading, "SELECT count(*) FROM item")) {
+            writer.awaitMore(10);
+            reader.awaitMore(10);
+            // the primary lease expires before there is another leader, and statements wait
+            cluster.pause(leader);
+            Await.until("another member is the leader", () -> primary.leads() || standby.leads());
+            writer.awaitMore(10);
+            cluster.resume(leader);
+            cluster.awaitRecordedQuorum();
 
-      cluster.primary().text("SELECT pgraft_switchover(?)", leader.name());
-      Await.until(leader + " is the primary", () -> leader.equals(cluster.primary()));
-      reader.awaitMore(10);
-      writer.assertNotEndedEarly();
-      reader.assertNotEndedEarly();
+            cluster.primary().text("SELECT pgraft_switchover(?)", leader.name());
+            Await.until(leader + " is the primary", () -> leader.equals(cluster.primary()));
+            reader.awaitMore(10);
+            writer.assertNotEndedEarly();
+            reader.assertNotEndedEarly();
+        }
     }
-  }
 }

@@ -11,20 +11,20 @@ import org.pgraft.harness.TestNode;
 
 /** The members know each other by host names. */
 final class NameServerTest extends ClusterTest {
-  /** A process that waits for a name server cannot be ended. */
-  @Test
-  void when_no_name_server_responds_and_the_primary_fails_then_a_standby_takes_over() throws Exception {
-    FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
-    closeAfterTest(cluster.cluster());
-    NameServer names = NameServer.install(cluster.nodes());
-    cluster.form();
-    cluster.awaitRecordedQuorum();
-    TestNode failed = cluster.primary();
-    names.stop();
-    cluster.kill(failed);
-    assertNotEquals(failed, cluster.primary());
-    names.start();
-    cluster.start(failed);
-    cluster.assertSameData();
-  }
+    /** A process that waits for a name server cannot be ended. */
+    @Test
+    void when_no_name_server_responds_and_the_primary_fails_then_a_standby_takes_over() throws Exception {
+        FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
+        closeAfterTest(cluster.cluster());
+        NameServer names = NameServer.install(cluster.nodes());
+        cluster.form();
+        cluster.awaitRecordedQuorum();
+        TestNode failed = cluster.primary();
+        names.stop();
+        cluster.kill(failed);
+        assertNotEquals(failed, cluster.primary());
+        names.start();
+        cluster.start(failed);
+        cluster.assertSameData();
+    }
 }

@@ -16,166 +16,239 @@ import org.pgraft.harness.TestNode;
 
 /** Settings for which pgraft uses another value than the operator has set. */
 final class OverriddenSettingsTest extends ClusterTest {
-  private static final Map<String, String> HIGH = Map.of("max_connections", "100", "max_locks_per_transaction", "200",
-      "max_prepared_transactions", "10", "max_wal_senders", "30", "max_worker_processes", "12");
-  private static final Map<String, String> LOW = Map.of("max_connections", "60", "max_locks_per_transaction", "70",
-      "max_prepared_transactions", "0", "max_wal_senders", "22", "max_worker_processes", "0");
+    private static final Map<String, String> HIGH = Map.of(
+            "max_connections",
+            "100",
+            "max_locks_per_transaction",
+            "200",
+            "max_prepared_transactions",
+            "10",
+            "max_wal_senders",
+            "30",
+            "max_worker_processes",
+            "12");
+    private static final Map<String, String> LOW = Map.of(
+            "max_connections",
+            "60",
+            "max_locks_per_transaction",
+            "70",
+            "max_prepared_transactions",
+            "0",
+            "max_wal_senders",
+            "22",
+            "max_worker_processes",
+            "0");
 
-  /** The workers of pgraft always have room. */
-  private static final String LOW_VALUES = "60 70 0 22 5";
+    /** The workers of pgraft always have room. */
+    private static final String LOW_VALUES = "60 70 0 22 5";
 
-  private FailoverCluster started(Map<String, String> settings) throws Exception {
-    FailoverCluster cluster = FailoverCluster.started(settings);
-    closeAfterTest(cluster.cluster());
-    return cluster;
-  }
-
-  private static String limits(TestNode node) throws InterruptedException {
-    return Await.value(node + " shows its limits", () -> node.text(
-        "SELECT string_agg(setting, ' ' ORDER BY name) FROM pg_settings WHERE name = ANY (string_to_array(?, ' '))",
-        String.join(" ", LOW.keySet())), found -> true);
-  }
-
-  private static void restart(FailoverCluster cluster, TestNode node) throws Exception {
-    cluster.stop(node, "fast");
-    cluster.start(node);
-    cluster.awaitRecordedQuorum();
-    cluster.awaitReplay();
-  }
-
-  private static void awaitMinimum(TestNode node, String line) throws InterruptedException {
-    Await.value(node + " has the lower minimum", () -> node.host()
-        .run("env", "LC_ALL=C", node.host().binaries() + "/pg_controldata", node.data()).text().replaceAll(" +", " "),
-        found -> found.contains(line + "\n"));
-  }
-
-  /** The primary restarts first, so a server that still runs with the high values takes over. */
-  @Test
-  void when_all_files_have_lower_limits_then_rolling_restarts_apply_them() throws Exception {
-    FailoverCluster cluster = started(HIGH);
-    TestNode first = cluster.primary();
-    List<TestNode> order = List.of(first, cluster.standbys().get(0), cluster.standbys().get(1));
-    for (TestNode node : order) {
-      LOW.forEach(node::set);
-      node.reload();
-    }
-    awaitMinimum(first, "max_connections setting: 60");
-    for (TestNode node : order) {
-      restart(cluster, node);
-    }
-    for (TestNode node : order) {
-      assertEquals(LOW_VALUES, limits(node), node.name());
+    private FailoverCluster started(Map<String, String> settings) throws Exception {
+        FailoverCluster cluster = FailoverCluster.started(settings);
+        closeAfterTest(cluster.cluster());
+        return cluster;
     }
 
-    cluster.primary().rows("CREATE SUBSCRIPTION orders CONNECTION '' PUBLICATION orders WITH (connect = off)");
-    cluster.awaitReplay();
-    TestNode mistaken = cluster.standbys().get(0);
-    Map.of("max_connections", "50", "recovery_min_apply_delay", "1h", "synchronous_commit", "off", "hot_standby", "true",
-        "full_page_writes", "false", "primary_conninfo", "host=old password=secret",
-        "pgraft.heartbeat_interval", "10s").forEach(mistaken::set);
-    restart(cluster, mistaken);
-    String shown = Await.value("the doctor shows overridden settings",
-        () -> ClusterTool.through(mistaken).run("doctor").text(), text -> text.contains(" instead of "));
-    for (String line : List.of(
-        mistaken.name() + ": max_connections is 60 instead of 50, because the primary allowed no less",
-        mistaken.name() + ": recovery_min_apply_delay is 0 instead of 1h, because this server can become the primary",
-        "note: " + mistaken.name() + ": full_page_writes is on instead of false, because",
-        "note: " + mistaken.name() + ": synchronous_commit is on instead of off, because",
-        "synchronous_commit is on instead of off (of a subscription), because",
-        "note: " + mistaken.name() + ": pgraft.heartbeat_interval is ",
-        "note: " + mistaken.name() + ": primary_conninfo is ")) {
-      assertTrue(shown.lines().anyMatch(found -> found.startsWith(line) || found.startsWith("note: ") && found.contains(line)), line + " in\n" + shown);
+    private static String limits(TestNode node) throws InterruptedException {
+        return Await.value(
+                node + " shows its limits",
+                () -> node.text(
+                        "SELECT string_agg(setting, ' ' ORDER BY name) FROM pg_settings WHERE name = ANY"
+                                + " (string_to_array(?, ' '))",
+                        String.join(" ", LOW.keySet())),
+                found -> true);
     }
-    assertFalse(shown.contains("secret") || shown.contains("hot_standby") || shown.contains("wal_log_hints"), shown);
-  }
 
-  @Test
-  @Tag("long")
-  void when_the_files_change_while_all_servers_are_stopped_then_the_second_start_applies_them() throws Exception {
-    FailoverCluster cluster = started(HIGH);
-    for (TestNode node : cluster.nodes()) {
-      cluster.stop(node, "fast");
-      LOW.forEach(node::set);
+    private static void restart(FailoverCluster cluster, TestNode node) throws Exception {
+        cluster.stop(node, "fast");
+        cluster.start(node);
+        cluster.awaitRecordedQuorum();
+        cluster.awaitReplay();
     }
-    cluster.repair();
-    cluster.awaitRecordedQuorum();
-    for (TestNode node : cluster.nodes()) {
-      awaitMinimum(node, "max_connections setting: 60");
-    }
-    for (TestNode node : cluster.nodes()) {
-      cluster.stop(node, "fast");
-    }
-    cluster.repair();
-    cluster.awaitRecordedQuorum();
-    for (TestNode node : cluster.nodes()) {
-      assertEquals(LOW_VALUES, limits(node), node.name());
-    }
-  }
 
-  /** Until the primary restarts, it can use more than its files allow. */
-  @Test
-  @Tag("long")
-  void when_the_wal_needs_more_than_a_lowered_limit_then_the_standby_raises_it() throws Exception {
-    FailoverCluster cluster = started(HIGH);
-    TestNode primary = cluster.primary();
-    TestNode standby = cluster.standbys().get(0);
-    for (TestNode node : cluster.nodes()) {
-      LOW.forEach(node::set);
-      node.set("max_locks_per_transaction", "10");
-      node.reload();
+    private static void awaitMinimum(TestNode node, String line) throws InterruptedException {
+        Await.value(
+                node + " has the lower minimum",
+                () -> node.host()
+                        .run("env", "LC_ALL=C", node.host().binaries() + "/pg_controldata", node.data())
+                        .text()
+                        .replaceAll(" +", " "),
+                found -> found.contains(line + "\n"));
     }
-    awaitMinimum(standby, "max_connections setting: 60");
-    restart(cluster, standby);
-    assertEquals("60 10 0 22 6", limits(standby));
 
-    try (Session session = primary.connect()) {
-      session.run("BEGIN; CREATE TABLE item AS SELECT 1 AS number; PREPARE TRANSACTION 'late'");
-      session.run("COMMIT PREPARED 'late'");
-      session.run("DO $$ BEGIN FOR i IN 1..4000 LOOP EXECUTE format('CREATE TABLE t%s ()', i); END LOOP; END $$");
+    /** The primary restarts first, so a server that still runs with the high values takes over. */
+    @Test
+    void when_all_files_have_lower_limits_then_rolling_restarts_apply_them() throws Exception {
+        FailoverCluster cluster = started(HIGH);
+        TestNode first = cluster.primary();
+        List<TestNode> order =
+                List.of(first, cluster.standbys().get(0), cluster.standbys().get(1));
+        for (TestNode node : order) {
+            LOW.forEach(node::set);
+            node.reload();
+        }
+        awaitMinimum(first, "max_connections setting: 60");
+        for (TestNode node : order) {
+            restart(cluster, node);
+        }
+        for (TestNode node : order) {
+            assertEquals(LOW_VALUES, limits(node), node.name());
+        }
+
+        cluster.primary().rows("CREATE SUBSCRIPTION orders CONNECTION '' PUBLICATION orders WITH (connect = off)");
+        cluster.awaitReplay();
+        TestNode mistaken = cluster.standbys().get(0);
+        Map.of(
+                        "max_connections",
+                        "50",
+                        "recovery_min_apply_delay",
+                        "1h",
+                        "synchronous_commit",
+                        "off",
+                        "hot_standby",
+                        "true",
+                        "full_page_writes",
+                        "false",
+                        "primary_conninfo",
+                        "host=old password=secret",
+                        "pgraft.heartbeat_interval",
+                        "10s")
+                .forEach(mistaken::set);
+        restart(cluster, mistaken);
+        String shown = Await.value(
+                "the doctor shows overridden settings",
+                () -> ClusterTool.through(mistaken).run("doctor").text(),
+                text -> text.contains(" instead of "));
+        for (String line : List.of(
+                mistaken.name() + ": max_connections is 60 instead of 50, because the primary allowed no less",
+                mistaken.name()
+                        + ": recovery_min_apply_delay is 0 instead of 1h, because this server can become the primary",
+                "note: " + mistaken.name() + ": full_page_writes is on instead of false, because",
+                "note: " + mistaken.name() + ": synchronous_commit is on instead of off, because",
+                "synchronous_commit is on instead of off (of a subscription), because",
+                "note: " + mistaken.name() + ": pgraft.heartbeat_interval is ",
+                "note: " + mistaken.name() + ": primary_conninfo is ")) {
+            assertTrue(
+                    shown.lines()
+                            .anyMatch(found ->
+                                    found.startsWith(line) || found.startsWith("note: ") && found.contains(line)),
+                    line + " in\n" + shown);
+        }
+        assertFalse(
+                shown.contains("secret") || shown.contains("hot_standby") || shown.contains("wal_log_hints"), shown);
     }
-    cluster.awaitReplay();
-    assertEquals(1, standby.number("SELECT count(*) FROM item"));
-    assertEquals("max_locks_per_transaction max_prepared_transactions", standby.text("""
-        SELECT string_agg(name, ' ' ORDER BY name) FROM pgraft_overridden_settings()
-        WHERE reason = 'replay has failed with less'"""));
-  }
 
-  /** The part of {@code pgraft_cluster setup} that asks the server. {@link ClusterSetupTest} has the rest. */
-  @Test
-  void when_a_server_without_failover_has_unlogged_tables_then_setup_names_them() throws Exception {
-    TestNode node = cluster(1).node(1);
-    node.rows("CREATE DATABASE \"host=a `b`\"");
-    node.rows("CREATE UNLOGGED TABLE cache (key text PRIMARY KEY)");
-    node.rows("CREATE TABLE item ()");
-    node.host().run(node.host().binaries() + "/psql", "-X", "-h", node.host().address(), "-p",
-        Integer.toString(node.host().serverPort()), "-U", "postgres", "-d", "dbname='host=a `b`'", "-c",
-        "CREATE UNLOGGED TABLE \"two\nlines\" ()").orFail("psql");
-    String shown = ClusterTool.through(node).warnOfUnloggedTables();
-    assertEquals(
-        List.of("  in the database host=a `b`: public.\"two lines\"", "  in the database postgres: public.cache"),
-        shown.lines().filter(line -> line.contains("in the database")).toList(), shown);
-  }
+    @Test
+    @Tag("long")
+    void when_the_files_change_while_all_servers_are_stopped_then_the_second_start_applies_them() throws Exception {
+        FailoverCluster cluster = started(HIGH);
+        for (TestNode node : cluster.nodes()) {
+            cluster.stop(node, "fast");
+            LOW.forEach(node::set);
+        }
+        cluster.repair();
+        cluster.awaitRecordedQuorum();
+        for (TestNode node : cluster.nodes()) {
+            awaitMinimum(node, "max_connections setting: 60");
+        }
+        for (TestNode node : cluster.nodes()) {
+            cluster.stop(node, "fast");
+        }
+        cluster.repair();
+        cluster.awaitRecordedQuorum();
+        for (TestNode node : cluster.nodes()) {
+            assertEquals(LOW_VALUES, limits(node), node.name());
+        }
+    }
 
-  @Test
-  @Tag("long")
-  void when_pg_upgrade_reads_a_member_then_it_warns_of_unlogged_tables() throws Exception {
-    FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
-    closeAfterTest(cluster.cluster());
-    cluster.nodes().forEach(each -> each.set("unix_socket_directories", each.data()));
-    cluster.form();
-    TestNode node = cluster.primary();
-    node.rows("CREATE UNLOGGED TABLE cache AS SELECT 1 AS number");
-    String check = """
-        cd "$3"
-        [ -d next ] || "$1/initdb" -D next -U postgres -E UTF8 --no-locale --no-sync -A trust
-        "$1/pg_upgrade" --check -U postgres -b "$1" -B "$1" -d "$2" -D next -p "$4" -P 50999 2>&1""";
-    String[] command = {"sh", "-c", check, "sh", node.host().binaries(), node.data(), node.host().directory(),
-        Integer.toString(node.host().serverPort())};
-    String warning = "unlogged tables of database \"postgres\" will be empty after the upgrade: public.cache";
-    String whileRunning = node.host().run(command).text();
-    assertTrue(whileRunning.contains(warning), whileRunning);
-    cluster.stop(node, "fast");
-    String whileStopped = node.host().run(command).text();
-    assertTrue(whileStopped.contains(warning), whileStopped);
-  }
+    /** Until the primary restarts, it can use more than its files allow. */
+    @Test
+    @Tag("long")
+    void when_the_wal_needs_more_than_a_lowered_limit_then_the_standby_raises_it() throws Exception {
+        FailoverCluster cluster = started(HIGH);
+        TestNode primary = cluster.primary();
+        TestNode standby = cluster.standbys().get(0);
+        for (TestNode node : cluster.nodes()) {
+            LOW.forEach(node::set);
+            node.set("max_locks_per_transaction", "10");
+            node.reload();
+        }
+        awaitMinimum(standby, "max_connections setting: 60");
+        restart(cluster, standby);
+        assertEquals("60 10 0 22 6", limits(standby));
+
+        try (Session session = primary.connect()) {
+            session.run("BEGIN; CREATE TABLE item AS SELECT 1 AS number; PREPARE TRANSACTION 'late'");
+            session.run("COMMIT PREPARED 'late'");
+            session.run("DO $$ BEGIN FOR i IN 1..4000 LOOP EXECUTE format('CREATE TABLE t%s ()', i); END LOOP; END $$");
+        }
+        cluster.awaitReplay();
+        assertEquals(1, standby.number("SELECT count(*) FROM item"));
+        assertEquals("max_locks_per_transaction max_prepared_transactions", standby.text("""
+            SELECT string_agg(name, ' ' ORDER BY name) FROM pgraft_overridden_settings()
+            WHERE reason = 'replay has failed with less'\
+            """));
+    }
+
+    /** The part of {@code pgraft_cluster setup} that asks the server. {@link ClusterSetupTest} has the rest. */
+    @Test
+    void when_a_server_without_failover_has_unlogged_tables_then_setup_names_them() throws Exception {
+        TestNode node = cluster(1).node(1);
+        node.rows("CREATE DATABASE \"host=a `b`\"");
+        node.rows("CREATE UNLOGGED TABLE cache (key text PRIMARY KEY)");
+        node.rows("CREATE TABLE item ()");
+        node.host()
+                .run(
+                        node.host().binaries() + "/psql",
+                        "-X",
+                        "-h",
+                        node.host().address(),
+                        "-p",
+                        Integer.toString(node.host().serverPort()),
+                        "-U",
+                        "postgres",
+                        "-d",
+                        "dbname='host=a `b`'",
+                        "-c",
+                        "CREATE UNLOGGED TABLE \"two\nlines\" ()")
+                .orFail("psql");
+        String shown = ClusterTool.through(node).warnOfUnloggedTables();
+        assertEquals(
+                List.of(
+                        "  in the database host=a `b`: public.\"two lines\"",
+                        "  in the database postgres: public.cache"),
+                shown.lines().filter(line -> line.contains("in the database")).toList(),
+                shown);
+    }
+
+    @Test
+    @Tag("long")
+    void when_pg_upgrade_reads_a_member_then_it_warns_of_unlogged_tables() throws Exception {
+        FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
+        closeAfterTest(cluster.cluster());
+        cluster.nodes().forEach(each -> each.set("unix_socket_directories", each.data()));
+        cluster.form();
+        TestNode node = cluster.primary();
+        node.rows("CREATE UNLOGGED TABLE cache AS SELECT 1 AS number");
+        String check = """
+            cd "$3"
+            [ -d next ] || "$1/initdb" -D next -U postgres -E UTF8 --no-locale --no-sync -A trust
+            "$1/pg_upgrade" --check -U postgres -b "$1" -B "$1" -d "$2" -D next -p "$4" -P 50999 2>&1\
+            """;
+        String[] command = {
+            "sh",
+            "-c",
+            check,
+            "sh",
+            node.host().binaries(),
+            node.data(),
+            node.host().directory(),
+            Integer.toString(node.host().serverPort())
+        };
+        String warning = "unlogged tables of database \"postgres\" will be empty after the upgrade: public.cache";
+        String whileRunning = node.host().run(command).text();
+        assertTrue(whileRunning.contains(warning), whileRunning);
+        cluster.stop(node, "fast");
+        String whileStopped = node.host().run(command).text();
+        assertTrue(whileStopped.contains(warning), whileStopped);
+    }
 }

@@ -36,375 +36,549 @@ import org.testcontainers.utility.MountableFile;
 @Tag("cluster")
 @Tag("long")
 final class PackageTest {
-  private static final long BUILD_SECONDS = 540;
-  private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
-  private static final String PACKAGE = "postgresql-17-pgraft";
-  private static final String POOLER = "pgraft-pooler";
-  private static final String ANY_PRIMARY = "host=n1,n2,n3 user=postgres dbname=postgres target_session_attrs=read-write";
+    private static final long BUILD_SECONDS = 540;
+    private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
+    private static final String PACKAGE = "postgresql-17-pgraft";
+    private static final String POOLER = "pgraft-pooler";
+    private static final String ANY_PRIMARY =
+            "host=n1,n2,n3 user=postgres dbname=postgres target_session_attrs=read-write";
 
-  private static String bare;
-  private static String image;
+    private static String bare;
+    private static String image;
 
-  private final List<AutoCloseable> opened = new ArrayList<>();
+    private final List<AutoCloseable> opened = new ArrayList<>();
 
-  @BeforeAll
-  static void build() {
-    Assumptions.assumeTrue("containers".equals(System.getProperty("pgraft.test.backend")),
-        "the package is built and installed in containers");
-    ContainerBackend.removeAbandoned(DockerClientFactory.instance().client());
-    String output = Command.run(List.of(Path.of("tests/container/package").toAbsolutePath().toString()), BUILD_SECONDS)
-        .orFail("tests/container/package").text().strip();
-    // The last two lines name the images. Progress messages come before them.
-    List<String> lines = output.lines().toList();
-    bare = lines.get(lines.size() - 2);
-    image = lines.get(lines.size() - 1);
-  }
-
-  @AfterEach
-  void close() throws Exception {
-    for (int i = opened.size() - 1; i >= 0; i--) {
-      opened.get(i).close();
-    }
-  }
-
-  @Test
-  void when_the_packages_are_installed_then_they_work_and_can_be_removed_completely()
-      throws Exception {
-    GenericContainer<?> machine = container(bare).withCommand("sleep", "infinity")
-        .waitingFor(Wait.forSuccessfulCommand("true"));
-    machine.withCopyFileToContainer(MountableFile.forHostPath(debianPackage(PACKAGE)), "/srv/install/pgraft.deb")
-        .withCopyFileToContainer(MountableFile.forHostPath(debianPackage(POOLER)), "/srv/install/pooler.deb").start();
-    String install = "DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends ";
-    root(machine, "apt-get update -qq && " + install + "/srv/install/pooler.deb");
-    assertEquals("", root(machine, "find /usr/lib/postgresql -name postgres -o -name '*pgraft*'"), "the pooler needs no server");
-    assertTrue(root(machine, "pgraft_pooler setup localhost 2>&1 || true").contains("Connection refused"), "setup finds its programs");
-
-    root(machine, install + "/srv/install/pgraft.deb");
-    assertEquals("", root(machine, "cd " + ENGINE + " && for jar in *.jar; do [ $jar = pgraft.jar ] ||"
-        + " grep -q \" ${jar%%-[0-9]*}-\" /usr/share/doc/" + PACKAGE + "/copyright || echo $jar; done"),
-        "libraries without license information");
-
-    // The server that Debian's PostgreSQL package creates.
-    root(machine, "echo \"shared_preload_libraries = 'pgraft'\" > /etc/postgresql/17/main/conf.d/pgraft.conf"
-        + " && pg_ctlcluster 17 main start");
-    sql(machine, "CREATE EXTENSION pgraft");
-    sql(machine, "SELECT pgraft_init()");
-    assertEquals("t", sql(machine, "SELECT pgraft_kv_put('key', 'value')"));
-    assertEquals("value", sql(machine, "SELECT pgraft_kv_get('key')"));
-    String worker = sql(machine, "SELECT worker_pid FROM pgraft_node_status()");
-    assertFalse(execute(machine, "postgres", "grep", ENGINE + "/pgraft.jsa", "/proc/" + worker + "/maps").isEmpty(),
-        "the worker does not map the class archive");
-
-    // The steps of apt for an upgrade of the package and of the Java runtime.
-    String archive = root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa");
-    root(machine, "dpkg -i /srv/install/pgraft.deb");
-    String second = root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa");
-    assertNotEquals(archive, second, "no archive for the new jars");
-    root(machine, "dpkg-trigger --no-await --by-package=openjdk-21-jre-headless /usr/lib/jvm && dpkg --configure --pending");
-    assertNotEquals(second, root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa"), "no archive for the new runtime");
-    assertEquals(worker, sql(machine, "SELECT worker_pid FROM pgraft_node_status()"), "the worker restarted");
-
-    // The command line tool, with its own servers.
-    assertTrue(root(machine, "pgraft_cluster --dir /srv/tool init --nodes 1 && pgraft_cluster --dir /srv/tool start")
-        .contains("the leader is n1"));
-    assertEquals("t", root(machine, "pgraft_cluster --dir /srv/tool psql n1 -XAtc \"SELECT pgraft_kv_put('key', 'tool')\""));
-    assertEquals("no problems found on n1", root(machine, "pgraft_cluster --dir /srv/tool doctor"));
-    root(machine, "pgraft_cluster --dir /srv/tool destroy --yes");
-
-    root(machine, "pg_ctlcluster 17 main stop && rm /etc/postgresql/17/main/conf.d/pgraft.conf");
-    root(machine, "apt-get remove -qq -y " + PACKAGE + " && apt-get purge -qq -y " + POOLER);
-    assertEquals("/var/lib/postgresql/17/main.pgraft", root(machine,
-        "find / -xdev -path /proc -prune -o -path /sys -prune -o -path /srv/install -prune -o -path '/var/lib/postgresql/*/main/*'"
-            + " -prune -o -name '*pgraft*' -print -prune"), "only the data of the member stays");
-    assertEquals("", root(machine, "dpkg-query -f '${Package} ${Status}\\n' -W | grep pgraft || true"));
-
-    root(machine, "pg_ctlcluster 17 main start");
-    assertEquals("1", sql(machine, "SELECT 1"), "the server runs without the package");
-  }
-
-  @Test
-  void when_three_containers_start_then_they_form_a_cluster_that_survives_address_changes() throws Exception {
-    Network network = network();
-    List<GenericContainer<?>> members = members(network, "off");
-    Await.until("a write succeeds", () -> sql(members.get(0), "SELECT pgraft_kv_put('key', 'value')").equals("t"));
-    for (GenericContainer<?> member : members) {
-      assertEquals("value", sql(member, "SELECT pgraft_kv_get('key')"));
+    @BeforeAll
+    static void build() {
+        Assumptions.assumeTrue(
+                "containers".equals(System.getProperty("pgraft.test.backend")),
+                "the package is built and installed in containers");
+        ContainerBackend.removeAbandoned(DockerClientFactory.instance().client());
+        String output = Command.run(
+                        List.of(Path.of("tests/container/package")
+                                .toAbsolutePath()
+                                .toString()),
+                        BUILD_SECONDS)
+                .orFail("tests/container/package")
+                .text()
+                .strip();
+        // The last two lines name the images. Progress messages come before them.
+        List<String> lines = output.lines().toList();
+        bare = lines.get(lines.size() - 2);
+        image = lines.get(lines.size() - 1);
     }
 
-    // A clean stop, then a restart with the same volume at another address.
-    GenericContainer<?> first = members.get(0);
-    DockerClient docker = first.getDockerClient();
-    String address = address(first, network);
-    docker.stopContainerCmd(first.getContainerId()).withTimeout(60).exec();
-    assertEquals(0L, docker.inspectContainerCmd(first.getContainerId()).exec().getState().getExitCodeLong());
-    assertEquals("t", sql(members.get(1), "SELECT pgraft_kv_put('key', 'meanwhile')"));
-    GenericContainer<?> other = container(bare).withNetwork(network).withCommand("sleep", "infinity")
-        .waitingFor(Wait.forSuccessfulCommand("true"));
-    other.start();
-    assertEquals(address, address(other, network), "another container has the address");
-    docker.startContainerCmd(first.getContainerId()).exec();
-    Await.until("the restarted member has caught up",
-        () -> sql(first, "SELECT pgraft_kv_get('key', 'local')").equals("meanwhile"));
-    assertEquals("t", sql(first, "SELECT pgraft_kv_put('key', 'back')"));
-    assertEquals("back", sql(members.get(1), "SELECT pgraft_kv_get('key')"));
-  }
-
-  @Test
-  void when_the_container_of_the_primary_is_killed_or_hands_over_then_another_takes_over() throws Exception {
-    List<GenericContainer<?>> members = members(network(), "on");
-    GenericContainer<?> last = members.get(2);
-    Await.until("there is a primary", () -> onPrimary(last, "SELECT pgraft_primary()").startsWith("n"));
-    onPrimary(last, "CREATE TABLE orders (id int)");
-    String streaming = "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'";
-    Await.until("the others have copied the primary", () -> onPrimary(last, streaming).equals("2"));
-
-    GenericContainer<?> primary = primary(members, last);
-    GenericContainer<?> standby = members.stream().filter(member -> member != primary).findFirst().orElseThrow();
-    DockerClient docker = primary.getDockerClient();
-    docker.killContainerCmd(primary.getContainerId()).exec();
-    Await.until("a write succeeds", () -> onPrimary(standby, "INSERT INTO orders VALUES (2) RETURNING id").equals("2"));
-    docker.startContainerCmd(primary.getContainerId()).exec();
-    Await.until("the old primary follows", () -> onPrimary(standby, streaming).equals("2"));
-    Await.until("it has the new row", () -> sql(primary, "SELECT pg_is_in_recovery() AND EXISTS (SELECT FROM orders WHERE id = 2)").equals("t"));
-
-    // A container stops when its first process ends. The server is this process, and restarts to become a standby.
-    GenericContainer<?> second = primary(members, standby);
-    String started = startOf(second);
-    onPrimary(standby, "SELECT pgraft_switchover()");
-    Await.until("the second primary is a standby", () -> sql(second, "SELECT pg_is_in_recovery()").equals("t"));
-    Await.until("it follows", () -> onPrimary(standby, streaming).equals("2"));
-    assertEquals(started, startOf(second), "start of the container");
-  }
-
-  @Test
-  void when_the_compose_file_is_used_then_applications_reach_the_cluster_through_the_pooler(@TempDir Path directory)
-      throws Exception {
-    Assumptions.assumeTrue(compose(directory, "version").status() == 0, "Docker Compose is not installed");
-    String label = "labels: {\"" + ContainerBackend.OWNER + "\": \"" + Owner.self() + "\"}";
-    StringBuilder changes = new StringBuilder("networks: {default: {" + label + "}}\nservices:\n");
-    for (String name : List.of("n1", "n2", "n3")) {
-      changes.append("  %s: {image: \"%s\", %s}\n".formatted(name, image, label));
-    }
-    changes.append("  pooler: {image: \"%s\", %s, volumes: [\"%s:/srv/pooler.deb:ro\"]}\n".formatted(image, label, debianPackage(POOLER)));
-    Files.writeString(directory.resolve("changes.yaml"), changes);
-
-    opened.add(() -> compose(directory, "down", "--volumes").orFail("down"));
-    compose(directory, "up", "--detach").orFail("up");
-    Await.until("two standbys stream from the primary", () -> compose(directory, "exec", "-T", "n1", "psql", ANY_PRIMARY, "-XAtqc",
-        "SELECT 'streaming: ' || count(*) FROM pgraft.failover_status WHERE state = 'streaming'").text().contains("streaming: 2"));
-
-    inService(directory, "n1", "psql", ANY_PRIMARY, "-Xc", "CREATE ROLE shop LOGIN PASSWORD 'change-me'");
-    String shop = "host=pooler user=shop password=change-me dbname=postgres port=";
-    String role = "SELECT 'standby: ' || pg_is_in_recovery()";
-    Await.until("the first port is the primary",
-        () -> inService(directory, "n1", "psql", shop + 6432, "-XAtc", role).contains("standby: false"));
-    Await.until("the second port is a standby",
-        () -> inService(directory, "n1", "psql", shop + 6433, "-XAtc", role).contains("standby: true"));
-
-    // A session stays connected during an upgrade of the package, which restarts the agent.
-    String agent = inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid");
-    String upgrade = compose(directory, "exec", "-T", "--user", "root", "pooler", "psql", shop + 6432, "-XAt",
-        "-c", "\\! dpkg -i /srv/pooler.deb", "-c", role).orFail("upgrade").text();
-    assertTrue(upgrade.contains("standby: false"), upgrade);
-    Await.until("a new agent runs", () -> !inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid").equals(agent));
-
-    compose(directory, "stop", "pooler").orFail("stop");
-    inService(directory, "n1", "psql", ANY_PRIMARY, "-Xc", "DROP OWNED BY pgraft_pooler_pooler; DROP ROLE pgraft_pooler_pooler");
-  }
-
-  /** Runs a command in a container of Docker Compose, and returns its output. Throws an error if it fails. */
-  private static String inService(Path directory, String service, String... command) {
-    return compose(directory, Stream.concat(Stream.of("exec", "-T", service), Stream.of(command)).toArray(String[]::new))
-        .orFail(String.join(" ", command)).text();
-  }
-
-  /** Runs Docker Compose with the file of the sources and a file of the test. It is a plugin or a program, depending on its version. */
-  private static Output compose(Path directory, String... arguments) {
-    List<String> command = new ArrayList<>(List.of("sh", "-c", """
-        docker compose version >/dev/null 2>&1 && exec docker compose "$@"
-        exec docker-compose "$@"
-        """, "sh", "--project-name", "pgraft-" + Owner.self(),
-        "--file", Path.of("packaging/container/compose.yaml").toAbsolutePath().toString()));
-    if (Files.exists(directory.resolve("changes.yaml"))) {
-      command.addAll(List.of("--file", directory.resolve("changes.yaml").toString()));
-    }
-    command.addAll(List.of(arguments));
-    return Command.run(command);
-  }
-
-  @Test
-  void when_three_machines_are_set_up_then_they_only_need_a_restart() throws Exception {
-    Network network = network();
-    List<GenericContainer<?>> machines = new ArrayList<>();
-    StringBuilder members = new StringBuilder();
-    for (int i = 1; i <= 3; i++) {
-      machines.add(machine(network, "n" + i));
-      members.append(" n").append(i).append('=').append(address(machines.get(i - 1), network));
+    @AfterEach
+    void close() throws Exception {
+        for (int i = opened.size() - 1; i >= 0; i--) {
+            opened.get(i).close();
+        }
     }
 
-    String secret = "";
-    for (int i = 1; i <= 3; i++) {
-      String setup = "pgraft_cluster setup n" + i + members + " --yes";
-      String output = root(machines.get(i - 1),
-          i == 1 ? setup : "echo " + secret + " >/root/secret && " + setup + " --secret-file /root/secret");
-      assertTrue(output.matches("(?s).*\nRestart the server.*:\n  pg_ctlcluster 17 main restart"), output);
-      if (i == 1) {
-        secret = output.lines().filter(line -> line.matches("  [0-9a-f]{32}")).findFirst().orElseThrow().strip();
-      }
+    @Test
+    void when_the_packages_are_installed_then_they_work_and_can_be_removed_completely() throws Exception {
+        GenericContainer<?> machine =
+                container(bare).withCommand("sleep", "infinity").waitingFor(Wait.forSuccessfulCommand("true"));
+        machine.withCopyFileToContainer(MountableFile.forHostPath(debianPackage(PACKAGE)), "/srv/install/pgraft.deb")
+                .withCopyFileToContainer(MountableFile.forHostPath(debianPackage(POOLER)), "/srv/install/pooler.deb")
+                .start();
+        String install = "DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends ";
+        root(machine, "apt-get update -qq && " + install + "/srv/install/pooler.deb");
+        assertEquals(
+                "",
+                root(machine, "find /usr/lib/postgresql -name postgres -o -name '*pgraft*'"),
+                "the pooler needs no server");
+        assertTrue(
+                root(machine, "pgraft_pooler setup localhost 2>&1 || true").contains("Connection refused"),
+                "setup finds its programs");
+
+        root(machine, install + "/srv/install/pgraft.deb");
+        assertEquals(
+                "",
+                root(
+                        machine,
+                        "cd " + ENGINE + " && for jar in *.jar; do [ $jar = pgraft.jar ] ||"
+                                + " grep -q \" ${jar%%-[0-9]*}-\" /usr/share/doc/" + PACKAGE
+                                + "/copyright || echo $jar; done"),
+                "libraries without license information");
+
+        // The server that Debian's PostgreSQL package creates.
+        root(
+                machine,
+                "echo \"shared_preload_libraries = 'pgraft'\" > /etc/postgresql/17/main/conf.d/pgraft.conf"
+                        + " && pg_ctlcluster 17 main start");
+        sql(machine, "CREATE EXTENSION pgraft");
+        sql(machine, "SELECT pgraft_init()");
+        assertEquals("t", sql(machine, "SELECT pgraft_kv_put('key', 'value')"));
+        assertEquals("value", sql(machine, "SELECT pgraft_kv_get('key')"));
+        String worker = sql(machine, "SELECT worker_pid FROM pgraft_node_status()");
+        assertFalse(
+                execute(machine, "postgres", "grep", ENGINE + "/pgraft.jsa", "/proc/" + worker + "/maps")
+                        .isEmpty(),
+                "the worker does not map the class archive");
+
+        // The steps of apt for an upgrade of the package and of the Java runtime.
+        String archive = root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa");
+        root(machine, "dpkg -i /srv/install/pgraft.deb");
+        String second = root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa");
+        assertNotEquals(archive, second, "no archive for the new jars");
+        root(
+                machine,
+                "dpkg-trigger --no-await --by-package=openjdk-21-jre-headless /usr/lib/jvm && dpkg --configure"
+                        + " --pending");
+        assertNotEquals(
+                second, root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa"), "no archive for the new runtime");
+        assertEquals(worker, sql(machine, "SELECT worker_pid FROM pgraft_node_status()"), "the worker restarted");
+
+        // The command line tool, with its own servers.
+        assertTrue(
+                root(machine, "pgraft_cluster --dir /srv/tool init --nodes 1 && pgraft_cluster --dir /srv/tool start")
+                        .contains("the leader is n1"));
+        assertEquals(
+                "t",
+                root(machine, "pgraft_cluster --dir /srv/tool psql n1 -XAtc \"SELECT pgraft_kv_put('key', 'tool')\""));
+        assertEquals("no problems found on n1", root(machine, "pgraft_cluster --dir /srv/tool doctor"));
+        root(machine, "pgraft_cluster --dir /srv/tool destroy --yes");
+
+        root(machine, "pg_ctlcluster 17 main stop && rm /etc/postgresql/17/main/conf.d/pgraft.conf");
+        root(machine, "apt-get remove -qq -y " + PACKAGE + " && apt-get purge -qq -y " + POOLER);
+        assertEquals(
+                "/var/lib/postgresql/17/main.pgraft",
+                root(
+                        machine,
+                        "find / -xdev -path /proc -prune -o -path /sys -prune -o -path /srv/install -prune -o -path"
+                                + " '/var/lib/postgresql/*/main/*' -prune -o -name '*pgraft*' -print -prune"),
+                "only the data of the member stays");
+        assertEquals("", root(machine, "dpkg-query -f '${Package} ${Status}\\n' -W | grep pgraft || true"));
+
+        root(machine, "pg_ctlcluster 17 main start");
+        assertEquals("1", sql(machine, "SELECT 1"), "the server runs without the package");
     }
-    for (GenericContainer<?> machine : machines) {
-      root(machine, "pg_ctlcluster 17 main restart");
+
+    @Test
+    void when_three_containers_start_then_they_form_a_cluster_that_survives_address_changes() throws Exception {
+        Network network = network();
+        List<GenericContainer<?>> members = members(network, "off");
+        Await.until(
+                "a write succeeds",
+                () -> sql(members.get(0), "SELECT pgraft_kv_put('key', 'value')")
+                        .equals("t"));
+        for (GenericContainer<?> member : members) {
+            assertEquals("value", sql(member, "SELECT pgraft_kv_get('key')"));
+        }
+
+        // A clean stop, then a restart with the same volume at another address.
+        GenericContainer<?> first = members.get(0);
+        DockerClient docker = first.getDockerClient();
+        String address = address(first, network);
+        docker.stopContainerCmd(first.getContainerId()).withTimeout(60).exec();
+        assertEquals(
+                0L,
+                docker.inspectContainerCmd(first.getContainerId())
+                        .exec()
+                        .getState()
+                        .getExitCodeLong());
+        assertEquals("t", sql(members.get(1), "SELECT pgraft_kv_put('key', 'meanwhile')"));
+        GenericContainer<?> other = container(bare)
+                .withNetwork(network)
+                .withCommand("sleep", "infinity")
+                .waitingFor(Wait.forSuccessfulCommand("true"));
+        other.start();
+        assertEquals(address, address(other, network), "another container has the address");
+        docker.startContainerCmd(first.getContainerId()).exec();
+        Await.until(
+                "the restarted member has caught up",
+                () -> sql(first, "SELECT pgraft_kv_get('key', 'local')").equals("meanwhile"));
+        assertEquals("t", sql(first, "SELECT pgraft_kv_put('key', 'back')"));
+        assertEquals("back", sql(members.get(1), "SELECT pgraft_kv_get('key')"));
     }
 
-    GenericContainer<?> first = machines.get(0);
-    awaitStandbys(first);
-    Await.until("there are no problems", () -> execute(first, "postgres", "pgraft_cluster", "--dsn", ANY_PRIMARY, "doctor")
-        .startsWith("no problems found"));
-    assertTrue(root(first, "pgraft_cluster list").contains("streaming"), "without options, it uses the server of this machine");
-    for (int i = 1; i <= 3; i++) {
-      assertEquals("n" + i + " is set up already; nothing was changed",
-          root(machines.get(i - 1), "pgraft_cluster setup n" + i + members + " --yes"));
+    @Test
+    void when_the_container_of_the_primary_is_killed_or_hands_over_then_another_takes_over() throws Exception {
+        List<GenericContainer<?>> members = members(network(), "on");
+        GenericContainer<?> last = members.get(2);
+        Await.until(
+                "there is a primary",
+                () -> onPrimary(last, "SELECT pgraft_primary()").startsWith("n"));
+        onPrimary(last, "CREATE TABLE orders (id int)");
+        String streaming = "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'";
+        Await.until(
+                "the others have copied the primary",
+                () -> onPrimary(last, streaming).equals("2"));
+
+        GenericContainer<?> primary = primary(members, last);
+        GenericContainer<?> standby =
+                members.stream().filter(member -> member != primary).findFirst().orElseThrow();
+        DockerClient docker = primary.getDockerClient();
+        docker.killContainerCmd(primary.getContainerId()).exec();
+        Await.until(
+                "a write succeeds",
+                () -> onPrimary(standby, "INSERT INTO orders VALUES (2) RETURNING id")
+                        .equals("2"));
+        docker.startContainerCmd(primary.getContainerId()).exec();
+        Await.until(
+                "the old primary follows", () -> onPrimary(standby, streaming).equals("2"));
+        Await.until(
+                "it has the new row",
+                () -> sql(primary, "SELECT pg_is_in_recovery() AND EXISTS (SELECT FROM orders WHERE id = 2)")
+                        .equals("t"));
+
+        // A container stops when its first process ends. The server is this process, and restarts to become a standby.
+        GenericContainer<?> second = primary(members, standby);
+        String started = startOf(second);
+        onPrimary(standby, "SELECT pgraft_switchover()");
+        Await.until(
+                "the second primary is a standby",
+                () -> sql(second, "SELECT pg_is_in_recovery()").equals("t"));
+        Await.until("it follows", () -> onPrimary(standby, streaming).equals("2"));
+        assertEquals(started, startOf(second), "start of the container");
     }
 
-    GenericContainer<?> added = machine(network, "n4");
-    members.append(" n4=").append(address(added, network));
-    for (int i = 1; i <= 3; i++) {
-      String output = root(machines.get(i - 1), "pgraft_cluster setup n" + i + members + " --yes");
-      assertTrue(output.endsWith("changed the configuration of n" + i), "no restart is necessary: " + output);
+    @Test
+    void when_the_compose_file_is_used_then_applications_reach_the_cluster_through_the_pooler(@TempDir Path directory)
+            throws Exception {
+        Assumptions.assumeTrue(compose(directory, "version").status() == 0, "Docker Compose is not installed");
+        String label = "labels: {\"" + ContainerBackend.OWNER + "\": \"" + Owner.self() + "\"}";
+        StringBuilder changes = new StringBuilder("networks: {default: {" + label + "}}\nservices:\n");
+        for (String name : List.of("n1", "n2", "n3")) {
+            changes.append("  %s: {image: \"%s\", %s}\n".formatted(name, image, label));
+        }
+        changes.append("  pooler: {image: \"%s\", %s, volumes: [\"%s:/srv/pooler.deb:ro\"]}\n"
+                .formatted(image, label, debianPackage(POOLER)));
+        Files.writeString(directory.resolve("changes.yaml"), changes);
+
+        opened.add(() -> compose(directory, "down", "--volumes").orFail("down"));
+        compose(directory, "up", "--detach").orFail("up");
+        Await.until(
+                "two standbys stream from the primary",
+                () -> compose(
+                                directory,
+                                "exec",
+                                "-T",
+                                "n1",
+                                "psql",
+                                ANY_PRIMARY,
+                                "-XAtqc",
+                                "SELECT 'streaming: ' || count(*) FROM pgraft.failover_status WHERE state ="
+                                        + " 'streaming'")
+                        .text()
+                        .contains("streaming: 2"));
+
+        inService(directory, "n1", "psql", ANY_PRIMARY, "-Xc", "CREATE ROLE shop LOGIN PASSWORD 'change-me'");
+        String shop = "host=pooler user=shop password=change-me dbname=postgres port=";
+        String role = "SELECT 'standby: ' || pg_is_in_recovery()";
+        Await.until(
+                "the first port is the primary",
+                () -> inService(directory, "n1", "psql", shop + 6432, "-XAtc", role)
+                        .contains("standby: false"));
+        Await.until(
+                "the second port is a standby",
+                () -> inService(directory, "n1", "psql", shop + 6433, "-XAtc", role)
+                        .contains("standby: true"));
+
+        // A session stays connected during an upgrade of the package, which restarts the agent.
+        String agent = inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid");
+        String upgrade = compose(
+                        directory,
+                        "exec",
+                        "-T",
+                        "--user",
+                        "root",
+                        "pooler",
+                        "psql",
+                        shop + 6432,
+                        "-XAt",
+                        "-c",
+                        "\\! dpkg -i /srv/pooler.deb",
+                        "-c",
+                        role)
+                .orFail("upgrade")
+                .text();
+        assertTrue(upgrade.contains("standby: false"), upgrade);
+        Await.until(
+                "a new agent runs",
+                () -> !inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid")
+                        .equals(agent));
+
+        compose(directory, "stop", "pooler").orFail("stop");
+        inService(
+                directory,
+                "n1",
+                "psql",
+                ANY_PRIMARY,
+                "-Xc",
+                "DROP OWNED BY pgraft_pooler_pooler; DROP ROLE pgraft_pooler_pooler");
     }
-    root(added, "echo " + secret + " >/root/secret && pgraft_cluster setup n4" + members + " --yes --secret-file /root/secret"
-        + " && pg_ctlcluster 17 main restart");
-    Await.until("the new server is a member",
-        () -> onPrimary(first, "SELECT pgraft_add_node(4, '" + address(added, network) + "', 7001)").equals("t"));
-    Await.until("it has copied the primary",
-        () -> onPrimary(first, "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'").equals("3"));
-  }
 
-  @Test
-  void when_all_servers_are_deleted_then_new_ones_can_start_over() throws Exception {
-    Network network = network();
-    List<GenericContainer<?>> machines = new ArrayList<>();
-    StringBuilder members = new StringBuilder(" --yes --secret-file /root/secret");
-    for (int i = 1; i <= 3; i++) {
-      machines.add(machine(network, "n" + i));
-      members.append(" n").append(i).append('=').append(address(machines.get(i - 1), network));
+    /** Runs a command in a container of Docker Compose, and returns its output. Throws an error if it fails. */
+    private static String inService(Path directory, String service, String... command) {
+        return compose(
+                        directory,
+                        Stream.concat(Stream.of("exec", "-T", service), Stream.of(command))
+                                .toArray(String[]::new))
+                .orFail(String.join(" ", command))
+                .text();
     }
-    GenericContainer<?> first = machines.get(0);
-    setUp(machines, members.toString());
-    awaitStandbys(first);
-    for (GenericContainer<?> machine : machines) {
-      root(machine, "pg_dropcluster --stop 17 main && pg_createcluster 17 main --start");
+
+    /**
+     * Runs Docker Compose with the file of the sources and a file of the test. It is a plugin or a program, depending
+     * on its version.
+     */
+    private static Output compose(Path directory, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                "sh",
+                "-c",
+                """
+                docker compose version >/dev/null 2>&1 && exec docker compose "$@"
+                exec docker-compose "$@"
+                """,
+                "sh",
+                "--project-name",
+                "pgraft-" + Owner.self(),
+                "--file",
+                Path.of("packaging/container/compose.yaml").toAbsolutePath().toString()));
+        if (Files.exists(directory.resolve("changes.yaml"))) {
+            command.addAll(List.of("--file", directory.resolve("changes.yaml").toString()));
+        }
+        command.addAll(List.of(arguments));
+        return Command.run(command);
     }
-    setUp(machines, members.toString());
-    Await.until("the new servers wait, and the doctor says what to do",
-        () -> root(first, "pgraft_cluster doctor || true").contains("repeat pgraft_cluster setup on each machine with --start-over"));
-    setUp(machines, members + " --start-over");
-    awaitStandbys(first);
-  }
 
-  private static void setUp(List<GenericContainer<?>> machines, String options) throws Exception {
-    for (int i = 1; i <= 3; i++) {
-      root(machines.get(i - 1), "echo 00112233445566778899aabbccddeeff >/root/secret && pgraft_cluster setup n" + i + options);
+    @Test
+    void when_three_machines_are_set_up_then_they_only_need_a_restart() throws Exception {
+        Network network = network();
+        List<GenericContainer<?>> machines = new ArrayList<>();
+        StringBuilder members = new StringBuilder();
+        for (int i = 1; i <= 3; i++) {
+            machines.add(machine(network, "n" + i));
+            members.append(" n").append(i).append('=').append(address(machines.get(i - 1), network));
+        }
+
+        String secret = "";
+        for (int i = 1; i <= 3; i++) {
+            String setup = "pgraft_cluster setup n" + i + members + " --yes";
+            String output = root(
+                    machines.get(i - 1),
+                    i == 1 ? setup : "echo " + secret + " >/root/secret && " + setup + " --secret-file /root/secret");
+            assertTrue(output.matches("(?s).*\nRestart the server.*:\n  pg_ctlcluster 17 main restart"), output);
+            if (i == 1) {
+                secret = output.lines()
+                        .filter(line -> line.matches("  [0-9a-f]{32}"))
+                        .findFirst()
+                        .orElseThrow()
+                        .strip();
+            }
+        }
+        for (GenericContainer<?> machine : machines) {
+            root(machine, "pg_ctlcluster 17 main restart");
+        }
+
+        GenericContainer<?> first = machines.get(0);
+        awaitStandbys(first);
+        Await.until(
+                "there are no problems",
+                () -> execute(first, "postgres", "pgraft_cluster", "--dsn", ANY_PRIMARY, "doctor")
+                        .startsWith("no problems found"));
+        assertTrue(
+                root(first, "pgraft_cluster list").contains("streaming"),
+                "without options, it uses the server of this machine");
+        for (int i = 1; i <= 3; i++) {
+            assertEquals(
+                    "n" + i + " is set up already; nothing was changed",
+                    root(machines.get(i - 1), "pgraft_cluster setup n" + i + members + " --yes"));
+        }
+
+        GenericContainer<?> added = machine(network, "n4");
+        members.append(" n4=").append(address(added, network));
+        for (int i = 1; i <= 3; i++) {
+            String output = root(machines.get(i - 1), "pgraft_cluster setup n" + i + members + " --yes");
+            assertTrue(output.endsWith("changed the configuration of n" + i), "no restart is necessary: " + output);
+        }
+        root(
+                added,
+                "echo " + secret + " >/root/secret && pgraft_cluster setup n4" + members
+                        + " --yes --secret-file /root/secret" + " && pg_ctlcluster 17 main restart");
+        Await.until(
+                "the new server is a member",
+                () -> onPrimary(first, "SELECT pgraft_add_node(4, '" + address(added, network) + "', 7001)")
+                        .equals("t"));
+        Await.until(
+                "it has copied the primary",
+                () -> onPrimary(first, "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'")
+                        .equals("3"));
     }
-    for (GenericContainer<?> machine : machines) {
-      root(machine, "pg_ctlcluster 17 main restart");
+
+    @Test
+    void when_all_servers_are_deleted_then_new_ones_can_start_over() throws Exception {
+        Network network = network();
+        List<GenericContainer<?>> machines = new ArrayList<>();
+        StringBuilder members = new StringBuilder(" --yes --secret-file /root/secret");
+        for (int i = 1; i <= 3; i++) {
+            machines.add(machine(network, "n" + i));
+            members.append(" n").append(i).append('=').append(address(machines.get(i - 1), network));
+        }
+        GenericContainer<?> first = machines.get(0);
+        setUp(machines, members.toString());
+        awaitStandbys(first);
+        for (GenericContainer<?> machine : machines) {
+            root(machine, "pg_dropcluster --stop 17 main && pg_createcluster 17 main --start");
+        }
+        setUp(machines, members.toString());
+        Await.until(
+                "the new servers wait, and the doctor says what to do",
+                () -> root(first, "pgraft_cluster doctor || true")
+                        .contains("repeat pgraft_cluster setup on each machine with --start-over"));
+        setUp(machines, members + " --start-over");
+        awaitStandbys(first);
     }
-  }
 
-  private static void awaitStandbys(GenericContainer<?> machine) throws Exception {
-    Await.until("there is a primary", () -> {
-      onPrimary(machine, "CREATE EXTENSION IF NOT EXISTS pgraft");
-      return true;
-    });
-    Await.until("the others have copied it",
-        () -> onPrimary(machine, "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'").equals("2"));
-  }
-
-  /** Starts a machine with a new server. */
-  private GenericContainer<?> machine(Network network, String name) throws Exception {
-    GenericContainer<?> machine = container(image).withNetwork(network).withNetworkAliases(name).withCommand("sleep", "infinity")
-        .waitingFor(Wait.forSuccessfulCommand("true"));
-    machine.start();
-    // Debian's package creates this server, except in the image.
-    root(machine, "pg_createcluster 17 main --start");
-    return machine;
-  }
-
-  @Test
-  void when_the_image_gets_no_password_then_it_stops_with_an_error() throws Exception {
-    Output output = Command.run(List.of("docker", "run", "--rm", "--label", ContainerBackend.OWNER + "=" + Owner.self(), image));
-    assertEquals(1, output.status());
-    assertEquals("there is no data directory in /var/lib/postgresql/data:"
-        + " set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE to create it",
-        output.text().strip());
-  }
-
-  private Network network() {
-    Network network = Network.builder()
-        .createNetworkCmdModifier(command -> command.withLabels(Map.of(ContainerBackend.OWNER, Owner.self()))).build();
-    opened.add(network);
-    return network;
-  }
-
-  /** Starts three members, as in the documentation. */
-  private List<GenericContainer<?>> members(Network network, String failover) {
-    List<GenericContainer<?>> members = new ArrayList<>();
-    for (int i = 1; i <= 3; i++) {
-      GenericContainer<?> member = container(image).withNetwork(network).withNetworkAliases("n" + i)
-          .withEnv("POSTGRES_PASSWORD", "sec:ret")
-          .withCommand("-c", "pgraft.failover=" + failover, "-c", "pgraft.cluster_id=image", "-c", "pgraft.name=n" + i,
-              "-c", "pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001",
-              "-c", "pgraft.listen_address=*", "-c", "pgraft.allow_insecure=on")
-          .waitingFor(Wait.forSuccessfulCommand("test -S /var/run/postgresql/.s.PGSQL.5432"));
-      members.add(member);
+    private static void setUp(List<GenericContainer<?>> machines, String options) throws Exception {
+        for (int i = 1; i <= 3; i++) {
+            root(
+                    machines.get(i - 1),
+                    "echo 00112233445566778899aabbccddeeff >/root/secret && pgraft_cluster setup n" + i + options);
+        }
+        for (GenericContainer<?> machine : machines) {
+            root(machine, "pg_ctlcluster 17 main restart");
+        }
     }
-    members.parallelStream().forEach(GenericContainer::start);
-    return members;
-  }
 
-  /** The container of the primary, which the given container knows. */
-  private static GenericContainer<?> primary(List<GenericContainer<?>> members, GenericContainer<?> running) throws Exception {
-    return members.get(Integer.parseInt(onPrimary(running, "SELECT pgraft_primary()").substring(1)) - 1);
-  }
-
-  private static String startOf(GenericContainer<?> container) {
-    return container.getDockerClient().inspectContainerCmd(container.getContainerId()).exec().getState().getStartedAt();
-  }
-
-  /** Runs a statement on the primary, with the password that the entrypoint has stored in the given container. */
-  private static String onPrimary(GenericContainer<?> container, String sql) throws Exception {
-    return execute(container, "postgres", "psql", ANY_PRIMARY, "-XAtqc", sql);
-  }
-
-  private static String address(GenericContainer<?> container, Network network) {
-    return container.getDockerClient().inspectContainerCmd(container.getContainerId()).exec().getNetworkSettings().getNetworks()
-        .values().stream().filter(joined -> network.getId().equals(joined.getNetworkID())).findFirst().orElseThrow().getIpAddress();
-  }
-
-  private static Path debianPackage(String name) throws Exception {
-    try (Stream<Path> files = Files.list(Path.of("target/deb/container"))) {
-      return files.filter(file -> file.getFileName().toString().startsWith(name + "_")).findFirst().orElseThrow().toAbsolutePath();
+    private static void awaitStandbys(GenericContainer<?> machine) throws Exception {
+        Await.until("there is a primary", () -> {
+            onPrimary(machine, "CREATE EXTENSION IF NOT EXISTS pgraft");
+            return true;
+        });
+        Await.until(
+                "the others have copied it",
+                () -> onPrimary(machine, "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'")
+                        .equals("2"));
     }
-  }
 
-  private GenericContainer<?> container(String name) {
-    GenericContainer<?> container = new GenericContainer<>(DockerImageName.parse(name)).withLabel(ContainerBackend.OWNER, Owner.self());
-    opened.add(container);
-    return container;
-  }
+    /** Starts a machine with a new server. */
+    private GenericContainer<?> machine(Network network, String name) throws Exception {
+        GenericContainer<?> machine = container(image)
+                .withNetwork(network)
+                .withNetworkAliases(name)
+                .withCommand("sleep", "infinity")
+                .waitingFor(Wait.forSuccessfulCommand("true"));
+        machine.start();
+        // Debian's package creates this server, except in the image.
+        root(machine, "pg_createcluster 17 main --start");
+        return machine;
+    }
 
-  private static String root(GenericContainer<?> container, String line) throws Exception {
-    return execute(container, "root", "sh", "-c", line);
-  }
+    @Test
+    void when_the_image_gets_no_password_then_it_stops_with_an_error() throws Exception {
+        Output output = Command.run(
+                List.of("docker", "run", "--rm", "--label", ContainerBackend.OWNER + "=" + Owner.self(), image));
+        assertEquals(1, output.status());
+        assertEquals(
+                "there is no data directory in /var/lib/postgresql/data:"
+                        + " set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE to create it",
+                output.text().strip());
+    }
 
-  private static String sql(GenericContainer<?> container, String sql) throws Exception {
-    return execute(container, "postgres", "psql", "-XAtqc", sql);
-  }
+    private Network network() {
+        Network network = Network.builder()
+                .createNetworkCmdModifier(command -> command.withLabels(Map.of(ContainerBackend.OWNER, Owner.self())))
+                .build();
+        opened.add(network);
+        return network;
+    }
 
-  /** Runs a command and returns its standard output. Throws an error with both outputs if it fails. */
-  private static String execute(GenericContainer<?> container, String user, String... command) throws Exception {
-    ExecResult result = container.execInContainer(ExecConfig.builder().user(user).workDir("/").command(command).build());
-    new Output(result.getExitCode(), result.getStdout() + result.getStderr()).orFail(String.join(" ", command));
-    return result.getStdout().strip();
-  }
+    /** Starts three members, as in the documentation. */
+    private List<GenericContainer<?>> members(Network network, String failover) {
+        List<GenericContainer<?>> members = new ArrayList<>();
+        for (int i = 1; i <= 3; i++) {
+            GenericContainer<?> member = container(image)
+                    .withNetwork(network)
+                    .withNetworkAliases("n" + i)
+                    .withEnv("POSTGRES_PASSWORD", "sec:ret")
+                    .withCommand(
+                            "-c",
+                            "pgraft.failover=" + failover,
+                            "-c",
+                            "pgraft.cluster_id=image",
+                            "-c",
+                            "pgraft.name=n" + i,
+                            "-c",
+                            "pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001",
+                            "-c",
+                            "pgraft.listen_address=*",
+                            "-c",
+                            "pgraft.allow_insecure=on")
+                    .waitingFor(Wait.forSuccessfulCommand("test -S /var/run/postgresql/.s.PGSQL.5432"));
+            members.add(member);
+        }
+        members.parallelStream().forEach(GenericContainer::start);
+        return members;
+    }
+
+    /** The container of the primary, which the given container knows. */
+    private static GenericContainer<?> primary(List<GenericContainer<?>> members, GenericContainer<?> running)
+            throws Exception {
+        return members.get(
+                Integer.parseInt(onPrimary(running, "SELECT pgraft_primary()").substring(1)) - 1);
+    }
+
+    private static String startOf(GenericContainer<?> container) {
+        return container
+                .getDockerClient()
+                .inspectContainerCmd(container.getContainerId())
+                .exec()
+                .getState()
+                .getStartedAt();
+    }
+
+    /** Runs a statement on the primary, with the password that the entrypoint has stored in the given container. */
+    private static String onPrimary(GenericContainer<?> container, String sql) throws Exception {
+        return execute(container, "postgres", "psql", ANY_PRIMARY, "-XAtqc", sql);
+    }
+
+    private static String address(GenericContainer<?> container, Network network) {
+        return container
+                .getDockerClient()
+                .inspectContainerCmd(container.getContainerId())
+                .exec()
+                .getNetworkSettings()
+                .getNetworks()
+                .values()
+                .stream()
+                .filter(joined -> network.getId().equals(joined.getNetworkID()))
+                .findFirst()
+                .orElseThrow()
+                .getIpAddress();
+    }
+
+    private static Path debianPackage(String name) throws Exception {
+        try (Stream<Path> files = Files.list(Path.of("target/deb/container"))) {
+            return files.filter(file -> file.getFileName().toString().startsWith(name + "_"))
+                    .findFirst()
+                    .orElseThrow()
+                    .toAbsolutePath();
+        }
+    }
+
+    private GenericContainer<?> container(String name) {
+        GenericContainer<?> container =
+                new GenericContainer<>(DockerImageName.parse(name)).withLabel(ContainerBackend.OWNER, Owner.self());
+        opened.add(container);
+        return container;
+    }
+
+    private static String root(GenericContainer<?> container, String line) throws Exception {
+        return execute(container, "root", "sh", "-c", line);
+    }
+
+    private static String sql(GenericContainer<?> container, String sql) throws Exception {
+        return execute(container, "postgres", "psql", "-XAtqc", sql);
+    }
+
+    /** Runs a command and returns its standard output. Throws an error with both outputs if it fails. */
+    private static String execute(GenericContainer<?> container, String user, String... command) throws Exception {
+        ExecResult result = container.execInContainer(
+                ExecConfig.builder().user(user).workDir("/").command(command).build());
+        new Output(result.getExitCode(), result.getStdout() + result.getStderr()).orFail(String.join(" ", command));
+        return result.getStdout().strip();
+    }
 }

@@ -18,88 +18,112 @@ import org.pgraft.harness.TestPooler;
 
 /** {@code pgraft_pooler setup}: roles, passwords, TLS and errors. */
 final class PoolerSetupTest extends ClusterTest {
-  @RegisterExtension
-  static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    @RegisterExtension
+    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
 
-  @Test
-  void when_roles_and_databases_change_then_the_pooler_needs_no_change(FailoverCluster cluster) throws Exception {
-    try (TestPooler pooler = TestPooler.started(cluster); Session admin = cluster.connect()) {
-      admin.run("CREATE ROLE later LOGIN PASSWORD 'first'");
-      pooler.connect("later", "first", "postgres").close();
-      admin.run("ALTER ROLE later PASSWORD 'second'");
-      pooler.connect("later", "second", "postgres").close();
-      assertThrows(SQLException.class, () -> pooler.connect("later", "first", "postgres"));
-      admin.run("ALTER ROLE later SUPERUSER");
-      assertThrows(SQLException.class, () -> pooler.connect("later", "second", "postgres"));
+    @Test
+    void when_roles_and_databases_change_then_the_pooler_needs_no_change(FailoverCluster cluster) throws Exception {
+        try (TestPooler pooler = TestPooler.started(cluster);
+                Session admin = cluster.connect()) {
+            admin.run("CREATE ROLE later LOGIN PASSWORD 'first'");
+            pooler.connect("later", "first", "postgres").close();
+            admin.run("ALTER ROLE later PASSWORD 'second'");
+            pooler.connect("later", "second", "postgres").close();
+            assertThrows(SQLException.class, () -> pooler.connect("later", "first", "postgres"));
+            admin.run("ALTER ROLE later SUPERUSER");
+            assertThrows(SQLException.class, () -> pooler.connect("later", "second", "postgres"));
 
-      assertEquals(List.of(List.of("pgraft_pooler_password"), List.of("pgraft_pooler_poll")), admin.rows("""
-          SELECT proname FROM pg_proc
-           WHERE has_function_privilege(?, oid, 'EXECUTE') AND NOT has_function_privilege('public', oid, 'EXECUTE') ORDER BY 1""",
-          TestPooler.ROLE));
-      if (pooler.preparesStatements()) {
-        admin.run("CREATE DATABASE later");
-        try (Session session = pooler.connect("app", "secret", "later")) {
-          assertEquals("later", session.text("SELECT current_database()"));
+            assertEquals(
+                    List.of(List.of("pgraft_pooler_password"), List.of("pgraft_pooler_poll")),
+                    admin.rows("""
+                        SELECT proname FROM pg_proc
+                         WHERE has_function_privilege(?, oid, 'EXECUTE') AND NOT has_function_privilege('public', oid, 'EXECUTE') ORDER BY 1\
+                        """, TestPooler.ROLE));
+            if (pooler.preparesStatements()) {
+                admin.run("CREATE DATABASE later");
+                try (Session session = pooler.connect("app", "secret", "later")) {
+                    assertEquals("later", session.text("SELECT current_database()"));
+                }
+            }
         }
-      }
     }
-  }
 
-  @Test
-  void when_setup_cannot_work_then_it_names_the_remedy(FailoverCluster cluster) throws Exception {
-    try (TestPooler pooler = TestPooler.prepared(cluster)) {
-      assertFails(2, "Specify 3 to 9999 seconds", pooler.setUp("--max-lag", "1"));
-      assertFails(2, "with spaces between them", pooler.setUp("a,b,c"));
-      assertFails(1, "cannot read /missing", pooler.setUp("--server-ca", "/missing"));
-      assertFails(1, "set PGPASSWORD", pooler.setUp("--user", "app"));
+    @Test
+    void when_setup_cannot_work_then_it_names_the_remedy(FailoverCluster cluster) throws Exception {
+        try (TestPooler pooler = TestPooler.prepared(cluster)) {
+            assertFails(2, "Specify 3 to 9999 seconds", pooler.setUp("--max-lag", "1"));
+            assertFails(2, "with spaces between them", pooler.setUp("a,b,c"));
+            assertFails(1, "cannot read /missing", pooler.setUp("--server-ca", "/missing"));
+            assertFails(1, "set PGPASSWORD", pooler.setUp("--user", "app"));
 
-      TestNode standby = cluster.standbys().get(0);
-      String rules = standby.data() + "/pg_hba.conf";
-      standby.host().run("sed", "-i", "1i host all " + TestPooler.ROLE + " all reject", rules).orFail("sed");
-      standby.reload();
-      pooler.await("setup notices the standby", () -> pooler.setUp().text().contains("add this line to pg_hba.conf"));
-      standby.host().run("sed", "-i", "1d", rules).orFail("sed");
-      standby.reload();
+            TestNode standby = cluster.standbys().get(0);
+            String rules = standby.data() + "/pg_hba.conf";
+            standby.host()
+                    .run("sed", "-i", "1i host all " + TestPooler.ROLE + " all reject", rules)
+                    .orFail("sed");
+            standby.reload();
+            pooler.await(
+                    "setup notices the standby", () -> pooler.setUp().text().contains("add this line to pg_hba.conf"));
+            standby.host().run("sed", "-i", "1d", rules).orFail("sed");
+            standby.reload();
+        }
     }
-  }
 
-  @Test
-  void when_there_are_certificates_then_both_sides_use_tls(FailoverCluster cluster) throws Exception {
-    try (TestPooler pooler = TestPooler.prepared(cluster)) {
-      StringBuilder authorities = new StringBuilder();
-      for (TestNode node : cluster.nodes()) {
-        authorities.append(certify(node));
-        node.set("ssl", "on");
-        node.set("ssl_cert_file", node.host().directory() + "/tls.crt");
-        node.set("ssl_key_file", node.host().directory() + "/tls.key");
-        node.reload();
-        pooler.await(node + " offers TLS", () -> node.truth("SELECT current_setting('ssl')::boolean"));
-      }
-      String home = pooler.machine().host().directory();
-      certify(pooler.machine());
-      pooler.machine().write(home + "/servers.crt", authorities.toString());
-      assertFails(1, "certificate verify failed", pooler.setUp("--server-ca", home + "/tls.crt"));
+    @Test
+    void when_there_are_certificates_then_both_sides_use_tls(FailoverCluster cluster) throws Exception {
+        try (TestPooler pooler = TestPooler.prepared(cluster)) {
+            StringBuilder authorities = new StringBuilder();
+            for (TestNode node : cluster.nodes()) {
+                authorities.append(certify(node));
+                node.set("ssl", "on");
+                node.set("ssl_cert_file", node.host().directory() + "/tls.crt");
+                node.set("ssl_key_file", node.host().directory() + "/tls.key");
+                node.reload();
+                pooler.await(node + " offers TLS", () -> node.truth("SELECT current_setting('ssl')::boolean"));
+            }
+            String home = pooler.machine().host().directory();
+            certify(pooler.machine());
+            pooler.machine().write(home + "/servers.crt", authorities.toString());
+            assertFails(1, "certificate verify failed", pooler.setUp("--server-ca", home + "/tls.crt"));
 
-      pooler.start("--server-ca", home + "/servers.crt", "--cert", home + "/tls.crt", "--key", home + "/tls.key");
-      try (Session session = pooler.connect()) {
-        assertTrue(session.truth("SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"));
-      }
-      assertThrows(SQLException.class, () -> pooler.connect("app", "secret", "postgres?sslmode=disable"));
+            pooler.start("--server-ca", home + "/servers.crt", "--cert", home + "/tls.crt", "--key", home + "/tls.key");
+            try (Session session = pooler.connect()) {
+                assertTrue(session.truth("SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"));
+            }
+            assertThrows(SQLException.class, () -> pooler.connect("app", "secret", "postgres?sslmode=disable"));
+        }
     }
-  }
 
-  /** Creates a certificate that is its own authority, and returns it. */
-  private static String certify(TestNode machine) {
-    String file = machine.host().directory() + "/tls";
-    String address = machine.host().address();
-    machine.host().run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2", "-subj",
-        "/O=" + machine.name() + "/CN=" + address, "-addext", "subjectAltName=IP:" + address, "-keyout", file + ".key", "-out", file + ".crt")
-        .orFail("openssl");
-    return machine.host().run("cat", file + ".crt").text();
-  }
+    /** Creates a certificate that is its own authority, and returns it. */
+    private static String certify(TestNode machine) {
+        String file = machine.host().directory() + "/tls";
+        String address = machine.host().address();
+        machine.host()
+                .run(
+                        "openssl",
+                        "req",
+                        "-x509",
+                        "-newkey",
+                        "ec",
+                        "-pkeyopt",
+                        "ec_paramgen_curve:P-256",
+                        "-nodes",
+                        "-days",
+                        "2",
+                        "-subj",
+                        "/O=" + machine.name() + "/CN=" + address,
+                        "-addext",
+                        "subjectAltName=IP:" + address,
+                        "-keyout",
+                        file + ".key",
+                        "-out",
+                        file + ".crt")
+                .orFail("openssl");
+        return machine.host().run("cat", file + ".crt").text();
+    }
 
-  private static void assertFails(int status, String message, Output output) {
-    assertEquals(status, output.status(), output.text());
-    assertTrue(output.text().contains(message), output.text());
-  }
+    private static void assertFails(int status, String message, Output output) {
+        assertEquals(status, output.status(), output.text());
+        assertTrue(output.text().contains(message), output.text());
+    }
 }

@@ -13,53 +13,53 @@ import org.pgraft.harness.TestNode;
 
 /** No acknowledged write is lost in a power cut, which loses all data that was not synced. */
 final class PowerCutTest extends ClusterTest {
-  @Test
-  void when_all_nodes_lose_power_under_load_then_no_acknowledged_write_is_lost() throws Exception {
-    TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
-    Map<TestNode, FaultyDisk> disks = start(cluster);
-    Load load = Load.during(cluster.nodes(), 6, running -> {
-      for (int round = 0; round < 2; round++) {
-        running.awaitMore(200);
-        TestCluster.inParallel(List.copyOf(disks.values()), disk -> {
-          disk.cutPower();
-          return null;
+    @Test
+    void when_all_nodes_lose_power_under_load_then_no_acknowledged_write_is_lost() throws Exception {
+        TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
+        Map<TestNode, FaultyDisk> disks = start(cluster);
+        Load load = Load.during(cluster.nodes(), 6, running -> {
+            for (int round = 0; round < 2; round++) {
+                running.awaitMore(200);
+                TestCluster.inParallel(List.copyOf(disks.values()), disk -> {
+                    disk.cutPower();
+                    return null;
+                });
+                cluster.startAll();
+                cluster.leader();
+            }
+            running.awaitMore(50);
         });
-        cluster.startAll();
-        cluster.leader();
-      }
-      running.awaitMore(50);
-    });
-    load.assertKept(cluster.nodes());
-    cluster.assertSameStores();
-  }
-
-  @Test
-  @Tag("long")
-  void when_leaders_lose_power_one_by_one_then_no_acknowledged_write_is_lost() throws Exception {
-    TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "200")));
-    Map<TestNode, FaultyDisk> disks = start(cluster);
-    Load load = Load.during(cluster.nodes(), 6, running -> {
-      for (int round = 0; round < 3; round++) {
-        running.awaitMore(150);
-        TestNode leader = cluster.leader();
-        disks.get(leader).cutPower();
-        running.awaitMore(50);
-        leader.start();
-        cluster.leader();
-      }
-      running.awaitMore(50);
-    });
-    load.assertKept(cluster.nodes());
-    cluster.assertSameStores();
-    LeaseInterval.assertDisjoint(cluster.nodes());
-  }
-
-  private static Map<TestNode, FaultyDisk> start(TestCluster cluster) throws Exception {
-    Map<TestNode, FaultyDisk> disks = new LinkedHashMap<>();
-    for (TestNode node : cluster.nodes()) {
-      disks.put(node, FaultyDisk.install(node));
+        load.assertKept(cluster.nodes());
+        cluster.assertSameStores();
     }
-    cluster.bootstrap();
-    return disks;
-  }
+
+    @Test
+    @Tag("long")
+    void when_leaders_lose_power_one_by_one_then_no_acknowledged_write_is_lost() throws Exception {
+        TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "200")));
+        Map<TestNode, FaultyDisk> disks = start(cluster);
+        Load load = Load.during(cluster.nodes(), 6, running -> {
+            for (int round = 0; round < 3; round++) {
+                running.awaitMore(150);
+                TestNode leader = cluster.leader();
+                disks.get(leader).cutPower();
+                running.awaitMore(50);
+                leader.start();
+                cluster.leader();
+            }
+            running.awaitMore(50);
+        });
+        load.assertKept(cluster.nodes());
+        cluster.assertSameStores();
+        LeaseInterval.assertDisjoint(cluster.nodes());
+    }
+
+    private static Map<TestNode, FaultyDisk> start(TestCluster cluster) throws Exception {
+        Map<TestNode, FaultyDisk> disks = new LinkedHashMap<>();
+        for (TestNode node : cluster.nodes()) {
+            disks.put(node, FaultyDisk.install(node));
+        }
+        cluster.bootstrap();
+        return disks;
+    }
 }

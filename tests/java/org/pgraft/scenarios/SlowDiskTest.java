@@ -17,172 +17,182 @@ import org.pgraft.harness.TestNode;
 
 /** Slow disks delay elections, but do not prevent them. The disks stay slow until each test ends. */
 final class SlowDiskTest extends ClusterTest {
-  private static final Duration SLOW = Duration.ofMillis(400);
-  private static final Duration VERY_SLOW = Duration.ofMillis(1200);
-  private static final String HANDS_OVER = "another server is going to take over as the primary";
+    private static final Duration SLOW = Duration.ofMillis(400);
+    private static final Duration VERY_SLOW = Duration.ofMillis(1200);
+    private static final String HANDS_OVER = "another server is going to take over as the primary";
 
-  private FailoverCluster cluster;
+    private FailoverCluster cluster;
 
-  private TestNode start() throws Exception {
-    return start("1s");
-  }
-
-  /** Starts a cluster with one row, and returns its primary, which is also the leader. */
-  private TestNode start(String electionTimeout) throws Exception {
-    cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME,
-        Map.of("fsync", "on", "pgraft.log_level", "info", "pgraft.election_timeout", electionTimeout));
-    closeAfterTest(cluster.cluster());
-    for (TestNode node : cluster.nodes()) {
-      FaultyDisk.installForServer(node);
-    }
-    cluster.form();
-    TestNode primary = cluster.primary();
-    primary.rows("CREATE TABLE item AS SELECT 1 AS number");
-    cluster.makeLeader(primary);
-    cluster.awaitRecordedQuorum();
-    checkpoint();
-    return primary;
-  }
-
-  /** Each file that the next checkpoint has to sync would prolong the test. */
-  private void checkpoint() throws Exception {
-    cluster.primary().rows("CHECKPOINT");
-    cluster.awaitReplay();
-    for (TestNode standby : cluster.standbys()) {
-      standby.rows("CHECKPOINT");
-    }
-  }
-
-  private static void slowDown(List<TestNode> nodes, Duration fsync) {
-    nodes.forEach(node -> FaultyDisk.of(node).slowDown(fsync));
-  }
-
-  /** The first standby requests votes first, so the election waits for the vote of the second one. */
-  private TestNode slowDownVoter(Duration fsync) throws InterruptedException {
-    TestNode voter = cluster.standbys().get(1);
-    slowDown(List.of(voter), fsync);
-    return voter;
-  }
-
-  private void assertReplaced(TestNode former) throws Exception {
-    cluster.successorOf(former);
-    Await.value("the new primary has the row, and commits", () -> {
-      try (Session session = cluster.connect(30)) {
-        return session.number("INSERT INTO item SELECT count(*) FROM item RETURNING number");
-      }
-    }, rows -> rows > 0);
-  }
-
-  @Test
-  void when_the_disk_of_one_standby_is_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
-    TestNode primary = start();
-    slowDownVoter(SLOW);
-
-    cluster.kill(primary);
-
-    assertReplaced(primary);
-  }
-
-  @Test
-  @Tag("long")
-  void when_one_disk_is_very_slow_and_the_primary_is_killed_then_it_is_named_and_a_standby_takes_over()
-      throws Exception {
-    TestNode primary = start();
-    TestNode fast = cluster.standbys().get(0);
-    TestNode slow = slowDownVoter(VERY_SLOW);
-
-    try (Session operator = fast.connect()) {
-      cluster.kill(primary);
-      Await.value("the other standby names the disk", () -> operator.text("SHOW pgraft.problem"),
-          problem -> problem.contains("slow disk on " + slow.name()));
+    private TestNode start() throws Exception {
+        return start("1s");
     }
 
-    assertReplaced(primary);
-  }
+    /** Starts a cluster with one row, and returns its primary, which is also the leader. */
+    private TestNode start(String electionTimeout) throws Exception {
+        cluster = FailoverCluster.prepared(
+                FailoverCluster.Data.SAME,
+                Map.of("fsync", "on", "pgraft.log_level", "info", "pgraft.election_timeout", electionTimeout));
+        closeAfterTest(cluster.cluster());
+        for (TestNode node : cluster.nodes()) {
+            FaultyDisk.installForServer(node);
+        }
+        cluster.form();
+        TestNode primary = cluster.primary();
+        primary.rows("CREATE TABLE item AS SELECT 1 AS number");
+        cluster.makeLeader(primary);
+        cluster.awaitRecordedQuorum();
+        checkpoint();
+        return primary;
+    }
 
-  @Test
-  @Tag("long")
-  void when_all_disks_are_very_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
-    TestNode primary = start();
-    slowDown(cluster.nodes(), VERY_SLOW);
+    /** Each file that the next checkpoint has to sync would prolong the test. */
+    private void checkpoint() throws Exception {
+        cluster.primary().rows("CHECKPOINT");
+        cluster.awaitReplay();
+        for (TestNode standby : cluster.standbys()) {
+            standby.rows("CHECKPOINT");
+        }
+    }
 
-    cluster.kill(primary);
+    private static void slowDown(List<TestNode> nodes, Duration fsync) {
+        nodes.forEach(node -> FaultyDisk.of(node).slowDown(fsync));
+    }
 
-    assertReplaced(primary);
-  }
+    /** The first standby requests votes first, so the election waits for the vote of the second one. */
+    private TestNode slowDownVoter(Duration fsync) throws InterruptedException {
+        TestNode voter = cluster.standbys().get(1);
+        slowDown(List.of(voter), fsync);
+        return voter;
+    }
 
-  @Test
-  @Tag("long")
-  void when_all_disks_are_slow_then_the_primary_stops_for_a_switchover_only_under_another_leader() throws Exception {
-    switchOverWith(SLOW);
-  }
+    private void assertReplaced(TestNode former) throws Exception {
+        cluster.successorOf(former);
+        Await.value(
+                "the new primary has the row, and commits",
+                () -> {
+                    try (Session session = cluster.connect(30)) {
+                        return session.number("INSERT INTO item SELECT count(*) FROM item RETURNING number");
+                    }
+                },
+                rows -> rows > 0);
+    }
 
-  @Test
-  @Tag("long")
-  void when_all_disks_are_very_slow_then_a_switchover_succeeds_while_clients_commit() throws Exception {
-    switchOverWith(VERY_SLOW);
-  }
+    @Test
+    void when_the_disk_of_one_standby_is_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
+        TestNode primary = start();
+        slowDownVoter(SLOW);
 
-  private void switchOverWith(Duration fsync) throws Exception {
-    TestNode primary = start();
-    List<TestNode> standbys = cluster.standbys();
-    long leaders = leaders(standbys);
+        cluster.kill(primary);
 
-    TableLoad.during(cluster, 3, 20, new TableLoad.Timeouts(2, 30), load -> {
-      checkpoint();
-      slowDown(cluster.nodes(), fsync);
-      primary.rows("SELECT pgraft_switchover(?)", standbys.get(0).name());
+        assertReplaced(primary);
+    }
 
-      Await.until("the primary begins to hand over", () -> primary.logged(HANDS_OVER) > 0);
-      assertTrue(leaders(standbys) > leaders, "a standby has become the leader");
-      assertEquals(standbys.get(0), cluster.successorOf(primary));
-      load.awaitMore(1);
-    }).assertKept();
-  }
+    @Test
+    @Tag("long")
+    void when_one_disk_is_very_slow_and_the_primary_is_killed_then_it_is_named_and_a_standby_takes_over()
+            throws Exception {
+        TestNode primary = start();
+        TestNode fast = cluster.standbys().get(0);
+        TestNode slow = slowDownVoter(VERY_SLOW);
 
-  /** How often these nodes have become the leader. */
-  private static long leaders(List<TestNode> nodes) {
-    return nodes.stream().mapToLong(node -> node.logged("this node is the leader in term")).sum();
-  }
+        try (Session operator = fast.connect()) {
+            cluster.kill(primary);
+            Await.value(
+                    "the other standby names the disk",
+                    () -> operator.text("SHOW pgraft.problem"),
+                    problem -> problem.contains("slow disk on " + slow.name()));
+        }
 
-  private void writeUntilOneLeads(List<TestNode> standbys) throws InterruptedException {
-    Await.until("a standby is the leader", () -> {
-      standbys.get(0).put("key", "value");
-      return standbys.get(0).leads() || standbys.get(1).leads();
-    });
-  }
+        assertReplaced(primary);
+    }
 
-  @Test
-  void when_the_disk_of_the_leader_is_very_slow_then_another_member_leads_and_the_primary_stays() throws Exception {
-    // On a busy machine, a pause in addition to the slow disk could cause a failover. The next test uses the default.
-    TestNode primary = start("4s");
-    long epoch = cluster.epoch();
-    List<TestNode> standbys = cluster.standbys();
+    @Test
+    @Tag("long")
+    void when_all_disks_are_very_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
+        TestNode primary = start();
+        slowDown(cluster.nodes(), VERY_SLOW);
 
-    slowDown(List.of(primary), VERY_SLOW);
+        cluster.kill(primary);
 
-    writeUntilOneLeads(standbys);
-    assertEquals(primary, cluster.primary());
-    assertEquals(epoch, cluster.epoch());
-  }
+        assertReplaced(primary);
+    }
 
-  @Test
-  @Tag("long")
-  void when_a_slow_primary_has_handed_over_the_leadership_then_that_returns_only_after_the_disk_has_recovered()
-      throws Exception {
-    TestNode primary = start();
-    List<TestNode> standbys = cluster.standbys();
-    long epoch = cluster.epoch();
-    long led = leaders(List.of(primary));
-    slowDown(List.of(primary), VERY_SLOW);
-    writeUntilOneLeads(standbys);
+    @Test
+    @Tag("long")
+    void when_all_disks_are_slow_then_the_primary_stops_for_a_switchover_only_under_another_leader() throws Exception {
+        switchOverWith(SLOW);
+    }
 
-    // longer than a return takes; there is nothing to wait for if nothing happens
-    standbys.get(0).rows("SELECT pg_sleep(35)");
-    assertEquals(led, leaders(List.of(primary)));
-    assertEquals(epoch, cluster.epoch());
+    @Test
+    @Tag("long")
+    void when_all_disks_are_very_slow_then_a_switchover_succeeds_while_clients_commit() throws Exception {
+        switchOverWith(VERY_SLOW);
+    }
 
-    FaultyDisk.of(primary).repair();
-    Await.until("the primary is the leader again", primary::leads);
-  }
+    private void switchOverWith(Duration fsync) throws Exception {
+        TestNode primary = start();
+        List<TestNode> standbys = cluster.standbys();
+        long leaders = leaders(standbys);
+
+        TableLoad.during(cluster, 3, 20, new TableLoad.Timeouts(2, 30), load -> {
+                    checkpoint();
+                    slowDown(cluster.nodes(), fsync);
+                    primary.rows("SELECT pgraft_switchover(?)", standbys.get(0).name());
+
+                    Await.until("the primary begins to hand over", () -> primary.logged(HANDS_OVER) > 0);
+                    assertTrue(leaders(standbys) > leaders, "a standby has become the leader");
+                    assertEquals(standbys.get(0), cluster.successorOf(primary));
+                    load.awaitMore(1);
+                })
+                .assertKept();
+    }
+
+    /** How often these nodes have become the leader. */
+    private static long leaders(List<TestNode> nodes) {
+        return nodes.stream()
+                .mapToLong(node -> node.logged("this node is the leader in term"))
+                .sum();
+    }
+
+    private void writeUntilOneLeads(List<TestNode> standbys) throws InterruptedException {
+        Await.until("a standby is the leader", () -> {
+            standbys.get(0).put("key", "value");
+            return standbys.get(0).leads() || standbys.get(1).leads();
+        });
+    }
+
+    @Test
+    void when_the_disk_of_the_leader_is_very_slow_then_another_member_leads_and_the_primary_stays() throws Exception {
+        // On a busy machine, a pause in addition to the slow disk could cause a failover. The next test uses the
+        // default.
+        TestNode primary = start("4s");
+        long epoch = cluster.epoch();
+        List<TestNode> standbys = cluster.standbys();
+
+        slowDown(List.of(primary), VERY_SLOW);
+
+        writeUntilOneLeads(standbys);
+        assertEquals(primary, cluster.primary());
+        assertEquals(epoch, cluster.epoch());
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_slow_primary_has_handed_over_the_leadership_then_that_returns_only_after_the_disk_has_recovered()
+            throws Exception {
+        TestNode primary = start();
+        List<TestNode> standbys = cluster.standbys();
+        long epoch = cluster.epoch();
+        long led = leaders(List.of(primary));
+        slowDown(List.of(primary), VERY_SLOW);
+        writeUntilOneLeads(standbys);
+
+        // longer than a return takes; there is nothing to wait for if nothing happens
+        standbys.get(0).rows("SELECT pg_sleep(35)");
+        assertEquals(led, leaders(List.of(primary)));
+        assertEquals(epoch, cluster.epoch());
+
+        FaultyDisk.of(primary).repair();
+        Await.until("the primary is the leader again", primary::leads);
+    }
 }

@@ -20,110 +20,116 @@ import org.pgraft.tls.TestAuthority;
 
 /** The alarms and the doctor warn of problems that have no effect yet. */
 final class WarningsTest extends ClusterTest {
-  private static final String ALARMS = "SELECT coalesce(string_agg(alarm, ','), '') FROM pgraft.alarm_list";
+    private static final String ALARMS = "SELECT coalesce(string_agg(alarm, ','), '') FROM pgraft.alarm_list";
 
-  /** Each subtransaction that writes uses a transaction id. */
-  private static final String TRANSACTIONS = """
-      DO $$
-      BEGIN
-        CREATE TABLE IF NOT EXISTS item (number int);
-        FOR i IN 1..1100 LOOP
-          BEGIN INSERT INTO item VALUES (i); EXCEPTION WHEN unique_violation THEN RAISE; END;
-        END LOOP;
-      END $$""";
+    /** Each subtransaction that writes uses a transaction id. */
+    private static final String TRANSACTIONS = """
+        DO $$
+        BEGIN
+          CREATE TABLE IF NOT EXISTS item (number int);
+          FOR i IN 1..1100 LOOP
+            BEGIN INSERT INTO item VALUES (i); EXCEPTION WHEN unique_violation THEN RAISE; END;
+          END LOOP;
+        END $$\
+        """;
 
-  @RegisterExtension
-  static final SharedFailoverCluster SHARED =
-      new SharedFailoverCluster(Map.of("wal_level", "logical", "hot_standby_feedback", "on"));
+    @RegisterExtension
+    static final SharedFailoverCluster SHARED =
+            new SharedFailoverCluster(Map.of("wal_level", "logical", "hot_standby_feedback", "on"));
 
-  @TempDir Path directory;
+    @TempDir
+    Path directory;
 
-  private static void awaitAlarms(TestNode node, String alarms) throws InterruptedException {
-    Await.value("the alarms of " + node, () -> node.text(ALARMS), alarms::equals);
-  }
+    private static void awaitAlarms(TestNode node, String alarms) throws InterruptedException {
+        Await.value("the alarms of " + node, () -> node.text(ALARMS), alarms::equals);
+    }
 
-  private static void awaitFinding(TestNode asked, String cause, String remedy) throws InterruptedException {
-    Await.value("the doctor reports: " + cause, () -> ClusterTool.through(asked).run("doctor").text(),
-        findings -> findings.contains(cause) && findings.contains(remedy));
-  }
+    private static void awaitFinding(TestNode asked, String cause, String remedy) throws InterruptedException {
+        Await.value(
+                "the doctor reports: " + cause,
+                () -> ClusterTool.through(asked).run("doctor").text(),
+                findings -> findings.contains(cause) && findings.contains(remedy));
+    }
 
-  private static void install(TestNode node, TestAuthority.Member member, String name) throws Exception {
-    node.write(node.data() + "/" + name + ".crt", Files.readString(member.certificate()));
-    node.write(node.data() + "/" + name + ".key", Files.readString(member.key()));
-    node.host().run("chmod", "600", node.data() + "/" + name + ".key").orFail("chmod");
-  }
+    private static void install(TestNode node, TestAuthority.Member member, String name) throws Exception {
+        node.write(node.data() + "/" + name + ".crt", Files.readString(member.certificate()));
+        node.write(node.data() + "/" + name + ".key", Files.readString(member.key()));
+        node.host().run("chmod", "600", node.data() + "/" + name + ".key").orFail("chmod");
+    }
 
-  @Test
-  void when_the_certificate_of_a_standby_expires_within_30_days_then_the_doctor_shows_it_on_the_primary(
-      FailoverCluster cluster) throws Exception {
-    TestNode standby = cluster.standbys().get(0);
-    TestAuthority authority = new TestAuthority(directory);
-    install(standby, authority.sign("short", 29, "IP:127.0.0.1"), "server");
-    standby.set("ssl", "on");
-    standby.reload();
-    awaitAlarms(standby, "CERTIFICATE");
-    String cause = standby.name() + " (streaming): the certificate in ssl_cert_file";
-    awaitFinding(cluster.primary(), cause, "pg_reload_conf()");
+    @Test
+    void when_the_certificate_of_a_standby_expires_within_30_days_then_the_doctor_shows_it_on_the_primary(
+            FailoverCluster cluster) throws Exception {
+        TestNode standby = cluster.standbys().get(0);
+        TestAuthority authority = new TestAuthority(directory);
+        install(standby, authority.sign("short", 29, "IP:127.0.0.1"), "server");
+        standby.set("ssl", "on");
+        standby.reload();
+        awaitAlarms(standby, "CERTIFICATE");
+        String cause = standby.name() + " (streaming): the certificate in ssl_cert_file";
+        awaitFinding(cluster.primary(), cause, "pg_reload_conf()");
 
-    install(standby, authority.sign("long", 31, "IP:127.0.0.1"), "server");
-    standby.reload();
-    awaitAlarms(standby, "");
-    standby.unset("ssl");
-    standby.reload();
-  }
+        install(standby, authority.sign("long", 31, "IP:127.0.0.1"), "server");
+        standby.reload();
+        awaitAlarms(standby, "");
+        standby.unset("ssl");
+        standby.reload();
+    }
 
-  @Test
-  @Tag("long")
-  void when_a_certificate_expires_within_30_days_without_failover_then_it_is_reported() throws Exception {
-    TestCluster single = closeAfterTest(TestCluster.prepared(1, Map.of()));
-    TestNode node = single.node(1);
-    TestAuthority authority = new TestAuthority(directory);
-    Certificates.enableTls(node, authority, "on");
-    install(node, authority.sign(node.name(), 29, "IP:" + node.host().address()), "node");
-    single.startAll();
-    awaitAlarms(node, "CERTIFICATE");
-    awaitFinding(node, "the certificate in pgraft.tls_cert_file", "pgraft_cluster setup");
-    assertTrue(node.truth("SELECT pgraft_certificate_expiry() - now() BETWEEN '28 days' AND '29 days 1 hour'"));
+    @Test
+    @Tag("long")
+    void when_a_certificate_expires_within_30_days_without_failover_then_it_is_reported() throws Exception {
+        TestCluster single = closeAfterTest(TestCluster.prepared(1, Map.of()));
+        TestNode node = single.node(1);
+        TestAuthority authority = new TestAuthority(directory);
+        Certificates.enableTls(node, authority, "on");
+        install(node, authority.sign(node.name(), 29, "IP:" + node.host().address()), "node");
+        single.startAll();
+        awaitAlarms(node, "CERTIFICATE");
+        awaitFinding(node, "the certificate in pgraft.tls_cert_file", "pgraft_cluster setup");
+        assertTrue(node.truth("SELECT pgraft_certificate_expiry() - now() BETWEEN '28 days' AND '29 days 1 hour'"));
 
-    Certificates.replace(node, authority);
-    node.reload();
-    awaitAlarms(node, "");
-  }
+        Certificates.replace(node, authority);
+        node.reload();
+        awaitAlarms(node, "");
+    }
 
-  @Test
-  void when_a_former_primary_has_a_logical_slot_then_it_is_reported_until_the_slot_is_dropped(FailoverCluster cluster)
-      throws Exception {
-    TestNode former = cluster.primary();
-    // a new slot is as old as the oldest transaction that a standby has reported
-    Await.until("the standbys have reported the transactions of earlier tests",
-        () -> former.truth("SELECT max(age(xmin)) < 100 FROM pg_replication_slots"));
-    former.rows("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
-    cluster.switchOver(former);
-    cluster.awaitRecordedQuorum();
-    TestNode primary = cluster.primary();
-    awaitAlarms(former, "");
-    primary.rows(TRANSACTIONS);
-    awaitAlarms(former, "VACUUM");
-    String remedy = "On " + former.name() + ", run SELECT pg_drop_replication_slot('feed')";
-    awaitFinding(primary, "replication slot \"feed\"", remedy);
+    @Test
+    void when_a_former_primary_has_a_logical_slot_then_it_is_reported_until_the_slot_is_dropped(FailoverCluster cluster)
+            throws Exception {
+        TestNode former = cluster.primary();
+        // a new slot is as old as the oldest transaction that a standby has reported
+        Await.until(
+                "the standbys have reported the transactions of earlier tests",
+                () -> former.truth("SELECT max(age(xmin)) < 100 FROM pg_replication_slots"));
+        former.rows("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
+        cluster.switchOver(former);
+        cluster.awaitRecordedQuorum();
+        TestNode primary = cluster.primary();
+        awaitAlarms(former, "");
+        primary.rows(TRANSACTIONS);
+        awaitAlarms(former, "VACUUM");
+        String remedy = "On " + former.name() + ", run SELECT pg_drop_replication_slot('feed')";
+        awaitFinding(primary, "replication slot \"feed\"", remedy);
 
-    former.rows("SELECT pg_drop_replication_slot('feed')");
-    awaitAlarms(former, "");
-  }
+        former.rows("SELECT pg_drop_replication_slot('feed')");
+        awaitAlarms(former, "");
+    }
 
-  @Test
-  void when_a_member_is_off_then_its_slot_is_reported_until_it_returns(FailoverCluster cluster) throws Exception {
-    TestNode primary = cluster.primary();
-    TestNode off = cluster.standbys().get(0);
-    String slot = "pgraft_" + off.name();
-    Await.until("the slot keeps row versions",
-        () -> primary.truth("SELECT xmin IS NOT NULL FROM pg_replication_slots WHERE slot_name = ?", slot));
-    cluster.stop(off, "fast");
-    primary.rows(TRANSACTIONS);
-    Await.value("the alarms of the primary", () -> primary.text(ALARMS), alarms -> alarms.contains("VACUUM"));
-    awaitFinding(primary, "replication slot \"" + slot + "\"", "pgraft_remove_node()");
+    @Test
+    void when_a_member_is_off_then_its_slot_is_reported_until_it_returns(FailoverCluster cluster) throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode off = cluster.standbys().get(0);
+        String slot = "pgraft_" + off.name();
+        Await.until(
+                "the slot keeps row versions",
+                () -> primary.truth("SELECT xmin IS NOT NULL FROM pg_replication_slots WHERE slot_name = ?", slot));
+        cluster.stop(off, "fast");
+        primary.rows(TRANSACTIONS);
+        Await.value("the alarms of the primary", () -> primary.text(ALARMS), alarms -> alarms.contains("VACUUM"));
+        awaitFinding(primary, "replication slot \"" + slot + "\"", "pgraft_remove_node()");
 
-    cluster.start(off);
-    awaitAlarms(primary, "");
-  }
+        cluster.start(off);
+        awaitAlarms(primary, "");
+    }
 }

@@ -2,24 +2,26 @@ package org.pgraft.fauxdb.command;
 
 /** The state of one connection of a client. Its commands run one after the other. */
 public final class Client {
-  final long id;
-  /** The address at which the client has reached this instance. */
-  final String localAddress;
-  final String remoteAddress;
+    final long id;
+    /** The address at which the client has reached this instance. */
+    final String localAddress;
 
-  /** The role that has logged in; otherwise null. */
-  volatile String user;
-  volatile String application;
-  volatile Login login;
-  volatile LastWrite lastWrite = LastWrite.NONE;
+    final String remoteAddress;
 
-  public Client(long id, String localAddress, String remoteAddress) {
-    this.id = id;
-    this.localAddress = localAddress;
-    this.remoteAddress = remoteAddress;
-  }
+    /** The role that has logged in; otherwise null. */
+    volatile String user;
 
-  public boolean isLoggedIn() {
-    return user != null;
-  }
+    volatile String application;
+    volatile Login login;
+    volatile LastWrite lastWrite = LastWrite.NONE;
+
+    public Client(long id, String localAddress, String remoteAddress) {
+        this.id = id;
+        this.localAddress = localAddress;
+        this.remoteAddress = remoteAddress;
+    }
+
+    public boolean isLoggedIn() {
+        return user != null;
+    }
 }

@@ -11,115 +11,164 @@ import org.pgraft.fauxdb.bson.Code;
 
 /** The table of all commands. To add one, add a line here and a row in docs/compatibility.md. */
 final class Commands {
-  /** What a command needs. */
-  enum Kind {
-    /** No login and no connection. */
-    OPEN,
-    /** A login. The command takes a connection itself if it needs one. */
-    LOCAL,
-    /** The primary, or a secondary if the client allows that. */
-    READ,
-    /** The primary. The command can be retried. */
-    WRITE,
-    /** The primary. The command changes collections or indexes. */
-    SCHEMA
-  }
-
-  /** @param options the fields that the command accepts; null if it ignores its fields */
-  record Command(Kind kind, Function<Call, Document> run, Set<String> options) {}
-
-  private static final List<String> GENERAL_OPTIONS = List.of("$db", "$clusterTime", "$readPreference", "lsid", "txnNumber", "autocommit",
-      "startTransaction", "readConcern", "writeConcern", "maxTimeMS", "comment", "apiVersion", "apiStrict", "apiDeprecationErrors");
-  private static final Set<String> IN_TRANSACTIONS = Set.of("find", "aggregate", "distinct", "getMore", "killCursors", "insert", "update", "delete",
-      "findAndModify", "findandmodify", "create", "createIndexes", "commitTransaction", "abortTransaction");
-  private static final Map<String, Command> ALL = new HashMap<>();
-
-  static {
-    add("hello isMaster ismaster", Kind.OPEN, Information::hello, null);
-    add("ping", Kind.OPEN, call -> new Document(), null);
-    add("buildInfo buildinfo", Kind.OPEN, Information::buildInfo, null);
-    add("connectionStatus", Kind.OPEN, Information::connectionStatus, null);
-    add("whatsmyuri", Kind.OPEN, call -> new Document("you", call.client().remoteAddress), null);
-    add("saslStart", Kind.OPEN, Login::start, null);
-    add("saslContinue", Kind.OPEN, Login::proceed, null);
-    add("logout", Kind.OPEN, Login::logout, null);
-    add("serverStatus", Kind.LOCAL, Information::serverStatus, null);
-    add("getParameter", Kind.LOCAL, Information::getParameter, null);
-    add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
-    add("listCommands", Kind.LOCAL, Information::listCommands, null);
-    add("replSetGetStatus", Kind.LOCAL, Information::replicaSetStatus, null);
-    add("getLastError getlasterror", Kind.LOCAL, LastWrite::report, "w wtimeout");
-    add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
-    add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
-
-    add("endSessions killSessions", Kind.LOCAL, SessionCommands::endSessions, "");
-    add("killAllSessions", Kind.LOCAL, SessionCommands::killAll, "");
-    add("refreshSessions", Kind.LOCAL, call -> new Document(), "");
-    add("commitTransaction", Kind.LOCAL, SessionCommands::commit, "recoveryToken");
-    add("abortTransaction", Kind.LOCAL, SessionCommands::abort, "recoveryToken");
-    add("getMore", Kind.LOCAL, SessionCommands::getMore, "collection batchSize");
-    add("killCursors", Kind.LOCAL, SessionCommands::killCursors, "cursors");
-
-    add("find", Kind.READ, Reads::find, "filter sort projection skip limit batchSize singleBatch hint collation let noCursorTimeout allowDiskUse"
-        + " allowPartialResults oplogReplay tailable awaitData returnKey showRecordId");
-    add("aggregate", Kind.READ, Reads::aggregate, "pipeline cursor explain allowDiskUse bypassDocumentValidation hint collation let");
-    add("count", Kind.READ, Reads::count, "query skip limit hint collation fields");
-    add("distinct", Kind.READ, Reads::distinct, "key query hint collation");
-    add("explain", Kind.READ, Reads::explain, "verbosity");
-
-    add("insert", Kind.WRITE, Writes::insert, "documents ordered bypassDocumentValidation");
-    add("update", Kind.WRITE, Writes::update, "updates ordered bypassDocumentValidation let");
-    add("delete", Kind.WRITE, Writes::delete, "deletes ordered bypassDocumentValidation let");
-    add("findAndModify findandmodify", Kind.WRITE, Writes::findAndModify,
-        "query sort remove update new fields upsert arrayFilters bypassDocumentValidation hint collation let");
-
-    add("listDatabases", Kind.READ, Listings::databases, "filter nameOnly authorizedDatabases");
-    add("listCollections", Kind.READ, Listings::collections, "filter nameOnly authorizedCollections cursor");
-    add("listIndexes", Kind.READ, Listings::indexes, "cursor");
-    add("dbStats dbstats", Kind.READ, Statistics::database, "scale freeStorage");
-    add("collStats collstats", Kind.READ, Statistics::collection, "scale");
-
-    add("create", Kind.SCHEMA, SchemaCommands::create,
-        "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries expireAfterSeconds");
-    add("collMod", Kind.SCHEMA, SchemaCommands::modify, "validator validationLevel validationAction viewOn pipeline index");
-    add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
-    add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
-    add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");
-    add("createIndexes", Kind.SCHEMA, SchemaCommands::createIndexes, "indexes commitQuorum");
-    add("dropIndexes deleteIndexes", Kind.SCHEMA, SchemaCommands::dropIndexes, "index");
-  }
-
-  private Commands() {}
-
-  private static void add(String names, Kind kind, Function<Call, Document> run, String options) {
-    for (String name : names.split(" ")) {
-      Set<String> all = new HashSet<>(GENERAL_OPTIONS);
-      all.addAll(List.of((name + " " + options).split(" ")));
-      ALL.put(name, new Command(kind, run, options == null ? null : all));
+    /** What a command needs. */
+    enum Kind {
+        /** No login and no connection. */
+        OPEN,
+        /** A login. The command takes a connection itself if it needs one. */
+        LOCAL,
+        /** The primary, or a secondary if the client allows that. */
+        READ,
+        /** The primary. The command can be retried. */
+        WRITE,
+        /** The primary. The command changes collections or indexes. */
+        SCHEMA
     }
-  }
 
-  static Set<String> names() {
-    return ALL.keySet();
-  }
+    /** @param options the fields that the command accepts; null if it ignores its fields */
+    record Command(Kind kind, Function<Call, Document> run, Set<String> options) {}
 
-  /** The command of a request, whose fields are checked. */
-  static Command of(Request request) {
-    String name = request.name();
-    Command command = ALL.get(name);
-    if (command == null) {
-      throw Code.CommandNotFound.error("no such command: '" + name + "'. FauxDB does not support it"
-          + (name.matches(".*(User|Role|users|roles).*") ? "; users are roles of PostgreSQL, so use CREATE ROLE and GRANT." : "."));
+    private static final List<String> GENERAL_OPTIONS = List.of(
+            "$db",
+            "$clusterTime",
+            "$readPreference",
+            "lsid",
+            "txnNumber",
+            "autocommit",
+            "startTransaction",
+            "readConcern",
+            "writeConcern",
+            "maxTimeMS",
+            "comment",
+            "apiVersion",
+            "apiStrict",
+            "apiDeprecationErrors");
+    private static final Set<String> IN_TRANSACTIONS = Set.of(
+            "find",
+            "aggregate",
+            "distinct",
+            "getMore",
+            "killCursors",
+            "insert",
+            "update",
+            "delete",
+            "findAndModify",
+            "findandmodify",
+            "create",
+            "createIndexes",
+            "commitTransaction",
+            "abortTransaction");
+    private static final Map<String, Command> ALL = new HashMap<>();
+
+    static {
+        add("hello isMaster ismaster", Kind.OPEN, Information::hello, null);
+        add("ping", Kind.OPEN, call -> new Document(), null);
+        add("buildInfo buildinfo", Kind.OPEN, Information::buildInfo, null);
+        add("connectionStatus", Kind.OPEN, Information::connectionStatus, null);
+        add("whatsmyuri", Kind.OPEN, call -> new Document("you", call.client().remoteAddress), null);
+        add("saslStart", Kind.OPEN, Login::start, null);
+        add("saslContinue", Kind.OPEN, Login::proceed, null);
+        add("logout", Kind.OPEN, Login::logout, null);
+        add("serverStatus", Kind.LOCAL, Information::serverStatus, null);
+        add("getParameter", Kind.LOCAL, Information::getParameter, null);
+        add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
+        add("listCommands", Kind.LOCAL, Information::listCommands, null);
+        add("replSetGetStatus", Kind.LOCAL, Information::replicaSetStatus, null);
+        add("getLastError getlasterror", Kind.LOCAL, LastWrite::report, "w wtimeout");
+        add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
+        add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
+
+        add("endSessions killSessions", Kind.LOCAL, SessionCommands::endSessions, "");
+        add("killAllSessions", Kind.LOCAL, SessionCommands::killAll, "");
+        add("refreshSessions", Kind.LOCAL, call -> new Document(), "");
+        add("commitTransaction", Kind.LOCAL, SessionCommands::commit, "recoveryToken");
+        add("abortTransaction", Kind.LOCAL, SessionCommands::abort, "recoveryToken");
+        add("getMore", Kind.LOCAL, SessionCommands::getMore, "collection batchSize");
+        add("killCursors", Kind.LOCAL, SessionCommands::killCursors, "cursors");
+
+        add(
+                "find",
+                Kind.READ,
+                Reads::find,
+                "filter sort projection skip limit batchSize singleBatch hint collation let noCursorTimeout"
+                        + " allowDiskUse allowPartialResults oplogReplay tailable awaitData returnKey showRecordId");
+        add(
+                "aggregate",
+                Kind.READ,
+                Reads::aggregate,
+                "pipeline cursor explain allowDiskUse bypassDocumentValidation hint collation let");
+        add("count", Kind.READ, Reads::count, "query skip limit hint collation fields");
+        add("distinct", Kind.READ, Reads::distinct, "key query hint collation");
+        add("explain", Kind.READ, Reads::explain, "verbosity");
+
+        add("insert", Kind.WRITE, Writes::insert, "documents ordered bypassDocumentValidation");
+        add("update", Kind.WRITE, Writes::update, "updates ordered bypassDocumentValidation let");
+        add("delete", Kind.WRITE, Writes::delete, "deletes ordered bypassDocumentValidation let");
+        add(
+                "findAndModify findandmodify",
+                Kind.WRITE,
+                Writes::findAndModify,
+                "query sort remove update new fields upsert arrayFilters bypassDocumentValidation hint collation let");
+
+        add("listDatabases", Kind.READ, Listings::databases, "filter nameOnly authorizedDatabases");
+        add("listCollections", Kind.READ, Listings::collections, "filter nameOnly authorizedCollections cursor");
+        add("listIndexes", Kind.READ, Listings::indexes, "cursor");
+        add("dbStats dbstats", Kind.READ, Statistics::database, "scale freeStorage");
+        add("collStats collstats", Kind.READ, Statistics::collection, "scale");
+
+        add(
+                "create",
+                Kind.SCHEMA,
+                SchemaCommands::create,
+                "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries"
+                        + " expireAfterSeconds");
+        add(
+                "collMod",
+                Kind.SCHEMA,
+                SchemaCommands::modify,
+                "validator validationLevel validationAction viewOn pipeline index");
+        add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
+        add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
+        add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");
+        add("createIndexes", Kind.SCHEMA, SchemaCommands::createIndexes, "indexes commitQuorum");
+        add("dropIndexes deleteIndexes", Kind.SCHEMA, SchemaCommands::dropIndexes, "index");
     }
-    if (command.options != null) {
-      request.fields().allow(command.options);
+
+    private Commands() {}
+
+    private static void add(String names, Kind kind, Function<Call, Document> run, String options) {
+        for (String name : names.split(" ")) {
+            Set<String> all = new HashSet<>(GENERAL_OPTIONS);
+            all.addAll(List.of((name + " " + options).split(" ")));
+            ALL.put(name, new Command(kind, run, options == null ? null : all));
+        }
     }
-    if (request.inTransaction() && !IN_TRANSACTIONS.contains(name)) {
-      throw Code.OperationNotSupportedInTransaction.error("Cannot run '" + name + "' in a multi-document transaction.");
+
+    static Set<String> names() {
+        return ALL.keySet();
     }
-    if (request.inTransaction() && (Reads.hasOutput(request) || Watches.opens(request))) {
-      throw Code.OperationNotSupportedInTransaction.error("$out, $merge and $changeStream cannot be used in a transaction");
+
+    /** The command of a request, whose fields are checked. */
+    static Command of(Request request) {
+        String name = request.name();
+        Command command = ALL.get(name);
+        if (command == null) {
+            throw Code.CommandNotFound.error("no such command: '" + name + "'. FauxDB does not support it"
+                    + (name.matches(".*(User|Role|users|roles).*")
+                            ? "; users are roles of PostgreSQL, so use CREATE ROLE and GRANT."
+                            : "."));
+        }
+        if (command.options != null) {
+            request.fields().allow(command.options);
+        }
+        if (request.inTransaction() && !IN_TRANSACTIONS.contains(name)) {
+            throw Code.OperationNotSupportedInTransaction.error(
+                    "Cannot run '" + name + "' in a multi-document transaction.");
+        }
+        if (request.inTransaction() && (Reads.hasOutput(request) || Watches.opens(request))) {
+            throw Code.OperationNotSupportedInTransaction.error(
+                    "$out, $merge and $changeStream cannot be used in a transaction");
+        }
+        return command;
     }
-    return command;
-  }
 }

@@ -18,48 +18,77 @@ import org.pgraft.fauxdb.storage.Namespace;
 
 /** The commands that list databases, collections and indexes. A user sees the collections with a grant. */
 final class Listings {
-  private Listings() {}
+    private Listings() {}
 
-  private static Filter filter(Call call) {
-    return FilterParser.parse(call.fields().document("filter"), Variables.at(Instant.now()));
-  }
-
-  static Document databases(Call call) {
-    boolean nameOnly = call.fields().flag("nameOnly", false);
-    Map<String, Long> sizes = new TreeMap<>();
-    for (Catalog.Table table : Catalog.list(call.work(), null)) {
-      sizes.merge(table.namespace().database(), nameOnly ? 0 : Arrays.stream(Catalog.sizes(call.work(), table)).sum(), Long::sum);
+    private static Filter filter(Call call) {
+        return FilterParser.parse(call.fields().document("filter"), Variables.at(Instant.now()));
     }
-    List<Document> databases = sizes.entrySet().stream().map(size -> nameOnly ? new Document("name", size.getKey())
-        : new Document("name", size.getKey()).append("sizeOnDisk", size.getValue()).append("empty", false)).filter(filter(call)::matches).toList();
-    Document reply = new Document("databases", databases);
-    return nameOnly ? reply : reply.append("totalSize", databases.stream().mapToLong(database -> (Long) database.get("sizeOnDisk")).sum());
-  }
 
-  static List<Catalog.Table> tables(Call call) {
-    return Catalog.list(call.work(), Namespace.checkDatabase(call.request().database()));
-  }
-
-  static Document collections(Call call) {
-    Filter filter = filter(call);
-    boolean nameOnly = call.fields().flag("nameOnly", false);
-    return call.cursor(call.request().database() + ".$cmd.listCollections", tables(call).stream().map(Listings::describe)
-        .filter(filter::matches).map(entry -> nameOnly ? new Document("name", entry.get("name")).append("type", entry.get("type")) : entry));
-  }
-
-  private static Document describe(Catalog.Table table) {
-    boolean view = table.options().containsKey("viewOn");
-    Document entry = new Document("name", table.namespace().collection()).append("type", view ? "view" : "collection")
-        .append("options", table.options());
-    return view ? entry.append("info", new Document("readOnly", true))
-        : entry.append("info", new Document("readOnly", false).append("uuid", new UUID(0, table.oid()))).append("idIndex", Index.ID.specification());
-  }
-
-  static Document indexes(Call call) {
-    Collection collection = call.collection();
-    if (collection == null) {
-      throw Code.NamespaceNotFound.error("ns does not exist: " + call.request().namespace());
+    static Document databases(Call call) {
+        boolean nameOnly = call.fields().flag("nameOnly", false);
+        Map<String, Long> sizes = new TreeMap<>();
+        for (Catalog.Table table : Catalog.list(call.work(), null)) {
+            sizes.merge(
+                    table.namespace().database(),
+                    nameOnly
+                            ? 0
+                            : Arrays.stream(Catalog.sizes(call.work(), table)).sum(),
+                    Long::sum);
+        }
+        List<Document> databases = sizes.entrySet().stream()
+                .map(size -> nameOnly
+                        ? new Document("name", size.getKey())
+                        : new Document("name", size.getKey())
+                                .append("sizeOnDisk", size.getValue())
+                                .append("empty", false))
+                .filter(filter(call)::matches)
+                .toList();
+        Document reply = new Document("databases", databases);
+        return nameOnly
+                ? reply
+                : reply.append(
+                        "totalSize",
+                        databases.stream()
+                                .mapToLong(database -> (Long) database.get("sizeOnDisk"))
+                                .sum());
     }
-    return call.cursor(call.request().namespace().toString(), collection.definition().indexes().stream().map(Index::specification));
-  }
+
+    static List<Catalog.Table> tables(Call call) {
+        return Catalog.list(call.work(), Namespace.checkDatabase(call.request().database()));
+    }
+
+    static Document collections(Call call) {
+        Filter filter = filter(call);
+        boolean nameOnly = call.fields().flag("nameOnly", false);
+        return call.cursor(
+                call.request().database() + ".$cmd.listCollections",
+                tables(call).stream()
+                        .map(Listings::describe)
+                        .filter(filter::matches)
+                        .map(entry -> nameOnly
+                                ? new Document("name", entry.get("name")).append("type", entry.get("type"))
+                                : entry));
+    }
+
+    private static Document describe(Catalog.Table table) {
+        boolean view = table.options().containsKey("viewOn");
+        Document entry = new Document("name", table.namespace().collection())
+                .append("type", view ? "view" : "collection")
+                .append("options", table.options());
+        return view
+                ? entry.append("info", new Document("readOnly", true))
+                : entry.append("info", new Document("readOnly", false).append("uuid", new UUID(0, table.oid())))
+                        .append("idIndex", Index.ID.specification());
+    }
+
+    static Document indexes(Call call) {
+        Collection collection = call.collection();
+        if (collection == null) {
+            throw Code.NamespaceNotFound.error(
+                    "ns does not exist: " + call.request().namespace());
+        }
+        return call.cursor(
+                call.request().namespace().toString(),
+                collection.definition().indexes().stream().map(Index::specification));
+    }
 }

@@ -22,174 +22,194 @@ import org.pgraft.fauxdb.storage.Work;
 
 /** The commands that create, change and drop collections and indexes. */
 final class SchemaCommands {
-  private SchemaCommands() {}
+    private SchemaCommands() {}
 
-  /**
-   * Runs a change that needs an exclusive lock on the table. It waits in short steps, because all other commands for the table wait
-   * behind it. In between, it frees the locks of cursors.
-   */
-  private static <T> T exclusively(Call call, Namespace namespace, Function<Schema, T> change) {
-    call.work().execute(Sql.of("SET LOCAL lock_timeout = '100ms'"));
-    while (true) {
-      try {
-        return call.work().undoOnError(() -> Schema.change(call.work(), namespace, change));
-      } catch (SqlFailure e) {
-        if (!e.isLockTimeout()) {
-          throw e;
+    /**
+     * Runs a change that needs an exclusive lock on the table. It waits in short steps, because all other commands for
+     * the table wait behind it. In between, it frees the locks of cursors.
+     */
+    private static <T> T exclusively(Call call, Namespace namespace, Function<Schema, T> change) {
+        call.work().execute(Sql.of("SET LOCAL lock_timeout = '100ms'"));
+        while (true) {
+            try {
+                return call.work().undoOnError(() -> Schema.change(call.work(), namespace, change));
+            } catch (SqlFailure e) {
+                if (!e.isLockTimeout()) {
+                    throw e;
+                }
+                call.services().cursors().releaseLocks(namespace.database() + ".");
+            }
         }
-        call.services().cursors().releaseLocks(namespace.database() + ".");
-      }
     }
-  }
 
-  private static Document options(Call call) {
-    Fields fields = call.fields();
-    if (fields.flag("capped", false) || fields.has("timeseries") || fields.has("expireAfterSeconds")) {
-      throw Code.unsupported(fields.flag("capped", false) ? "capped collections" : "time series collections");
+    private static Document options(Call call) {
+        Fields fields = call.fields();
+        if (fields.flag("capped", false) || fields.has("timeseries") || fields.has("expireAfterSeconds")) {
+            throw Code.unsupported(fields.flag("capped", false) ? "capped collections" : "time series collections");
+        }
+        Variables variables = Variables.at(Instant.now()).with(Collation.parse(fields.document("collation")));
+        FilterParser.parse(fields.document("validator"), variables);
+        if (!fields.string("validationLevel", "off").matches("off|strict|moderate")
+                || !fields.string("validationAction", "warn").matches("error|warn")) {
+            throw Code.BadValue.error(
+                    "validationLevel must be off, strict or moderate, and validationAction must be error or warn");
+        }
+        Document options = new Document();
+        List.of("validator", "validationLevel", "validationAction")
+                .forEach(name -> options.putIfNotNull(name, fields.get(name)));
+        options.putIfNotNull("collation", variables.collation().specification());
+        if (fields.has("viewOn") || fields.has("pipeline")) {
+            if (!options.isEmpty()) {
+                throw Code.unsupported("views with a validator or a collation");
+            }
+            Namespace source = new Namespace(call.request().database(), fields.string("viewOn"));
+            List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
+            // This checks the stages.
+            new Pipeline(stages, call.context(variables));
+            options.append("viewOn", source.collection()).append("pipeline", stages);
+        }
+        return options;
     }
-    Variables variables = Variables.at(Instant.now()).with(Collation.parse(fields.document("collation")));
-    FilterParser.parse(fields.document("validator"), variables);
-    if (!fields.string("validationLevel", "off").matches("off|strict|moderate") || !fields.string("validationAction", "warn").matches("error|warn")) {
-      throw Code.BadValue.error("validationLevel must be off, strict or moderate, and validationAction must be error or warn");
-    }
-    Document options = new Document();
-    List.of("validator", "validationLevel", "validationAction").forEach(name -> options.putIfNotNull(name, fields.get(name)));
-    options.putIfNotNull("collation", variables.collation().specification());
-    if (fields.has("viewOn") || fields.has("pipeline")) {
-      if (!options.isEmpty()) {
-        throw Code.unsupported("views with a validator or a collation");
-      }
-      Namespace source = new Namespace(call.request().database(), fields.string("viewOn"));
-      List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
-      // This checks the stages.
-      new Pipeline(stages, call.context(variables));
-      options.append("viewOn", source.collection()).append("pipeline", stages);
-    }
-    return options;
-  }
 
-  static Document create(Call call) {
-    Document options = options(call);
-    return Schema.change(call.work(), call.request().namespace(), schema -> {
-      if (schema.find() != null) {
-        throw Code.NamespaceExists.error("Collection already exists. NS: " + call.request().namespace());
-      }
-      schema.create(options);
-      return new Document();
-    });
-  }
-
-  static Document modify(Call call) {
-    Document options = options(call);
-    return Schema.change(call.work(), call.request().namespace(), schema -> {
-      Definition definition = schema.require();
-      if (!options.isEmpty() && definition.isView() != options.containsKey("viewOn")) {
-        throw Code.InvalidOptions.error("only a view has the options viewOn and pipeline, and it has no others");
-      }
-      schema.setOptions(new Document(definition.options()).appendAll(options));
-      return call.fields().has("index") ? modifyIndex(schema, Fields.of("collMod.index", call.fields().get("index"))) : new Document();
-    });
-  }
-
-  private static Document modifyIndex(Schema schema, Fields change) {
-    change.allow(Set.of("name", "keyPattern", "expireAfterSeconds"));
-    Index index = requireIndex(schema.require(), change.has("name") ? change.string("name") : change.required("keyPattern"));
-    if (index == Index.ID) {
-      throw Code.InvalidOptions.error("the index on _id cannot be a TTL index");
-    }
-    long seconds = change.count("expireAfterSeconds");
-    schema.setExpiry(index, seconds);
-    Document reply = new Document();
-    reply.putIfNotNull("expireAfterSeconds_old", index.specification().get("expireAfterSeconds"));
-    return reply.append("expireAfterSeconds_new", seconds);
-  }
-
-  private static Index requireIndex(Definition definition, Object nameOrKey) {
-    Index index = definition.index(nameOrKey);
-    if (index == null) {
-      throw Code.IndexNotFound.error(nameOrKey instanceof Document key ? "can't find index with key: " + key.toString(true, "{ ", " }")
-          : "index not found with name [" + nameOrKey + "]");
-    }
-    return index;
-  }
-
-  /** Makes a unique index a multikey index. This runs as the owner of the collection, because the writer need not be the owner. */
-  static void allowArrays(Services services, SqlFailure.FirstArray refused, long maxTime) {
-    Catalog.Table table;
-    try (Work work = services.postgres().open(null)) {
-      table = Catalog.of(work, refused);
-    }
-    if (table != null) {
-      try (Work work = services.postgres().open(table.owner())) {
-        work.limitTime(maxTime);
-        Schema.change(work, table.namespace(), schema -> {
-          schema.allowArrays(refused.index());
-          return null;
+    static Document create(Call call) {
+        Document options = options(call);
+        return Schema.change(call.work(), call.request().namespace(), schema -> {
+            if (schema.find() != null) {
+                throw Code.NamespaceExists.error(
+                        "Collection already exists. NS: " + call.request().namespace());
+            }
+            schema.create(options);
+            return new Document();
         });
-      }
     }
-  }
 
-  static Document drop(Call call) {
-    Definition dropped = exclusively(call, call.request().namespace(), Schema::drop);
-    return new Document("nIndexesWas", dropped.indexes().size()).append("ns", dropped.namespace().toString());
-  }
-
-  static Document dropDatabase(Call call) {
-    String database = Namespace.checkDatabase(call.request().database());
-    for (Catalog.Table table : Catalog.list(call.work(), database)) {
-      exclusively(call, table.namespace(), schema -> schema.find() == null ? null : schema.drop());
+    static Document modify(Call call) {
+        Document options = options(call);
+        return Schema.change(call.work(), call.request().namespace(), schema -> {
+            Definition definition = schema.require();
+            if (!options.isEmpty() && definition.isView() != options.containsKey("viewOn")) {
+                throw Code.InvalidOptions.error(
+                        "only a view has the options viewOn and pipeline, and it has no others");
+            }
+            schema.setOptions(new Document(definition.options()).appendAll(options));
+            return call.fields().has("index")
+                    ? modifyIndex(
+                            schema, Fields.of("collMod.index", call.fields().get("index")))
+                    : new Document();
+        });
     }
-    Schema.dropIfEmpty(call.work(), database);
-    return new Document("dropped", database);
-  }
 
-  private static Namespace namespace(String dotted) {
-    String[] parts = dotted.split("\\.", 2);
-    return new Namespace(parts[0], parts.length < 2 ? "" : parts[1]);
-  }
-
-  static Document rename(Call call) {
-    Namespace source = namespace(call.fields().string("renameCollection"));
-    Namespace target = namespace(call.fields().string("to"));
-    if (source.equals(target)) {
-      throw Code.IllegalOperation.error("Can't rename a collection to itself");
-    }
-    exclusively(call, source, Schema::require);
-    return exclusively(call, target, schema -> {
-      if (schema.find() != null) {
-        if (!call.fields().flag("dropTarget", false)) {
-          throw Code.NamespaceExists.error("target namespace exists");
-        }
-        schema.drop();
-      }
-      schema.takeOver(source);
-      return new Document();
-    });
-  }
-
-  static Document createIndexes(Call call) {
-    return Schema.change(call.work(), call.request().namespace(), schema -> {
-      Document reply = new Document("createdCollectionAutomatically", schema.find() == null).append("numIndexesBefore", schema.ensure().indexes().size());
-      Document inherited = new Document("collation", schema.require().collation());
-      call.fields().documents("indexes").forEach(given -> schema.createIndex(Index.parse(new Document(inherited).appendAll(given))));
-      return reply.append("numIndexesAfter", schema.require().indexes().size());
-    });
-  }
-
-  static Document dropIndexes(Call call) {
-    Object chosen = call.fields().required("index");
-    return exclusively(call, call.request().namespace(), schema -> {
-      Definition definition = schema.require();
-      List<Index> all = definition.indexes();
-      for (Object name : chosen.equals("*") ? all.stream().skip(1).map(Index::name).toList() : chosen instanceof List<?> list ? list : List.of(chosen)) {
-        Index index = requireIndex(definition, name);
+    private static Document modifyIndex(Schema schema, Fields change) {
+        change.allow(Set.of("name", "keyPattern", "expireAfterSeconds"));
+        Index index = requireIndex(
+                schema.require(), change.has("name") ? change.string("name") : change.required("keyPattern"));
         if (index == Index.ID) {
-          throw Code.InvalidOptions.error("cannot drop _id index");
+            throw Code.InvalidOptions.error("the index on _id cannot be a TTL index");
         }
-        schema.dropIndex(index);
-      }
-      return new Document("nIndexesWas", all.size());
-    });
-  }
+        long seconds = change.count("expireAfterSeconds");
+        schema.setExpiry(index, seconds);
+        Document reply = new Document();
+        reply.putIfNotNull("expireAfterSeconds_old", index.specification().get("expireAfterSeconds"));
+        return reply.append("expireAfterSeconds_new", seconds);
+    }
+
+    private static Index requireIndex(Definition definition, Object nameOrKey) {
+        Index index = definition.index(nameOrKey);
+        if (index == null) {
+            throw Code.IndexNotFound.error(
+                    nameOrKey instanceof Document key
+                            ? "can't find index with key: " + key.toString(true, "{ ", " }")
+                            : "index not found with name [" + nameOrKey + "]");
+        }
+        return index;
+    }
+
+    /**
+     * Makes a unique index a multikey index. This runs as the owner of the collection, because the writer need not be
+     * the owner.
+     */
+    static void allowArrays(Services services, SqlFailure.FirstArray refused, long maxTime) {
+        Catalog.Table table;
+        try (Work work = services.postgres().open(null)) {
+            table = Catalog.of(work, refused);
+        }
+        if (table != null) {
+            try (Work work = services.postgres().open(table.owner())) {
+                work.limitTime(maxTime);
+                Schema.change(work, table.namespace(), schema -> {
+                    schema.allowArrays(refused.index());
+                    return null;
+                });
+            }
+        }
+    }
+
+    static Document drop(Call call) {
+        Definition dropped = exclusively(call, call.request().namespace(), Schema::drop);
+        return new Document("nIndexesWas", dropped.indexes().size())
+                .append("ns", dropped.namespace().toString());
+    }
+
+    static Document dropDatabase(Call call) {
+        String database = Namespace.checkDatabase(call.request().database());
+        for (Catalog.Table table : Catalog.list(call.work(), database)) {
+            exclusively(call, table.namespace(), schema -> schema.find() == null ? null : schema.drop());
+        }
+        Schema.dropIfEmpty(call.work(), database);
+        return new Document("dropped", database);
+    }
+
+    private static Namespace namespace(String dotted) {
+        String[] parts = dotted.split("\\.", 2);
+        return new Namespace(parts[0], parts.length < 2 ? "" : parts[1]);
+    }
+
+    static Document rename(Call call) {
+        Namespace source = namespace(call.fields().string("renameCollection"));
+        Namespace target = namespace(call.fields().string("to"));
+        if (source.equals(target)) {
+            throw Code.IllegalOperation.error("Can't rename a collection to itself");
+        }
+        exclusively(call, source, Schema::require);
+        return exclusively(call, target, schema -> {
+            if (schema.find() != null) {
+                if (!call.fields().flag("dropTarget", false)) {
+                    throw Code.NamespaceExists.error("target namespace exists");
+                }
+                schema.drop();
+            }
+            schema.takeOver(source);
+            return new Document();
+        });
+    }
+
+    static Document createIndexes(Call call) {
+        return Schema.change(call.work(), call.request().namespace(), schema -> {
+            Document reply = new Document("createdCollectionAutomatically", schema.find() == null)
+                    .append("numIndexesBefore", schema.ensure().indexes().size());
+            Document inherited = new Document("collation", schema.require().collation());
+            call.fields()
+                    .documents("indexes")
+                    .forEach(given -> schema.createIndex(Index.parse(new Document(inherited).appendAll(given))));
+            return reply.append("numIndexesAfter", schema.require().indexes().size());
+        });
+    }
+
+    static Document dropIndexes(Call call) {
+        Object chosen = call.fields().required("index");
+        return exclusively(call, call.request().namespace(), schema -> {
+            Definition definition = schema.require();
+            List<Index> all = definition.indexes();
+            for (Object name : chosen.equals("*")
+                    ? all.stream().skip(1).map(Index::name).toList()
+                    : chosen instanceof List<?> list ? list : List.of(chosen)) {
+                Index index = requireIndex(definition, name);
+                if (index == Index.ID) {
+                    throw Code.InvalidOptions.error("cannot drop _id index");
+                }
+                schema.dropIndex(index);
+            }
+            return new Document("nIndexesWas", all.size());
+        });
+    }
 }

@@ -11,14 +11,32 @@ import org.pgraft.fauxdb.storage.Postgres;
 import org.pgraft.fauxdb.watch.ChangeStreams;
 
 /** The parts of an instance that all commands share. All are thread-safe. */
-public record Services(Settings settings, Postgres postgres, Monitor monitor, Replication replication, Hello hello, Catalog catalog, Cursors cursors,
-    Transactions transactions, ChangeStreams changeStreams, FailPoints failPoints) {
-  public static Services create(Settings settings) {
-    Postgres postgres = new Postgres(settings);
-    Monitor monitor = new Monitor(postgres);
-    Cursors cursors = new Cursors(settings.maxPostgresConnections());
-    Catalog catalog = new Catalog();
-    return new Services(settings, postgres, monitor, new Replication(monitor), new Hello(settings, monitor), catalog, cursors,
-        new Transactions(postgres, cursors), new ChangeStreams(postgres, catalog), new FailPoints());
-  }
+public record Services(
+        Settings settings,
+        Postgres postgres,
+        Monitor monitor,
+        Replication replication,
+        Hello hello,
+        Catalog catalog,
+        Cursors cursors,
+        Transactions transactions,
+        ChangeStreams changeStreams,
+        FailPoints failPoints) {
+    public static Services create(Settings settings) {
+        Postgres postgres = new Postgres(settings);
+        Monitor monitor = new Monitor(postgres);
+        Cursors cursors = new Cursors(settings.maxPostgresConnections());
+        Catalog catalog = new Catalog();
+        return new Services(
+                settings,
+                postgres,
+                monitor,
+                new Replication(monitor),
+                new Hello(settings, monitor),
+                catalog,
+                cursors,
+                new Transactions(postgres, cursors),
+                new ChangeStreams(postgres, catalog),
+                new FailPoints());
+    }
 }

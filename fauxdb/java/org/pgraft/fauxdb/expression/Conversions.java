@@ -15,81 +15,100 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** The expression operator {@code $convert} and its short forms. */
 final class Conversions {
-  private static final Map<Integer, String> TYPES = Map.of(1, "double", 2, "string", 7, "objectId", 8, "bool", 9, "date", 16, "int", 18, "long", 19, "decimal");
+    private static final Map<Integer, String> TYPES =
+            Map.of(1, "double", 2, "string", 7, "objectId", 8, "bool", 9, "date", 16, "int", 18, "long", 19, "decimal");
 
-  private Conversions() {}
+    private Conversions() {}
 
-  static Object convert(Fields arguments) {
-    if (!arguments.has("to")) {
-      return arguments.has("input") ? null : arguments.get("onNull");
+    static Object convert(Fields arguments) {
+        if (!arguments.has("to")) {
+            return arguments.has("input") ? null : arguments.get("onNull");
+        }
+        String type = arguments.get("to") instanceof Number number
+                ? TYPES.getOrDefault(number.intValue(), "")
+                : arguments.string("to");
+        if (!TYPES.containsValue(type)) {
+            throw Code.unsupported("$convert to the type " + arguments.get("to"));
+        }
+        try {
+            return arguments.has("input") ? to(type, arguments.get("input")) : arguments.get("onNull");
+        } catch (MongoServerError e) {
+            if (!Code.ConversionFailure.is(e) || !arguments.document().containsKey("onError")) {
+                throw e;
+            }
+            return arguments.get("onError");
+        }
     }
-    String type = arguments.get("to") instanceof Number number ? TYPES.getOrDefault(number.intValue(), "") : arguments.string("to");
-    if (!TYPES.containsValue(type)) {
-      throw Code.unsupported("$convert to the type " + arguments.get("to"));
-    }
-    try {
-      return arguments.has("input") ? to(type, arguments.get("input")) : arguments.get("onNull");
-    } catch (MongoServerError e) {
-      if (!Code.ConversionFailure.is(e) || !arguments.document().containsKey("onError")) {
-        throw e;
-      }
-      return arguments.get("onError");
-    }
-  }
 
-  /** Converts a value that is not null. */
-  static Object to(String type, Object value) {
-    try {
-      return Values.type(value).equals(type) ? value : switch (type) {
-        case "bool" -> Values.isTrue(value);
-        case "string" -> string(value);
-        case "objectId" -> new ObjectId(HexFormat.of().parseHex((String) value));
-        case "date" -> date(value);
-        case "int" -> value instanceof Instant ? fail() : whole(value).intValueExact();
-        case "long" -> whole(value).longValueExact();
-        case "double" -> value instanceof Number number ? number.doubleValue() : number(value).doubleValue();
-        default -> Arithmetic.decimal128(value instanceof Double real && Double.isFinite(real) ? Arithmetic.operand(real) : number(value));
-      };
-    } catch (IllegalArgumentException | ArithmeticException | ClassCastException e) {
-      throw Code.ConversionFailure.error("could not convert a value of the type " + Values.type(value) + " to " + type);
+    /** Converts a value that is not null. */
+    static Object to(String type, Object value) {
+        try {
+            return Values.type(value).equals(type)
+                    ? value
+                    : switch (type) {
+                        case "bool" -> Values.isTrue(value);
+                        case "string" -> string(value);
+                        case "objectId" -> new ObjectId(HexFormat.of().parseHex((String) value));
+                        case "date" -> date(value);
+                        case "int" ->
+                            value instanceof Instant ? fail() : whole(value).intValueExact();
+                        case "long" -> whole(value).longValueExact();
+                        case "double" ->
+                            value instanceof Number number
+                                    ? number.doubleValue()
+                                    : number(value).doubleValue();
+                        default ->
+                            Arithmetic.decimal128(
+                                    value instanceof Double real && Double.isFinite(real)
+                                            ? Arithmetic.operand(real)
+                                            : number(value));
+                    };
+        } catch (IllegalArgumentException | ArithmeticException | ClassCastException e) {
+            throw Code.ConversionFailure.error(
+                    "could not convert a value of the type " + Values.type(value) + " to " + type);
+        }
     }
-  }
 
-  private static <T> T fail() {
-    throw new IllegalArgumentException();
-  }
-
-  private static BigDecimal number(Object value) {
-    BigDecimal number = value instanceof String text && text.length() < 7000 ? new BigDecimal(text) : value instanceof Boolean flag
-        ? BigDecimal.valueOf(flag ? 1 : 0)
-        : Values.decimal(value instanceof Instant time ? (Number) time.toEpochMilli() : (Number) value);
-    return number == null || Math.abs(number.scale()) > 7000 ? fail() : number;
-  }
-
-  private static BigDecimal whole(Object value) {
-    return value instanceof String text ? BigDecimal.valueOf(Long.parseLong(text)) : number(value).setScale(0, RoundingMode.DOWN);
-  }
-
-  private static Object string(Object value) {
-    if (value instanceof Instant) {
-      return Dates.format(new Fields("$toString", new Document("date", value)));
-    } else if (value instanceof ObjectId id) {
-      return id.getHexData();
-    } else if (value instanceof Decimal128 decimal) {
-      return org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow()).toString();
-    } else if (value instanceof Double real && Double.isFinite(real)) {
-      return Values.decimal(real).stripTrailingZeros().toPlainString();
+    private static <T> T fail() {
+        throw new IllegalArgumentException();
     }
-    return value instanceof Number || value instanceof Boolean ? value.toString() : fail();
-  }
 
-  private static Instant date(Object value) {
-    if (value instanceof String text) {
-      return DateStrings.parse(text);
+    private static BigDecimal number(Object value) {
+        BigDecimal number = value instanceof String text && text.length() < 7000
+                ? new BigDecimal(text)
+                : value instanceof Boolean flag
+                        ? BigDecimal.valueOf(flag ? 1 : 0)
+                        : Values.decimal(value instanceof Instant time ? (Number) time.toEpochMilli() : (Number) value);
+        return number == null || Math.abs(number.scale()) > 7000 ? fail() : number;
     }
-    if (value instanceof Number && !(value instanceof Integer)) {
-      return Instant.ofEpochMilli(whole(value).longValueExact());
+
+    private static BigDecimal whole(Object value) {
+        return value instanceof String text
+                ? BigDecimal.valueOf(Long.parseLong(text))
+                : number(value).setScale(0, RoundingMode.DOWN);
     }
-    return value instanceof ObjectId || Values.rank(value) == Values.Rank.TIMESTAMP ? Dates.instant(value) : fail();
-  }
+
+    private static Object string(Object value) {
+        if (value instanceof Instant) {
+            return Dates.format(new Fields("$toString", new Document("date", value)));
+        } else if (value instanceof ObjectId id) {
+            return id.getHexData();
+        } else if (value instanceof Decimal128 decimal) {
+            return org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow())
+                    .toString();
+        } else if (value instanceof Double real && Double.isFinite(real)) {
+            return Values.decimal(real).stripTrailingZeros().toPlainString();
+        }
+        return value instanceof Number || value instanceof Boolean ? value.toString() : fail();
+    }
+
+    private static Instant date(Object value) {
+        if (value instanceof String text) {
+            return DateStrings.parse(text);
+        }
+        if (value instanceof Number && !(value instanceof Integer)) {
+            return Instant.ofEpochMilli(whole(value).longValueExact());
+        }
+        return value instanceof ObjectId || Values.rank(value) == Values.Rank.TIMESTAMP ? Dates.instant(value) : fail();
+    }
 }

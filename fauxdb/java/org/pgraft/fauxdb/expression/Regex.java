@@ -10,97 +10,99 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** A regular expression of a client. Java evaluates it, with a limit for backtracking. Immutable. */
 public final class Regex {
-  private static final int MAX_LENGTH = 32_764;
-  private static final long MAX_STEPS = 50_000_000;
-  private static final Pattern PLAIN_START = Pattern.compile("\\^([\\p{Alnum} _/:@,=-]*)(?![?*{])");
+    private static final int MAX_LENGTH = 32_764;
+    private static final long MAX_STEPS = 50_000_000;
+    private static final Pattern PLAIN_START = Pattern.compile("\\^([\\p{Alnum} _/:@,=-]*)(?![?*{])");
 
-  private final BsonRegularExpression source;
-  private final Pattern pattern;
+    private final BsonRegularExpression source;
+    private final Pattern pattern;
 
-  public Regex(String text, String options) {
-    if (text.length() > MAX_LENGTH) {
-      throw Code.BadValue.error("regular expression is longer than " + MAX_LENGTH + " characters");
-    }
-    int flags = Pattern.UNICODE_CASE | Pattern.UNIX_LINES;
-    for (char option : options.toCharArray()) {
-      flags |= switch (option) {
-        case 'i' -> Pattern.CASE_INSENSITIVE;
-        case 'm' -> Pattern.MULTILINE;
-        case 's' -> Pattern.DOTALL;
-        case 'x' -> Pattern.COMMENTS;
-        case 'u' -> 0;
-        default -> throw new MongoServerError(51108, "invalid flag in regex options: " + option);
-      };
-    }
-    if (text.contains("[:") && text.contains(":]")) {
-      // Java would read them as lists of characters.
-      throw Code.unsupported("POSIX character classes in regular expressions; use \\p{Alpha} and the like");
-    }
-    try {
-      pattern = Pattern.compile(text, flags);
-    } catch (PatternSyntaxException e) {
-      throw new MongoServerError(51091, "Regular expression is invalid: " + e.getDescription());
-    }
-    source = new BsonRegularExpression(text, options);
-  }
-
-  /** Whether a string matches, or another value equals this regular expression. */
-  public boolean accepts(Object value) {
-    if (Values.rank(value) != Values.Rank.STRING) {
-      return Values.equal(value, source);
-    }
-    try {
-      return pattern.matcher(new CountedText(Values.text(value))).find();
-    } catch (StackOverflowError e) {
-      throw tooComplex();
-    }
-  }
-
-  /** The regular expression as a value. A stored value that equals it matches, too. */
-  public BsonRegularExpression source() {
-    return source;
-  }
-
-  /** The text with which every matching string starts; may be empty. */
-  public String prefix() {
-    Matcher start = PLAIN_START.matcher(source.getPattern());
-    boolean plain = source.getOptions().matches("[su]*") && !source.getPattern().contains("|") && !source.getPattern().contains("(?");
-    return plain && start.lookingAt() ? start.group(1) : "";
-  }
-
-  private static MongoServerError tooComplex() {
-    return new MongoServerError(51156, "regular expression needs too much backtracking");
-  }
-
-  private static final class CountedText implements CharSequence {
-    private final String text;
-    private long steps;
-
-    CountedText(String text) {
-      this.text = text;
+    public Regex(String text, String options) {
+        if (text.length() > MAX_LENGTH) {
+            throw Code.BadValue.error("regular expression is longer than " + MAX_LENGTH + " characters");
+        }
+        int flags = Pattern.UNICODE_CASE | Pattern.UNIX_LINES;
+        for (char option : options.toCharArray()) {
+            flags |= switch (option) {
+                case 'i' -> Pattern.CASE_INSENSITIVE;
+                case 'm' -> Pattern.MULTILINE;
+                case 's' -> Pattern.DOTALL;
+                case 'x' -> Pattern.COMMENTS;
+                case 'u' -> 0;
+                default -> throw new MongoServerError(51108, "invalid flag in regex options: " + option);
+            };
+        }
+        if (text.contains("[:") && text.contains(":]")) {
+            // Java would read them as lists of characters.
+            throw Code.unsupported("POSIX character classes in regular expressions; use \\p{Alpha} and the like");
+        }
+        try {
+            pattern = Pattern.compile(text, flags);
+        } catch (PatternSyntaxException e) {
+            throw new MongoServerError(51091, "Regular expression is invalid: " + e.getDescription());
+        }
+        source = new BsonRegularExpression(text, options);
     }
 
-    @Override
-    public char charAt(int index) {
-      if (++steps > MAX_STEPS + 10L * text.length()) {
-        throw tooComplex();
-      }
-      return text.charAt(index);
+    /** Whether a string matches, or another value equals this regular expression. */
+    public boolean accepts(Object value) {
+        if (Values.rank(value) != Values.Rank.STRING) {
+            return Values.equal(value, source);
+        }
+        try {
+            return pattern.matcher(new CountedText(Values.text(value))).find();
+        } catch (StackOverflowError e) {
+            throw tooComplex();
+        }
     }
 
-    @Override
-    public int length() {
-      return text.length();
+    /** The regular expression as a value. A stored value that equals it matches, too. */
+    public BsonRegularExpression source() {
+        return source;
     }
 
-    @Override
-    public CharSequence subSequence(int start, int end) {
-      return text.subSequence(start, end);
+    /** The text with which every matching string starts; may be empty. */
+    public String prefix() {
+        Matcher start = PLAIN_START.matcher(source.getPattern());
+        boolean plain = source.getOptions().matches("[su]*")
+                && !source.getPattern().contains("|")
+                && !source.getPattern().contains("(?");
+        return plain && start.lookingAt() ? start.group(1) : "";
     }
 
-    @Override
-    public String toString() {
-      return text;
+    private static MongoServerError tooComplex() {
+        return new MongoServerError(51156, "regular expression needs too much backtracking");
     }
-  }
+
+    private static final class CountedText implements CharSequence {
+        private final String text;
+        private long steps;
+
+        CountedText(String text) {
+            this.text = text;
+        }
+
+        @Override
+        public char charAt(int index) {
+            if (++steps > MAX_STEPS + 10L * text.length()) {
+                throw tooComplex();
+            }
+            return text.charAt(index);
+        }
+
+        @Override
+        public int length() {
+            return text.length();
+        }
+
+        @Override
+        public CharSequence subSequence(int start, int end) {
+            return text.subSequence(start, end);
+        }
+
+        @Override
+        public String toString() {
+            return text;
+        }
+    }
 }

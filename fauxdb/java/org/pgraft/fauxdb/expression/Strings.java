@@ -11,88 +11,95 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** The expression operators for strings. */
 final class Strings {
-  private static final String WHITESPACE = "\0 \t\n\u000b\f\r\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a";
+    private static final String WHITESPACE =
+            "\0 \t\n\u000b\f\r\u00a0\u1680\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200a";
 
-  private Strings() {}
+    private Strings() {}
 
-  /** The older operators accept numbers and dates, and read null as the empty string. */
-  private static String lenient(Object value) {
-    if (value instanceof String || value instanceof Number || value instanceof Instant) {
-      return (String) Conversions.to("string", value);
-    } else if (Operators.isNull(value)) {
-      return "";
+    /** The older operators accept numbers and dates, and read null as the empty string. */
+    private static String lenient(Object value) {
+        if (value instanceof String || value instanceof Number || value instanceof Instant) {
+            return (String) Conversions.to("string", value);
+        } else if (Operators.isNull(value)) {
+            return "";
+        }
+        throw Code.TypeMismatch.error("can't convert from BSON type " + Values.type(value) + " to String");
     }
-    throw Code.TypeMismatch.error("can't convert from BSON type " + Values.type(value) + " to String");
-  }
 
-  /** As in MongoDB, only ASCII letters change. */
-  static String changeCase(Object value, boolean upper) {
-    char[] text = lenient(value).toCharArray();
-    for (int i = 0; i < text.length; i++) {
-      text[i] = text[i] > 127 ? text[i] : upper ? Character.toUpperCase(text[i]) : Character.toLowerCase(text[i]);
+    /** As in MongoDB, only ASCII letters change. */
+    static String changeCase(Object value, boolean upper) {
+        char[] text = lenient(value).toCharArray();
+        for (int i = 0; i < text.length; i++) {
+            text[i] = text[i] > 127 ? text[i] : upper ? Character.toUpperCase(text[i]) : Character.toLowerCase(text[i]);
+        }
+        return new String(text);
     }
-    return new String(text);
-  }
 
-  private static Object whole(Object number) {
-    return Arithmetic.round(number, 0, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
-  }
+    private static Object whole(Object number) {
+        return Arithmetic.round(number, 0, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
+    }
 
-  static String substring(boolean codePoints, List<Object> values) {
-    String text = lenient(values.get(0));
-    int start = Operators.integer(codePoints ? values.get(1) : whole(values.get(1)));
-    int length = Operators.integer(codePoints ? values.get(2) : whole(values.get(2)));
-    if (start < 0 || codePoints && length < 0) {
-      throw Code.BadValue.error("the start and the length of a substring must not be negative");
+    static String substring(boolean codePoints, List<Object> values) {
+        String text = lenient(values.get(0));
+        int start = Operators.integer(codePoints ? values.get(1) : whole(values.get(1)));
+        int length = Operators.integer(codePoints ? values.get(2) : whole(values.get(2)));
+        if (start < 0 || codePoints && length < 0) {
+            throw Code.BadValue.error("the start and the length of a substring must not be negative");
+        }
+        if (codePoints) {
+            return text.codePoints()
+                    .skip(start)
+                    .limit(length)
+                    .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+                    .toString();
+        }
+        byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+        int from = Math.min(start, bytes.length);
+        int to = length < 0 ? bytes.length : (int) Math.min((long) from + length, bytes.length);
+        for (int border : new int[] {from, to}) {
+            if (border < bytes.length && (bytes[border] & 0xc0) == 0x80) {
+                throw Code.BadValue.error("the substring starts or ends in the middle of a UTF-8 character");
+            }
+        }
+        return new String(bytes, from, to - from, StandardCharsets.UTF_8);
     }
-    if (codePoints) {
-      return text.codePoints().skip(start).limit(length).collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append).toString();
-    }
-    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    int from = Math.min(start, bytes.length);
-    int to = length < 0 ? bytes.length : (int) Math.min((long) from + length, bytes.length);
-    for (int border : new int[] {from, to}) {
-      if (border < bytes.length && (bytes[border] & 0xc0) == 0x80) {
-        throw Code.BadValue.error("the substring starts or ends in the middle of a UTF-8 character");
-      }
-    }
-    return new String(bytes, from, to - from, StandardCharsets.UTF_8);
-  }
 
-  static String trim(Fields arguments) {
-    String text = arguments.string("input", null);
-    String removed = arguments.document().containsKey("chars") ? arguments.string("chars", null) : WHITESPACE;
-    if (text == null || removed == null) {
-      return null;
+    static String trim(Fields arguments) {
+        String text = arguments.string("input", null);
+        String removed = arguments.document().containsKey("chars") ? arguments.string("chars", null) : WHITESPACE;
+        if (text == null || removed == null) {
+            return null;
+        }
+        int from = 0;
+        int to = text.length();
+        while (!arguments.context().equals("$rtrim") && from < to && removed.indexOf(text.codePointAt(from)) >= 0) {
+            from = text.offsetByCodePoints(from, 1);
+        }
+        while (!arguments.context().equals("$ltrim") && from < to && removed.indexOf(text.codePointBefore(to)) >= 0) {
+            to = text.offsetByCodePoints(to, -1);
+        }
+        return text.substring(from, to);
     }
-    int from = 0;
-    int to = text.length();
-    while (!arguments.context().equals("$rtrim") && from < to && removed.indexOf(text.codePointAt(from)) >= 0) {
-      from = text.offsetByCodePoints(from, 1);
-    }
-    while (!arguments.context().equals("$ltrim") && from < to && removed.indexOf(text.codePointBefore(to)) >= 0) {
-      to = text.offsetByCodePoints(to, -1);
-    }
-    return text.substring(from, to);
-  }
 
-  static String replace(Fields arguments) {
-    String text = arguments.string("input", null);
-    String find = arguments.string("find", null);
-    String replacement = arguments.string("replacement", null);
-    if (text == null || find == null || replacement == null) {
-      return null;
+    static String replace(Fields arguments) {
+        String text = arguments.string("input", null);
+        String find = arguments.string("find", null);
+        String replacement = arguments.string("replacement", null);
+        if (text == null || find == null || replacement == null) {
+            return null;
+        }
+        int first = text.indexOf(find);
+        return first < 0 || arguments.context().equals("$replaceAll")
+                ? text.replace(find, replacement)
+                : text.substring(0, first) + replacement + text.substring(first + find.length());
     }
-    int first = text.indexOf(find);
-    return first < 0 || arguments.context().equals("$replaceAll") ? text.replace(find, replacement)
-        : text.substring(0, first) + replacement + text.substring(first + find.length());
-  }
 
-  static boolean matches(Fields arguments) {
-    String text = arguments.string("input", null);
-    String options = arguments.string("options", "");
-    Regex regex = arguments.get("regex") instanceof BsonRegularExpression given ? new Regex(given.getPattern(), given.getOptions() + options)
-        : new Regex(arguments.string("regex", "(?!)"), options);
-    return text != null && regex.accepts(text);
-  }
+    static boolean matches(Fields arguments) {
+        String text = arguments.string("input", null);
+        String options = arguments.string("options", "");
+        Regex regex = arguments.get("regex") instanceof BsonRegularExpression given
+                ? new Regex(given.getPattern(), given.getOptions() + options)
+                : new Regex(arguments.string("regex", "(?!)"), options);
+        return text != null && regex.accepts(text);
+    }
 }

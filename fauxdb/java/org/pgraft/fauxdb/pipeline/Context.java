@@ -23,59 +23,65 @@ import org.pgraft.fauxdb.storage.Work;
  * @param views the number of views whose definition this pipeline is part of
  */
 public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory, int views) {
-  private static final int MAX_VIEWS = 20;
+    private static final int MAX_VIEWS = 20;
 
-  Context with(Variables inner) {
-    return new Context(work, catalog, database, inner, stageMemory, views);
-  }
-
-  Memory memory(String stage) {
-    return new Memory(stage, stageMemory);
-  }
-
-  /** A collection of the same database; null if it does not exist or is a view. */
-  Collection collection(String name) {
-    Definition definition = catalog.definition(work, new Namespace(database, name));
-    return definition == null || definition.isView() ? null : catalog.find(work, definition.namespace());
-  }
-
-  /** Reads a collection or a view. The caller closes the stream. */
-  public Stream<Document> find(String name, Query query) {
-    return find(name, query, Selection.ALL);
-  }
-
-  /** The same, but fields that are not selected may be missing. */
-  public Stream<Document> find(String name, Query query, Selection selection) {
-    Definition definition = catalog.definition(work, new Namespace(database, name));
-    if (definition == null) {
-      return Stream.empty();
-    } else if (definition.isView()) {
-      return findInView(new Fields("a view", definition.options()), query);
-    } else if (!query.sort().collation().isSimple()) {
-      return inMemory(find(name, Query.of(query.filter())), query);
+    Context with(Variables inner) {
+        return new Context(work, catalog, database, inner, stageMemory, views);
     }
-    Collection collection = catalog.find(work, definition.namespace());
-    return collection == null ? Stream.empty() : collection.find(query, selection).map(Row::document);
-  }
 
-  private Stream<Document> findInView(Fields view, Query query) {
-    variables.collation().refuse("reading a view");
-    if (views >= MAX_VIEWS) {
-      throw Code.ViewDepthLimitExceeded.error("views are nested more than " + MAX_VIEWS + " levels deep, or in a cycle");
+    Memory memory(String stage) {
+        return new Memory(stage, stageMemory);
     }
-    Context inner = new Context(work, catalog, database, variables, stageMemory, views + 1);
-    Pipeline pipeline = new Pipeline(view.list("pipeline"), inner);
-    if (view.documents("pipeline").stream().allMatch(stage -> stage.containsKey("$match"))) {
-      Filter both = new Filter.And(List.of(pipeline.query().filter(), query.filter()));
-      return inner.find(view.string("viewOn"), new Query(both, query.sort(), query.skip(), query.limit()));
-    }
-    return inMemory(pipeline.run(view.string("viewOn")).filter(query.filter()::matches), query);
-  }
 
-  /** Applies the sort, the skip and the limit of a query. */
-  private Stream<Document> inMemory(Stream<Document> documents, Query query) {
-    long needed = query.skip() + query.limit() < 0 ? Query.NO_LIMIT : query.skip() + query.limit();
-    return (query.sort().keys().isEmpty() ? documents : Stages.sort(query.sort(), needed, this).apply(documents)).skip(query.skip())
-        .limit(query.limit());
-  }
+    /** A collection of the same database; null if it does not exist or is a view. */
+    Collection collection(String name) {
+        Definition definition = catalog.definition(work, new Namespace(database, name));
+        return definition == null || definition.isView() ? null : catalog.find(work, definition.namespace());
+    }
+
+    /** Reads a collection or a view. The caller closes the stream. */
+    public Stream<Document> find(String name, Query query) {
+        return find(name, query, Selection.ALL);
+    }
+
+    /** The same, but fields that are not selected may be missing. */
+    public Stream<Document> find(String name, Query query, Selection selection) {
+        Definition definition = catalog.definition(work, new Namespace(database, name));
+        if (definition == null) {
+            return Stream.empty();
+        } else if (definition.isView()) {
+            return findInView(new Fields("a view", definition.options()), query);
+        } else if (!query.sort().collation().isSimple()) {
+            return inMemory(find(name, Query.of(query.filter())), query);
+        }
+        Collection collection = catalog.find(work, definition.namespace());
+        return collection == null
+                ? Stream.empty()
+                : collection.find(query, selection).map(Row::document);
+    }
+
+    private Stream<Document> findInView(Fields view, Query query) {
+        variables.collation().refuse("reading a view");
+        if (views >= MAX_VIEWS) {
+            throw Code.ViewDepthLimitExceeded.error(
+                    "views are nested more than " + MAX_VIEWS + " levels deep, or in a cycle");
+        }
+        Context inner = new Context(work, catalog, database, variables, stageMemory, views + 1);
+        Pipeline pipeline = new Pipeline(view.list("pipeline"), inner);
+        if (view.documents("pipeline").stream().allMatch(stage -> stage.containsKey("$match"))) {
+            Filter both = new Filter.And(List.of(pipeline.query().filter(), query.filter()));
+            return inner.find(view.string("viewOn"), new Query(both, query.sort(), query.skip(), query.limit()));
+        }
+        return inMemory(pipeline.run(view.string("viewOn")).filter(query.filter()::matches), query);
+    }
+
+    /** Applies the sort, the skip and the limit of a query. */
+    private Stream<Document> inMemory(Stream<Document> documents, Query query) {
+        long needed = query.skip() + query.limit() < 0 ? Query.NO_LIMIT : query.skip() + query.limit();
+        return (query.sort().keys().isEmpty()
+                        ? documents
+                        : Stages.sort(query.sort(), needed, this).apply(documents))
+                .skip(query.skip())
+                .limit(query.limit());
+    }
 }

@@ -20,155 +20,200 @@ import org.pgraft.fauxdb.query.Expression;
 
 /** The stage {@code $group}, and those that are a form of it. */
 final class Group implements Pipeline.Stage {
-  private static final Set<String> ACCUMULATORS = Set.of("$sum", "$avg", "$min", "$max", "$first", "$last", "$push", "$addToSet", "$mergeObjects");
+    private static final Set<String> ACCUMULATORS =
+            Set.of("$sum", "$avg", "$min", "$max", "$first", "$last", "$push", "$addToSet", "$mergeObjects");
 
-  private record Output(String name, String operator, Object source, Expression input) {}
+    private record Output(String name, String operator, Object source, Expression input) {}
 
-  /** The state of an accumulator for one group. */
-  private record State(Consumer<Object> add, Supplier<Object> result) {}
+    /** The state of an accumulator for one group. */
+    private record State(Consumer<Object> add, Supplier<Object> result) {}
 
-  private final Object idSource;
-  private final Expression id;
-  private final boolean showId;
-  private final List<Output> outputs = new ArrayList<>();
-  private final Context context;
+    private final Object idSource;
+    private final Expression id;
+    private final boolean showId;
+    private final List<Output> outputs = new ArrayList<>();
+    private final Context context;
 
-  Group(Document specification, boolean showId, Context context) {
-    if (!specification.containsKey("_id")) {
-      throw new MongoServerError(15955, "a group specification must include an _id");
-    }
-    this.context = context;
-    this.showId = showId;
-    idSource = specification.get("_id");
-    id = Expression.parse(idSource, context.variables());
-    specification.forEach((name, value) -> {
-      if (!name.equals("_id")) {
-        outputs.add(output(name, value));
-      }
-    });
-  }
-
-  private Output output(String name, Object value) {
-    if (!(value instanceof Document call) || call.size() != 1 || name.contains(".") || name.startsWith("$") || name.isEmpty()) {
-      throw new MongoServerError(40234, "The field '" + name + "' must be an accumulator object, and its name must not contain '.' or '$'");
-    }
-    String operator = call.keySet().iterator().next();
-    if (operator.equals("$count")) {
-      return output(name, new Document("$sum", 1));
-    }
-    if (!ACCUMULATORS.contains(operator)) {
-      throw new MongoServerError(15952, "FauxDB does not support the group operator '" + operator + "'");
-    }
-    return new Output(name, operator, call.get(operator), Expression.parse(call.get(operator), context.variables()));
-  }
-
-  /** The stage {@code $bucket}. */
-  static Group buckets(Fields fields, Context context) {
-    fields.allow(Set.of("groupBy", "boundaries", "default", "output"));
-    List<Object> bounds = fields.list("boundaries");
-    List<Document> branches = new ArrayList<>();
-    for (int i = 1; i < bounds.size(); i++) {
-      if (Values.rank(bounds.get(i - 1)) != Values.rank(bounds.get(i)) || Values.compare(bounds.get(i - 1), bounds.get(i)) >= 0) {
-        throw Code.BadValue.error("the boundaries of $bucket must have one type and ascend");
-      }
-      Document low = new Document("$literal", bounds.get(i - 1));
-      Object value = fields.required("groupBy");
-      branches.add(new Document("then", low).append("case", new Document("$and",
-          List.of(new Document("$gte", List.of(value, low)), new Document("$lt", List.of(value, new Document("$literal", bounds.get(i))))))));
-    }
-    Document choice = new Document("branches", branches);
-    if (fields.document().containsKey("default")) {
-      choice.put("default", new Document("$literal", fields.get("default")));
-    }
-    return new Group(new Document("_id", new Document("$switch", choice))
-        .appendAll(fields.has("output") ? fields.document("output") : new Document("count", new Document("$sum", 1))), true, context);
-  }
-
-  /** Whether the result depends only on the number of documents. */
-  boolean onlyCounts() {
-    return (idSource == null || idSource instanceof Number)
-        && outputs.stream().allMatch(output -> output.operator.equals("$sum") && Integer.valueOf(1).equals(output.source));
-  }
-
-  /** The result for so many documents, if {@link #onlyCounts}. */
-  Stream<Document> counted(long count) {
-    Document result = showId ? new Document("_id", idSource) : new Document();
-    outputs.forEach(output -> result.put(output.name, count == (int) count ? (Object) (int) count : (Object) count));
-    return count == 0 ? Stream.empty() : Stream.of(result);
-  }
-
-  @Override
-  public Stream<Document> apply(Stream<Document> documents) {
-    Memory memory = context.memory("$group");
-    Map<Object, List<State>> groups = new TreeMap<>(context.variables().collation());
-    try (documents) {
-      documents.forEachOrdered(document -> {
-        List<State> states = groups.computeIfAbsent(id.evaluate(document), key -> {
-          memory.keep(key);
-          return outputs.stream().map(output -> start(output, memory)).toList();
+    Group(Document specification, boolean showId, Context context) {
+        if (!specification.containsKey("_id")) {
+            throw new MongoServerError(15955, "a group specification must include an _id");
+        }
+        this.context = context;
+        this.showId = showId;
+        idSource = specification.get("_id");
+        id = Expression.parse(idSource, context.variables());
+        specification.forEach((name, value) -> {
+            if (!name.equals("_id")) {
+                outputs.add(output(name, value));
+            }
         });
-        for (int i = 0; i < outputs.size(); i++) {
-          states.get(i).add.accept(outputs.get(i).input.evaluate(document));
-        }
-      });
     }
-    return groups.entrySet().stream().map(group -> {
-      Document result = showId ? new Document("_id", group.getKey() == Values.MISSING ? null : group.getKey()) : new Document();
-      for (int i = 0; i < outputs.size(); i++) {
-        Object value = group.getValue().get(i).result.get();
-        result.put(outputs.get(i).name, value == Values.MISSING ? null : value);
-      }
-      return result;
-    });
-  }
 
-  private State start(Output output, Memory memory) {
-    // An empty document is about as large as a state.
-    Document merged = memory.keep(new Document());
-    String operator = output.operator;
-    return switch (operator) {
-      case "$sum", "$avg" -> {
-        Object[] sum = {0};
-        long[] count = {0};
-        yield new State(value -> {
-          if (value instanceof Number) {
-            sum[0] = Arithmetic.sum(sum[0], value);
-            count[0]++;
-          }
-        }, () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]));
-      }
-      case "$push", "$addToSet" -> {
-        Collection<Object> values = operator.equals("$push") ? new ArrayList<>() : new TreeSet<>(context.variables().collation());
-        yield new State(value -> {
-          if (value != Values.MISSING && values.add(value)) {
-            memory.keep(value);
-          }
-        }, () -> new ArrayList<>(values));
-      }
-      case "$mergeObjects" -> new State(value -> {
-        if (Values.rank(value) != Values.Rank.NULL) {
-          Fields.of(operator, value).document().forEach((name, field) -> memory.release(merged.put(name, memory.keep(field))));
+    private Output output(String name, Object value) {
+        if (!(value instanceof Document call)
+                || call.size() != 1
+                || name.contains(".")
+                || name.startsWith("$")
+                || name.isEmpty()) {
+            throw new MongoServerError(
+                    40234,
+                    "The field '" + name + "' must be an accumulator object, and its name must not contain '.' or '$'");
         }
-      }, () -> merged);
-      default -> single(operator, memory);
-    };
-  }
+        String operator = call.keySet().iterator().next();
+        if (operator.equals("$count")) {
+            return output(name, new Document("$sum", 1));
+        }
+        if (!ACCUMULATORS.contains(operator)) {
+            throw new MongoServerError(15952, "FauxDB does not support the group operator '" + operator + "'");
+        }
+        return new Output(
+                name, operator, call.get(operator), Expression.parse(call.get(operator), context.variables()));
+    }
 
-  /** The accumulators that keep one of the values. */
-  private State single(String operator, Memory memory) {
-    List<Object> kept = new ArrayList<>(1);
-    return new State(value -> {
-      boolean better = switch (operator) {
-        case "$first" -> kept.isEmpty();
-        case "$last" -> true;
-        default -> Values.rank(value) != Values.Rank.NULL && (kept.isEmpty()
-            || Integer.signum(context.variables().collation().compare(value, kept.get(0))) == (operator.equals("$min") ? -1 : 1));
-      };
-      if (better) {
-        kept.forEach(memory::release);
-        kept.clear();
-        kept.add(memory.keep(value));
-      }
-    }, () -> kept.isEmpty() ? null : kept.get(0));
-  }
+    /** The stage {@code $bucket}. */
+    static Group buckets(Fields fields, Context context) {
+        fields.allow(Set.of("groupBy", "boundaries", "default", "output"));
+        List<Object> bounds = fields.list("boundaries");
+        List<Document> branches = new ArrayList<>();
+        for (int i = 1; i < bounds.size(); i++) {
+            if (Values.rank(bounds.get(i - 1)) != Values.rank(bounds.get(i))
+                    || Values.compare(bounds.get(i - 1), bounds.get(i)) >= 0) {
+                throw Code.BadValue.error("the boundaries of $bucket must have one type and ascend");
+            }
+            Document low = new Document("$literal", bounds.get(i - 1));
+            Object value = fields.required("groupBy");
+            branches.add(new Document("then", low)
+                    .append(
+                            "case",
+                            new Document(
+                                    "$and",
+                                    List.of(
+                                            new Document("$gte", List.of(value, low)),
+                                            new Document(
+                                                    "$lt", List.of(value, new Document("$literal", bounds.get(i))))))));
+        }
+        Document choice = new Document("branches", branches);
+        if (fields.document().containsKey("default")) {
+            choice.put("default", new Document("$literal", fields.get("default")));
+        }
+        return new Group(
+                new Document("_id", new Document("$switch", choice))
+                        .appendAll(
+                                fields.has("output")
+                                        ? fields.document("output")
+                                        : new Document("count", new Document("$sum", 1))),
+                true,
+                context);
+    }
+
+    /** Whether the result depends only on the number of documents. */
+    boolean onlyCounts() {
+        return (idSource == null || idSource instanceof Number)
+                && outputs.stream()
+                        .allMatch(output -> output.operator.equals("$sum")
+                                && Integer.valueOf(1).equals(output.source));
+    }
+
+    /** The result for so many documents, if {@link #onlyCounts}. */
+    Stream<Document> counted(long count) {
+        Document result = showId ? new Document("_id", idSource) : new Document();
+        outputs.forEach(
+                output -> result.put(output.name, count == (int) count ? (Object) (int) count : (Object) count));
+        return count == 0 ? Stream.empty() : Stream.of(result);
+    }
+
+    @Override
+    public Stream<Document> apply(Stream<Document> documents) {
+        Memory memory = context.memory("$group");
+        Map<Object, List<State>> groups = new TreeMap<>(context.variables().collation());
+        try (documents) {
+            documents.forEachOrdered(document -> {
+                List<State> states = groups.computeIfAbsent(id.evaluate(document), key -> {
+                    memory.keep(key);
+                    return outputs.stream().map(output -> start(output, memory)).toList();
+                });
+                for (int i = 0; i < outputs.size(); i++) {
+                    states.get(i).add.accept(outputs.get(i).input.evaluate(document));
+                }
+            });
+        }
+        return groups.entrySet().stream().map(group -> {
+            Document result = showId
+                    ? new Document("_id", group.getKey() == Values.MISSING ? null : group.getKey())
+                    : new Document();
+            for (int i = 0; i < outputs.size(); i++) {
+                Object value = group.getValue().get(i).result.get();
+                result.put(outputs.get(i).name, value == Values.MISSING ? null : value);
+            }
+            return result;
+        });
+    }
+
+    private State start(Output output, Memory memory) {
+        // An empty document is about as large as a state.
+        Document merged = memory.keep(new Document());
+        String operator = output.operator;
+        return switch (operator) {
+            case "$sum", "$avg" -> {
+                Object[] sum = {0};
+                long[] count = {0};
+                yield new State(
+                        value -> {
+                            if (value instanceof Number) {
+                                sum[0] = Arithmetic.sum(sum[0], value);
+                                count[0]++;
+                            }
+                        },
+                        () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]));
+            }
+            case "$push", "$addToSet" -> {
+                Collection<Object> values = operator.equals("$push")
+                        ? new ArrayList<>()
+                        : new TreeSet<>(context.variables().collation());
+                yield new State(
+                        value -> {
+                            if (value != Values.MISSING && values.add(value)) {
+                                memory.keep(value);
+                            }
+                        },
+                        () -> new ArrayList<>(values));
+            }
+            case "$mergeObjects" ->
+                new State(
+                        value -> {
+                            if (Values.rank(value) != Values.Rank.NULL) {
+                                Fields.of(operator, value)
+                                        .document()
+                                        .forEach((name, field) -> memory.release(merged.put(name, memory.keep(field))));
+                            }
+                        },
+                        () -> merged);
+            default -> single(operator, memory);
+        };
+    }
+
+    /** The accumulators that keep one of the values. */
+    private State single(String operator, Memory memory) {
+        List<Object> kept = new ArrayList<>(1);
+        return new State(
+                value -> {
+                    boolean better = switch (operator) {
+                        case "$first" -> kept.isEmpty();
+                        case "$last" -> true;
+                        default ->
+                            Values.rank(value) != Values.Rank.NULL
+                                    && (kept.isEmpty()
+                                            || Integer.signum(context.variables()
+                                                            .collation()
+                                                            .compare(value, kept.get(0)))
+                                                    == (operator.equals("$min") ? -1 : 1));
+                    };
+                    if (better) {
+                        kept.forEach(memory::release);
+                        kept.clear();
+                        kept.add(memory.keep(value));
+                    }
+                },
+                () -> kept.isEmpty() ? null : kept.get(0));
+    }
 }

@@ -19,69 +19,90 @@ import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.storage.Query;
 
-/** The stages that read another collection. A lookup is one query per document, which can use the indexes of that collection. */
+/**
+ * The stages that read another collection. A lookup is one query per document, which can use the indexes of that
+ * collection.
+ */
 final class Joins {
-  private Joins() {}
+    private Joins() {}
 
-  private static Document with(Document document, String field, Object value, Context context) {
-    return Projection.adding(new Document(field, new Document("$literal", value)), context.variables()).apply(document);
-  }
+    private static Document with(Document document, String field, Object value, Context context) {
+        return Projection.adding(new Document(field, new Document("$literal", value)), context.variables())
+                .apply(document);
+    }
 
-  static Stage lookup(Fields fields, Context context) {
-    fields.allow(Set.of("from", "as", "localField", "foreignField", "let", "pipeline"));
-    String from = fields.string("from");
-    String as = fields.string("as");
-    boolean byField = fields.has("localField") || fields.has("foreignField") || !fields.has("pipeline");
-    Path local = byField ? Path.strict(fields.string("localField")) : null;
-    Path foreign = byField ? Path.strict(fields.string("foreignField")) : null;
-    List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
-    return documents -> documents.map(document -> {
-      Pipeline pipeline = new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
-      Stream<Document> found;
-      if (byField) {
-        List<Object> values = local.values(document);
-        Filter same = FilterParser.in(foreign, values.isEmpty() ? Collections.singletonList(null) : values);
-        found = pipeline.apply(context.find(from, Query.of(context.variables().collation().apply(same))), 0);
-      } else {
-        found = pipeline.run(from);
-      }
-      return with(document, as, Stages.collect(found, context.memory("$lookup")), context);
-    });
-  }
+    static Stage lookup(Fields fields, Context context) {
+        fields.allow(Set.of("from", "as", "localField", "foreignField", "let", "pipeline"));
+        String from = fields.string("from");
+        String as = fields.string("as");
+        boolean byField = fields.has("localField") || fields.has("foreignField") || !fields.has("pipeline");
+        Path local = byField ? Path.strict(fields.string("localField")) : null;
+        Path foreign = byField ? Path.strict(fields.string("foreignField")) : null;
+        List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
+        return documents -> documents.map(document -> {
+            Pipeline pipeline =
+                    new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
+            Stream<Document> found;
+            if (byField) {
+                List<Object> values = local.values(document);
+                Filter same = FilterParser.in(foreign, values.isEmpty() ? Collections.singletonList(null) : values);
+                found = pipeline.apply(
+                        context.find(
+                                from, Query.of(context.variables().collation().apply(same))),
+                        0);
+            } else {
+                found = pipeline.run(from);
+            }
+            return with(document, as, Stages.collect(found, context.memory("$lookup")), context);
+        });
+    }
 
-  static Stage graphLookup(Fields fields, Context context) {
-    fields.allow(Set.of("from", "as", "startWith", "connectFromField", "connectToField", "maxDepth", "depthField", "restrictSearchWithMatch"));
-    Expression start = Expression.parse(fields.required("startWith"), context.variables());
-    Path from = Path.strict(fields.string("connectFromField"));
-    Path to = Path.strict(fields.string("connectToField"));
-    Filter restriction = FilterParser.parse(fields.document("restrictSearchWithMatch"), context.variables());
-    return documents -> documents.map(document -> {
-      Memory memory = context.memory("$graphLookup");
-      Set<Object> seen = new TreeSet<>(Values::compare);
-      List<Document> reached = new ArrayList<>();
-      List<Object> frontier = Path.ID.values(new Document("_id", start.evaluate(document)));
-      for (long depth = 0; depth <= fields.count("maxDepth", Long.MAX_VALUE) && !frontier.isEmpty(); depth++) {
-        Query query = Query.of(new Filter.And(List.of(FilterParser.in(to, frontier), restriction)));
-        frontier = new ArrayList<>();
-        for (Document next : Stages.collect(context.find(fields.string("from"), query).filter(found -> seen.add(found.get("_id"))), memory)) {
-          frontier.addAll(from.values(next));
-          reached.add(fields.has("depthField") ? with(next, fields.string("depthField"), depth, context) : next);
-        }
-      }
-      return with(document, fields.string("as"), reached, context);
-    });
-  }
+    static Stage graphLookup(Fields fields, Context context) {
+        fields.allow(Set.of(
+                "from",
+                "as",
+                "startWith",
+                "connectFromField",
+                "connectToField",
+                "maxDepth",
+                "depthField",
+                "restrictSearchWithMatch"));
+        Expression start = Expression.parse(fields.required("startWith"), context.variables());
+        Path from = Path.strict(fields.string("connectFromField"));
+        Path to = Path.strict(fields.string("connectToField"));
+        Filter restriction = FilterParser.parse(fields.document("restrictSearchWithMatch"), context.variables());
+        return documents -> documents.map(document -> {
+            Memory memory = context.memory("$graphLookup");
+            Set<Object> seen = new TreeSet<>(Values::compare);
+            List<Document> reached = new ArrayList<>();
+            List<Object> frontier = Path.ID.values(new Document("_id", start.evaluate(document)));
+            for (long depth = 0; depth <= fields.count("maxDepth", Long.MAX_VALUE) && !frontier.isEmpty(); depth++) {
+                Query query = Query.of(new Filter.And(List.of(FilterParser.in(to, frontier), restriction)));
+                frontier = new ArrayList<>();
+                for (Document next : Stages.collect(
+                        context.find(fields.string("from"), query).filter(found -> seen.add(found.get("_id"))),
+                        memory)) {
+                    frontier.addAll(from.values(next));
+                    reached.add(
+                            fields.has("depthField") ? with(next, fields.string("depthField"), depth, context) : next);
+                }
+            }
+            return with(document, fields.string("as"), reached, context);
+        });
+    }
 
-  static Stage union(Fields fields, Context context) {
-    fields.allow(Set.of("coll", "pipeline"));
-    Pipeline pipeline = new Pipeline(fields.has("pipeline") ? fields.list("pipeline") : List.of(), context);
-    return documents -> {
-      Stream<Document> others = pipeline.run(fields.string("coll"));
-      // The iterator of Stream.concat() would read one of its parts into memory.
-      Iterator<Document> first = documents.iterator();
-      Iterator<Document> second = others.iterator();
-      return Stream.generate(() -> first.hasNext() ? first.next() : second.hasNext() ? second.next() : null).takeWhile(Objects::nonNull)
-          .onClose(documents::close).onClose(others::close);
-    };
-  }
+    static Stage union(Fields fields, Context context) {
+        fields.allow(Set.of("coll", "pipeline"));
+        Pipeline pipeline = new Pipeline(fields.has("pipeline") ? fields.list("pipeline") : List.of(), context);
+        return documents -> {
+            Stream<Document> others = pipeline.run(fields.string("coll"));
+            // The iterator of Stream.concat() would read one of its parts into memory.
+            Iterator<Document> first = documents.iterator();
+            Iterator<Document> second = others.iterator();
+            return Stream.generate(() -> first.hasNext() ? first.next() : second.hasNext() ? second.next() : null)
+                    .takeWhile(Objects::nonNull)
+                    .onClose(documents::close)
+                    .onClose(others::close);
+        };
+    }
 }

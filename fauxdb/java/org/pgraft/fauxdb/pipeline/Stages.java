@@ -18,93 +18,100 @@ import org.pgraft.fauxdb.query.Sort;
 
 /** The stages {@code $sort}, {@code $sample}, {@code $facet} and {@code $redact}. */
 final class Stages {
-  private Stages() {}
+    private Stages() {}
 
-  /** Reads all documents within a memory limit, and closes the stream. */
-  static List<Document> collect(Stream<Document> documents, Memory memory) {
-    try (documents) {
-      return documents.map(memory::keep).toList();
+    /** Reads all documents within a memory limit, and closes the stream. */
+    static List<Document> collect(Stream<Document> documents, Memory memory) {
+        try (documents) {
+            return documents.map(memory::keep).toList();
+        }
     }
-  }
 
-  /** @param needed how many of the first documents are used; only twice as many are kept */
-  static Stage sort(Sort sort, long needed, Context context) {
-    return documents -> {
-      Memory memory = context.memory("Sort");
-      List<Document> kept = new ArrayList<>();
-      try (documents) {
-        documents.forEachOrdered(document -> {
-          kept.add(memory.keep(document));
-          if (kept.size() / 2 > needed) {
+    /** @param needed how many of the first documents are used; only twice as many are kept */
+    static Stage sort(Sort sort, long needed, Context context) {
+        return documents -> {
+            Memory memory = context.memory("Sort");
+            List<Document> kept = new ArrayList<>();
+            try (documents) {
+                documents.forEachOrdered(document -> {
+                    kept.add(memory.keep(document));
+                    if (kept.size() / 2 > needed) {
+                        kept.sort(sort);
+                        List<Document> rest = kept.subList((int) needed, kept.size());
+                        rest.forEach(memory::release);
+                        rest.clear();
+                    }
+                });
+            }
             kept.sort(sort);
-            List<Document> rest = kept.subList((int) needed, kept.size());
-            rest.forEach(memory::release);
-            rest.clear();
-          }
-        });
-      }
-      kept.sort(sort);
-      return kept.stream();
-    };
-  }
-
-  /** Reservoir sampling. */
-  static Stage sample(Fields fields, Context context) {
-    fields.allow(Set.of("size")).required("size");
-    long size = fields.count("size", 0);
-    return documents -> {
-      Memory memory = context.memory("$sample");
-      List<Document> kept = new ArrayList<>();
-      long[] seen = {0};
-      try (documents) {
-        documents.forEachOrdered(document -> {
-          long place = ThreadLocalRandom.current().nextLong(++seen[0]);
-          if (kept.size() < size) {
-            kept.add(memory.keep(document));
-          } else if (place < size) {
-            memory.release(kept.set((int) place, memory.keep(document)));
-          }
-        });
-      }
-      Collections.shuffle(kept);
-      return kept.stream();
-    };
-  }
-
-  static Stage facet(Fields fields, Context context) {
-    Map<String, Pipeline> facets = new LinkedHashMap<>();
-    fields.document().keySet().forEach(name -> facets.put(name, new Pipeline(fields.list(name), context)));
-    return documents -> {
-      List<Document> input = collect(documents, context.memory("$facet"));
-      Memory memory = context.memory("$facet");
-      Document result = new Document();
-      facets.forEach((name, pipeline) -> result.put(name, collect(pipeline.apply(input.stream(), 0), memory)));
-      return Stream.of(result);
-    };
-  }
-
-  static Stage redact(Object operand, Context context) {
-    Expression decision = Expression.parse(operand, context.variables());
-    return documents -> documents.map(document -> redact(document, decision)).filter(Document.class::isInstance).map(Document.class::cast);
-  }
-
-  private static Object redact(Object value, Expression decision) {
-    if (value instanceof List<?> list) {
-      return list.stream().map(element -> redact(element, decision)).filter(element -> element != Values.MISSING).toList();
+            return kept.stream();
+        };
     }
-    if (!(value instanceof Document document)) {
-      return value;
+
+    /** Reservoir sampling. */
+    static Stage sample(Fields fields, Context context) {
+        fields.allow(Set.of("size")).required("size");
+        long size = fields.count("size", 0);
+        return documents -> {
+            Memory memory = context.memory("$sample");
+            List<Document> kept = new ArrayList<>();
+            long[] seen = {0};
+            try (documents) {
+                documents.forEachOrdered(document -> {
+                    long place = ThreadLocalRandom.current().nextLong(++seen[0]);
+                    if (kept.size() < size) {
+                        kept.add(memory.keep(document));
+                    } else if (place < size) {
+                        memory.release(kept.set((int) place, memory.keep(document)));
+                    }
+                });
+            }
+            Collections.shuffle(kept);
+            return kept.stream();
+        };
     }
-    return switch (String.valueOf(decision.evaluate(document))) {
-      case "$$KEEP" -> document;
-      case "$$PRUNE" -> Values.MISSING;
-      case "$$DESCEND" -> {
-        Document result = new Document();
-        document.forEach((name, field) -> result.put(name, redact(field, decision)));
-        result.values().removeIf(field -> field == Values.MISSING);
-        yield result;
-      }
-      default -> throw new MongoServerError(17053, "$redact's expression must return $$KEEP, $$DESCEND or $$PRUNE");
-    };
-  }
+
+    static Stage facet(Fields fields, Context context) {
+        Map<String, Pipeline> facets = new LinkedHashMap<>();
+        fields.document().keySet().forEach(name -> facets.put(name, new Pipeline(fields.list(name), context)));
+        return documents -> {
+            List<Document> input = collect(documents, context.memory("$facet"));
+            Memory memory = context.memory("$facet");
+            Document result = new Document();
+            facets.forEach((name, pipeline) -> result.put(name, collect(pipeline.apply(input.stream(), 0), memory)));
+            return Stream.of(result);
+        };
+    }
+
+    static Stage redact(Object operand, Context context) {
+        Expression decision = Expression.parse(operand, context.variables());
+        return documents -> documents
+                .map(document -> redact(document, decision))
+                .filter(Document.class::isInstance)
+                .map(Document.class::cast);
+    }
+
+    private static Object redact(Object value, Expression decision) {
+        if (value instanceof List<?> list) {
+            return list.stream()
+                    .map(element -> redact(element, decision))
+                    .filter(element -> element != Values.MISSING)
+                    .toList();
+        }
+        if (!(value instanceof Document document)) {
+            return value;
+        }
+        return switch (String.valueOf(decision.evaluate(document))) {
+            case "$$KEEP" -> document;
+            case "$$PRUNE" -> Values.MISSING;
+            case "$$DESCEND" -> {
+                Document result = new Document();
+                document.forEach((name, field) -> result.put(name, redact(field, decision)));
+                result.values().removeIf(field -> field == Values.MISSING);
+                yield result;
+            }
+            default ->
+                throw new MongoServerError(17053, "$redact's expression must return $$KEEP, $$DESCEND or $$PRUNE");
+        };
+    }
 }

@@ -17,210 +17,237 @@ import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.expression.Operators;
 
 /**
- * An aggregation expression. This class evaluates paths, variables and the operators that control evaluation. All other operators
- * are in {@link Operators} and receive finished values. So a stored value is never read as an expression. Immutable.
+ * An aggregation expression. This class evaluates paths, variables and the operators that control evaluation. All other
+ * operators are in {@link Operators} and receive finished values. So a stored value is never read as an expression.
+ * Immutable.
  */
 public final class Expression {
-  private interface Node {
-    Object evaluate(Document root, Variables variables);
-  }
-
-  private final Node node;
-  private final Variables variables;
-
-  private Expression(Node node, Variables variables) {
-    this.node = node;
-    this.variables = variables;
-  }
-
-  /** Parses an expression. Unknown operators and variables fail here. */
-  public static Expression parse(Object source, Variables variables) {
-    variables.collation().checkExpression(source);
-    return new Expression(node(source, variables), variables);
-  }
-
-  /** The value for a document; may be {@link Values#MISSING}. It can share parts with the document. */
-  public Object evaluate(Document document) {
-    return node.evaluate(document, variables);
-  }
-
-  /** @param scope the variables that exist here; their values are not used */
-  private static Node node(Object source, Variables scope) {
-    if (source instanceof String text && text.startsWith("$")) {
-      return reference(text, scope);
+    private interface Node {
+        Object evaluate(Document root, Variables variables);
     }
-    if (source instanceof List<?> list) {
-      List<Node> elements = nodes(list, scope);
-      return (root, variables) -> map(elements, element -> orNull(element.evaluate(root, variables)));
+
+    private final Node node;
+    private final Variables variables;
+
+    private Expression(Node node, Variables variables) {
+        this.node = node;
+        this.variables = variables;
     }
-    if (FilterParser.isOperators(source)) {
-      Document call = (Document) source;
-      if (call.size() > 1) {
-        throw new MongoServerError(15983, "An object representing an expression must have exactly one field: " + call.keySet());
-      }
-      String name = call.keySet().iterator().next();
-      return operator(name, call.get(name), scope);
+
+    /** Parses an expression. Unknown operators and variables fail here. */
+    public static Expression parse(Object source, Variables variables) {
+        variables.collation().checkExpression(source);
+        return new Expression(node(source, variables), variables);
     }
-    if (source instanceof Document document) {
-      Map<String, Node> fields = new LinkedHashMap<>();
-      document.forEach((name, value) -> fields.put(name, node(value, scope)));
-      return (root, variables) -> {
-        Document result = new Document();
-        fields.forEach((name, field) -> result.put(name, field.evaluate(root, variables)));
-        result.values().removeIf(value -> value == Values.MISSING);
-        return result;
-      };
+
+    /** The value for a document; may be {@link Values#MISSING}. It can share parts with the document. */
+    public Object evaluate(Document document) {
+        return node.evaluate(document, variables);
     }
-    return (root, variables) -> source;
-  }
 
-  private static List<Node> nodes(Object operand, Variables scope) {
-    return map(operand instanceof List<?> list ? list : Collections.singletonList(operand), source -> node(source, scope));
-  }
-
-  private static <T, R> List<R> map(List<? extends T> list, Function<T, R> function) {
-    return list.stream().map(function).collect(Collectors.toCollection(ArrayList::new));
-  }
-
-  private static Object orNull(Object value) {
-    return value == Values.MISSING ? null : value;
-  }
-
-  private static Node reference(String text, Variables scope) {
-    List<String> steps = Path.strict(text.startsWith("$$") ? text.substring(2) : "ROOT." + text.substring(1)).steps();
-    String name = steps.get(0);
-    if (name.equals("ROOT") || name.equals("CURRENT")) {
-      return (root, variables) -> follow(root, steps, 1);
-    }
-    scope.get(name);
-    return (root, variables) -> follow(variables.get(name), steps, 1);
-  }
-
-  private static Object follow(Object value, List<String> steps, int step) {
-    if (step == steps.size()) {
-      return value;
-    }
-    if (value instanceof List<?> list) {
-      List<Object> values = map(list, element -> element instanceof Document ? follow(element, steps, step) : Values.MISSING);
-      values.removeIf(element -> element == Values.MISSING);
-      return values;
-    }
-    return value instanceof Document document ? follow(document.getOrMissing(steps.get(step)), steps, step + 1) : Values.MISSING;
-  }
-
-  private static Node operator(String name, Object operand, Variables scope) {
-    return switch (name) {
-      case "$literal" -> (root, variables) -> operand;
-      case "$and", "$or" -> {
-        List<Node> parts = nodes(operand, scope);
-        boolean decisive = name.equals("$or");
-        yield (root, variables) -> parts.stream().anyMatch(part -> Values.isTrue(part.evaluate(root, variables)) == decisive) == decisive;
-      }
-      case "$ifNull" -> ifNull(nodes(operand, scope));
-      case "$cond" -> cond(operand, scope);
-      case "$switch" -> branches(Fields.of(name, operand).allow(Set.of("branches", "default")), scope);
-      case "$let" -> let(Fields.of(name, operand).allow(Set.of("vars", "in")), scope);
-      case "$map", "$filter", "$reduce" -> loop(Fields.of(name, operand), scope);
-      default -> call(name, operand, scope);
-    };
-  }
-
-  private static Node ifNull(List<Node> choices) {
-    if (choices.size() < 2) {
-      throw new MongoServerError(1257300, "$ifNull needs at least two arguments");
-    }
-    return (root, variables) -> {
-      Object value = null;
-      for (int i = 0; i < choices.size() && Values.rank(value) == Values.Rank.NULL; i++) {
-        value = choices.get(i).evaluate(root, variables);
-      }
-      return value;
-    };
-  }
-
-  private static Node cond(Object operand, Variables scope) {
-    Fields named = operand instanceof Document ? Fields.of("$cond", operand).allow(Set.of("if", "then", "else")) : null;
-    List<Node> parts = nodes(named == null ? operand : Arrays.asList(named.required("if"), named.required("then"), named.required("else")), scope);
-    checkCount("$cond", parts.size(), 3, 3);
-    return (root, variables) -> parts.get(Values.isTrue(parts.get(0).evaluate(root, variables)) ? 1 : 2).evaluate(root, variables);
-  }
-
-  private static Node branches(Fields fields, Variables scope) {
-    List<Node> cases = map(fields.documents("branches"), branch -> node(new Fields("$switch", branch).required("case"), scope));
-    List<Node> results = map(fields.documents("branches"), branch -> node(new Fields("$switch", branch).required("then"), scope));
-    Node otherwise = fields.document().containsKey("default") ? node(fields.get("default"), scope) : (root, variables) -> {
-      throw new MongoServerError(40066, "$switch could not find a matching branch for an input, and no default was specified.");
-    };
-    return (root, variables) -> {
-      for (int i = 0; i < cases.size(); i++) {
-        if (Values.isTrue(cases.get(i).evaluate(root, variables))) {
-          return results.get(i).evaluate(root, variables);
+    /** @param scope the variables that exist here; their values are not used */
+    private static Node node(Object source, Variables scope) {
+        if (source instanceof String text && text.startsWith("$")) {
+            return reference(text, scope);
         }
-      }
-      return otherwise.evaluate(root, variables);
-    };
-  }
-
-  private static Node let(Fields fields, Variables scope) {
-    List<String> names = List.copyOf(fields.document("vars").keySet());
-    List<Node> values = map(names, name -> node(fields.document("vars").get(name), scope));
-    Variables inner = scope;
-    for (String name : names) {
-      inner = inner.with(name, null);
-    }
-    Node body = node(fields.required("in"), inner);
-    return (root, variables) -> {
-      Variables all = variables;
-      for (int i = 0; i < names.size(); i++) {
-        all = all.with(names.get(i), values.get(i).evaluate(root, variables));
-      }
-      return body.evaluate(root, all);
-    };
-  }
-
-  private static Node loop(Fields fields, Variables scope) {
-    boolean reduce = fields.context().equals("$reduce");
-    boolean filter = fields.context().equals("$filter");
-    fields.allow(Set.of("input", reduce ? "initialValue" : "as", filter ? "cond" : "in"));
-    String name = fields.string("as", "this");
-    Node input = node(fields.required("input"), scope);
-    Node initial = node(reduce ? fields.required("initialValue") : null, scope);
-    Node body = node(fields.required(filter ? "cond" : "in"), (reduce ? scope.with("value", null) : scope).with(name, null));
-    return (root, variables) -> {
-      Object array = input.evaluate(root, variables);
-      if (Values.rank(array) == Values.Rank.NULL) {
-        return null;
-      }
-      Object value = initial.evaluate(root, variables);
-      List<Object> results = new ArrayList<>();
-      for (Object element : Operators.array(fields.context(), array)) {
-        value = body.evaluate(root, (reduce ? variables.with("value", value) : variables).with(name, element));
-        if (!reduce && (!filter || Values.isTrue(value))) {
-          results.add(filter ? element : orNull(value));
+        if (source instanceof List<?> list) {
+            List<Node> elements = nodes(list, scope);
+            return (root, variables) -> map(elements, element -> orNull(element.evaluate(root, variables)));
         }
-      }
-      return reduce ? value : results;
-    };
-  }
-
-  private static Node call(String name, Object operand, Variables scope) {
-    Operators.Operator operator = Operators.find(name);
-    if (!operator.names().isEmpty()) {
-      Set<String> given = Fields.of(name, operand).allow(operator.names()).document().keySet();
-      // Later, an argument that is absent looks like a missing field.
-      if (name.equals("$convert") && !given.containsAll(Set.of("input", "to"))) {
-        throw Code.FailedToParse.error("Missing 'input' or 'to' parameter to $convert");
-      }
+        if (FilterParser.isOperators(source)) {
+            Document call = (Document) source;
+            if (call.size() > 1) {
+                throw new MongoServerError(
+                        15983, "An object representing an expression must have exactly one field: " + call.keySet());
+            }
+            String name = call.keySet().iterator().next();
+            return operator(name, call.get(name), scope);
+        }
+        if (source instanceof Document document) {
+            Map<String, Node> fields = new LinkedHashMap<>();
+            document.forEach((name, value) -> fields.put(name, node(value, scope)));
+            return (root, variables) -> {
+                Document result = new Document();
+                fields.forEach((name, field) -> result.put(name, field.evaluate(root, variables)));
+                result.values().removeIf(value -> value == Values.MISSING);
+                return result;
+            };
+        }
+        return (root, variables) -> source;
     }
-    List<Node> arguments = nodes(operand, scope);
-    checkCount(name, arguments.size(), operator.fewest(), operator.most());
-    return (root, variables) -> operator.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
-  }
 
-  private static void checkCount(String name, int count, int fewest, int most) {
-    if (count < fewest || count > most) {
-      throw new MongoServerError(16020, "Expression " + name + " takes " + (fewest == most ? "exactly " + most : fewest + " to " + most)
-          + " arguments. " + count + " were passed in.");
+    private static List<Node> nodes(Object operand, Variables scope) {
+        return map(
+                operand instanceof List<?> list ? list : Collections.singletonList(operand),
+                source -> node(source, scope));
     }
-  }
+
+    private static <T, R> List<R> map(List<? extends T> list, Function<T, R> function) {
+        return list.stream().map(function).collect(Collectors.toCollection(ArrayList::new));
+    }
+
+    private static Object orNull(Object value) {
+        return value == Values.MISSING ? null : value;
+    }
+
+    private static Node reference(String text, Variables scope) {
+        List<String> steps = Path.strict(text.startsWith("$$") ? text.substring(2) : "ROOT." + text.substring(1))
+                .steps();
+        String name = steps.get(0);
+        if (name.equals("ROOT") || name.equals("CURRENT")) {
+            return (root, variables) -> follow(root, steps, 1);
+        }
+        scope.get(name);
+        return (root, variables) -> follow(variables.get(name), steps, 1);
+    }
+
+    private static Object follow(Object value, List<String> steps, int step) {
+        if (step == steps.size()) {
+            return value;
+        }
+        if (value instanceof List<?> list) {
+            List<Object> values =
+                    map(list, element -> element instanceof Document ? follow(element, steps, step) : Values.MISSING);
+            values.removeIf(element -> element == Values.MISSING);
+            return values;
+        }
+        return value instanceof Document document
+                ? follow(document.getOrMissing(steps.get(step)), steps, step + 1)
+                : Values.MISSING;
+    }
+
+    private static Node operator(String name, Object operand, Variables scope) {
+        return switch (name) {
+            case "$literal" -> (root, variables) -> operand;
+            case "$and", "$or" -> {
+                List<Node> parts = nodes(operand, scope);
+                boolean decisive = name.equals("$or");
+                yield (root, variables) ->
+                        parts.stream().anyMatch(part -> Values.isTrue(part.evaluate(root, variables)) == decisive)
+                                == decisive;
+            }
+            case "$ifNull" -> ifNull(nodes(operand, scope));
+            case "$cond" -> cond(operand, scope);
+            case "$switch" -> branches(Fields.of(name, operand).allow(Set.of("branches", "default")), scope);
+            case "$let" -> let(Fields.of(name, operand).allow(Set.of("vars", "in")), scope);
+            case "$map", "$filter", "$reduce" -> loop(Fields.of(name, operand), scope);
+            default -> call(name, operand, scope);
+        };
+    }
+
+    private static Node ifNull(List<Node> choices) {
+        if (choices.size() < 2) {
+            throw new MongoServerError(1257300, "$ifNull needs at least two arguments");
+        }
+        return (root, variables) -> {
+            Object value = null;
+            for (int i = 0; i < choices.size() && Values.rank(value) == Values.Rank.NULL; i++) {
+                value = choices.get(i).evaluate(root, variables);
+            }
+            return value;
+        };
+    }
+
+    private static Node cond(Object operand, Variables scope) {
+        Fields named =
+                operand instanceof Document ? Fields.of("$cond", operand).allow(Set.of("if", "then", "else")) : null;
+        List<Node> parts = nodes(
+                named == null
+                        ? operand
+                        : Arrays.asList(named.required("if"), named.required("then"), named.required("else")),
+                scope);
+        checkCount("$cond", parts.size(), 3, 3);
+        return (root, variables) -> parts.get(Values.isTrue(parts.get(0).evaluate(root, variables)) ? 1 : 2)
+                .evaluate(root, variables);
+    }
+
+    private static Node branches(Fields fields, Variables scope) {
+        List<Node> cases = map(
+                fields.documents("branches"), branch -> node(new Fields("$switch", branch).required("case"), scope));
+        List<Node> results = map(
+                fields.documents("branches"), branch -> node(new Fields("$switch", branch).required("then"), scope));
+        Node otherwise = fields.document().containsKey("default")
+                ? node(fields.get("default"), scope)
+                : (root, variables) -> {
+                    throw new MongoServerError(
+                            40066,
+                            "$switch could not find a matching branch for an input, and no default was specified.");
+                };
+        return (root, variables) -> {
+            for (int i = 0; i < cases.size(); i++) {
+                if (Values.isTrue(cases.get(i).evaluate(root, variables))) {
+                    return results.get(i).evaluate(root, variables);
+                }
+            }
+            return otherwise.evaluate(root, variables);
+        };
+    }
+
+    private static Node let(Fields fields, Variables scope) {
+        List<String> names = List.copyOf(fields.document("vars").keySet());
+        List<Node> values = map(names, name -> node(fields.document("vars").get(name), scope));
+        Variables inner = scope;
+        for (String name : names) {
+            inner = inner.with(name, null);
+        }
+        Node body = node(fields.required("in"), inner);
+        return (root, variables) -> {
+            Variables all = variables;
+            for (int i = 0; i < names.size(); i++) {
+                all = all.with(names.get(i), values.get(i).evaluate(root, variables));
+            }
+            return body.evaluate(root, all);
+        };
+    }
+
+    private static Node loop(Fields fields, Variables scope) {
+        boolean reduce = fields.context().equals("$reduce");
+        boolean filter = fields.context().equals("$filter");
+        fields.allow(Set.of("input", reduce ? "initialValue" : "as", filter ? "cond" : "in"));
+        String name = fields.string("as", "this");
+        Node input = node(fields.required("input"), scope);
+        Node initial = node(reduce ? fields.required("initialValue") : null, scope);
+        Node body = node(
+                fields.required(filter ? "cond" : "in"), (reduce ? scope.with("value", null) : scope).with(name, null));
+        return (root, variables) -> {
+            Object array = input.evaluate(root, variables);
+            if (Values.rank(array) == Values.Rank.NULL) {
+                return null;
+            }
+            Object value = initial.evaluate(root, variables);
+            List<Object> results = new ArrayList<>();
+            for (Object element : Operators.array(fields.context(), array)) {
+                value = body.evaluate(root, (reduce ? variables.with("value", value) : variables).with(name, element));
+                if (!reduce && (!filter || Values.isTrue(value))) {
+                    results.add(filter ? element : orNull(value));
+                }
+            }
+            return reduce ? value : results;
+        };
+    }
+
+    private static Node call(String name, Object operand, Variables scope) {
+        Operators.Operator operator = Operators.find(name);
+        if (!operator.names().isEmpty()) {
+            Set<String> given =
+                    Fields.of(name, operand).allow(operator.names()).document().keySet();
+            // Later, an argument that is absent looks like a missing field.
+            if (name.equals("$convert") && !given.containsAll(Set.of("input", "to"))) {
+                throw Code.FailedToParse.error("Missing 'input' or 'to' parameter to $convert");
+            }
+        }
+        List<Node> arguments = nodes(operand, scope);
+        checkCount(name, arguments.size(), operator.fewest(), operator.most());
+        return (root, variables) ->
+                operator.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
+    }
+
+    private static void checkCount(String name, int count, int fewest, int most) {
+        if (count < fewest || count > most) {
+            throw new MongoServerError(
+                    16020,
+                    "Expression " + name + " takes " + (fewest == most ? "exactly " + most : fewest + " to " + most)
+                            + " arguments. " + count + " were passed in.");
+        }
+    }
 }

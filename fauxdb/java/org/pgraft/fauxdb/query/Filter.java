@@ -10,150 +10,156 @@ import org.pgraft.fauxdb.expression.Regex;
 
 /** A parsed query filter. It can test a document in memory, and {@code FilterSql} translates it to SQL. Immutable. */
 public sealed interface Filter {
-  Filter ALL = new And(List.of());
+    Filter ALL = new And(List.of());
 
-  /** @param root a document, or an element of an array for a filter with an empty path */
-  boolean matches(Object root);
+    /** @param root a document, or an element of an array for a filter with an empty path */
+    boolean matches(Object root);
 
-  /** The filters that must all match. */
-  default List<Filter> conjuncts() {
-    return this instanceof And and ? and.parts.stream().flatMap(part -> part.conjuncts().stream()).toList() : List.of(this);
-  }
+    /** The filters that must all match. */
+    default List<Filter> conjuncts() {
+        return this instanceof And and
+                ? and.parts.stream().flatMap(part -> part.conjuncts().stream()).toList()
+                : List.of(this);
+    }
 
-  record And(List<Filter> parts) implements Filter {
-    @Override
-    public boolean matches(Object root) {
-      for (Filter part : parts) {
-        if (!part.matches(root)) {
-          return false;
+    record And(List<Filter> parts) implements Filter {
+        @Override
+        public boolean matches(Object root) {
+            for (Filter part : parts) {
+                if (!part.matches(root)) {
+                    return false;
+                }
+            }
+            return true;
         }
-      }
-      return true;
-    }
-  }
-
-  record Or(List<Filter> parts) implements Filter {
-    @Override
-    public boolean matches(Object root) {
-      return parts.stream().anyMatch(part -> part.matches(root));
-    }
-  }
-
-  record Not(Filter part) implements Filter {
-    @Override
-    public boolean matches(Object root) {
-      return !part.matches(root);
-    }
-  }
-
-  /** {@code $expr}, with the variables of its command. */
-  record Expr(Object source, Expression expression) implements Filter {
-    @Override
-    public boolean matches(Object root) {
-      return Values.isTrue(expression.evaluate((Document) root));
-    }
-  }
-
-  /** {@code $jsonSchema}. */
-  record Conforms(Predicate<Object> schema) implements Filter {
-    @Override
-    public boolean matches(Object root) {
-      return schema.test(root);
-    }
-  }
-
-  /** A condition on one field. */
-  sealed interface Leaf extends Filter {
-    Path path();
-
-    boolean accepts(Object value);
-
-    /** Whether it is enough that an element of an array is accepted. */
-    default boolean appliesToElements() {
-      return true;
     }
 
-    @Override
-    default boolean matches(Object root) {
-      return path().anyValue(root, appliesToElements() ? Path.Yield.VALUES_AND_ELEMENTS : Path.Yield.VALUES, this::accepts);
-    }
-  }
-
-  /** {@code $eq} and {@code $in}. The set is ordered by {@link Values#compare}. */
-  record In(Path path, Set<Object> values) implements Leaf {
-    @Override
-    public boolean accepts(Object value) {
-      return values.contains(value);
-    }
-  }
-
-  /** {@code $gt}, {@code $gte}, {@code $lt} and {@code $lte}. They compare only values of the same rank. */
-  record Range(Path path, boolean greater, boolean inclusive, Object bound) implements Leaf {
-    @Override
-    public boolean accepts(Object value) {
-      Rank rank = Values.rank(bound);
-      if (Values.rank(value) != rank && rank != Rank.MIN_KEY && rank != Rank.MAX_KEY || Values.isNaN(value) != Values.isNaN(bound) && rank == Rank.NUMBER) {
-        return false;
-      }
-      int order = Values.compare(value, bound);
-      return order == 0 ? inclusive : order > 0 == greater;
-    }
-  }
-
-  record Exists(Path path) implements Leaf {
-    @Override
-    public boolean accepts(Object value) {
-      return value != Values.MISSING;
-    }
-  }
-
-  record Matches(Path path, Regex regex) implements Leaf {
-    @Override
-    public boolean accepts(Object value) {
-      return regex.accepts(value);
-    }
-  }
-
-  /** {@code $elemMatch}. The filter for an element has paths relative to it. */
-  record ElemMatch(Path path, Filter element, boolean onlyDocuments) implements Leaf {
-    @Override
-    public boolean accepts(Object value) {
-      return value instanceof List<?> list && list.stream().anyMatch(this::acceptsElement);
+    record Or(List<Filter> parts) implements Filter {
+        @Override
+        public boolean matches(Object root) {
+            return parts.stream().anyMatch(part -> part.matches(root));
+        }
     }
 
-    boolean acceptsElement(Object value) {
-      if (onlyDocuments && value instanceof List<?> list) {
-        Document numbered = new Document();
-        list.forEach(item -> numbered.put(Integer.toString(numbered.size()), item));
-        return element.matches(numbered);
-      }
-      return (!onlyDocuments || value instanceof Document) && element.matches(value);
+    record Not(Filter part) implements Filter {
+        @Override
+        public boolean matches(Object root) {
+            return !part.matches(root);
+        }
     }
 
-    @Override
-    public boolean appliesToElements() {
-      return false;
-    }
-  }
-
-  /** A comparison with strings by the rules of a {@link Collation}. */
-  record Collated(Leaf original, Predicate<Object> test) implements Leaf {
-    @Override
-    public Path path() {
-      return original.path();
+    /** {@code $expr}, with the variables of its command. */
+    record Expr(Object source, Expression expression) implements Filter {
+        @Override
+        public boolean matches(Object root) {
+            return Values.isTrue(expression.evaluate((Document) root));
+        }
     }
 
-    @Override
-    public boolean accepts(Object value) {
-      return test.test(value);
+    /** {@code $jsonSchema}. */
+    record Conforms(Predicate<Object> schema) implements Filter {
+        @Override
+        public boolean matches(Object root) {
+            return schema.test(root);
+        }
     }
-  }
 
-  /** An operator that has no translation to SQL. */
-  record Other(Path path, boolean appliesToElements, Predicate<Object> test) implements Leaf {
-    @Override
-    public boolean accepts(Object value) {
-      return test.test(value);
+    /** A condition on one field. */
+    sealed interface Leaf extends Filter {
+        Path path();
+
+        boolean accepts(Object value);
+
+        /** Whether it is enough that an element of an array is accepted. */
+        default boolean appliesToElements() {
+            return true;
+        }
+
+        @Override
+        default boolean matches(Object root) {
+            return path().anyValue(
+                            root,
+                            appliesToElements() ? Path.Yield.VALUES_AND_ELEMENTS : Path.Yield.VALUES,
+                            this::accepts);
+        }
     }
-  }
+
+    /** {@code $eq} and {@code $in}. The set is ordered by {@link Values#compare}. */
+    record In(Path path, Set<Object> values) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return values.contains(value);
+        }
+    }
+
+    /** {@code $gt}, {@code $gte}, {@code $lt} and {@code $lte}. They compare only values of the same rank. */
+    record Range(Path path, boolean greater, boolean inclusive, Object bound) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            Rank rank = Values.rank(bound);
+            if (Values.rank(value) != rank && rank != Rank.MIN_KEY && rank != Rank.MAX_KEY
+                    || Values.isNaN(value) != Values.isNaN(bound) && rank == Rank.NUMBER) {
+                return false;
+            }
+            int order = Values.compare(value, bound);
+            return order == 0 ? inclusive : order > 0 == greater;
+        }
+    }
+
+    record Exists(Path path) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return value != Values.MISSING;
+        }
+    }
+
+    record Matches(Path path, Regex regex) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return regex.accepts(value);
+        }
+    }
+
+    /** {@code $elemMatch}. The filter for an element has paths relative to it. */
+    record ElemMatch(Path path, Filter element, boolean onlyDocuments) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return value instanceof List<?> list && list.stream().anyMatch(this::acceptsElement);
+        }
+
+        boolean acceptsElement(Object value) {
+            if (onlyDocuments && value instanceof List<?> list) {
+                Document numbered = new Document();
+                list.forEach(item -> numbered.put(Integer.toString(numbered.size()), item));
+                return element.matches(numbered);
+            }
+            return (!onlyDocuments || value instanceof Document) && element.matches(value);
+        }
+
+        @Override
+        public boolean appliesToElements() {
+            return false;
+        }
+    }
+
+    /** A comparison with strings by the rules of a {@link Collation}. */
+    record Collated(Leaf original, Predicate<Object> test) implements Leaf {
+        @Override
+        public Path path() {
+            return original.path();
+        }
+
+        @Override
+        public boolean accepts(Object value) {
+            return test.test(value);
+        }
+    }
+
+    /** An operator that has no translation to SQL. */
+    record Other(Path path, boolean appliesToElements, Predicate<Object> test) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return test.test(value);
+        }
+    }
 }

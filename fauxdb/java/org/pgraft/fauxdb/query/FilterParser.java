@@ -19,248 +19,315 @@ import org.pgraft.fauxdb.expression.Regex;
 
 /** Parses the query operators of MongoDB. An invalid filter fails here, also if there is no document to test. */
 public final class FilterParser {
-  private static final Path ELEMENT = new Path(List.of());
-  private static final Set<String> LOGICAL = Set.of("$and", "$or", "$nor", "$expr", "$comment", "$where");
+    private static final Path ELEMENT = new Path(List.of());
+    private static final Set<String> LOGICAL = Set.of("$and", "$or", "$nor", "$expr", "$comment", "$where");
 
-  /** The names of the types, by their numbers in BSON. */
-  private static final List<String> TYPES = List.of("", "double", "string", "object", "array", "binData", "undefined", "objectId", "bool",
-      "date", "null", "regex", "dbPointer", "javascript", "symbol", "javascriptWithScope", "int", "timestamp", "long", "decimal");
+    /** The names of the types, by their numbers in BSON. */
+    private static final List<String> TYPES = List.of(
+            "",
+            "double",
+            "string",
+            "object",
+            "array",
+            "binData",
+            "undefined",
+            "objectId",
+            "bool",
+            "date",
+            "null",
+            "regex",
+            "dbPointer",
+            "javascript",
+            "symbol",
+            "javascriptWithScope",
+            "int",
+            "timestamp",
+            "long",
+            "decimal");
 
-  private final Variables variables;
+    private final Variables variables;
 
-  private FilterParser(Variables variables) {
-    this.variables = variables;
-  }
-
-  public static Filter parse(Document query, Variables variables) {
-    return variables.collation().apply(new FilterParser(variables).document(query));
-  }
-
-  /** The condition of {@code $pull} or {@code $elemMatch} for the elements of an array. */
-  static Filter.ElemMatch elements(Object condition, Variables variables) {
-    FilterParser parser = new FilterParser(variables);
-    return (Filter.ElemMatch) variables.collation().apply(
-        condition instanceof Document ? parser.elemMatch(ELEMENT, condition)
-            : new Filter.ElemMatch(ELEMENT, parser.field(ELEMENT, condition), false));
-  }
-
-  /** Whether a value in a filter is a list of operators, not a document to compare with. */
-  static boolean isOperators(Object value) {
-    String first = value instanceof Document document && !document.isEmpty() ? document.keySet().iterator().next() : "";
-    return first.startsWith("$") && !Path.isReferenceField(first);
-  }
-
-  private Filter document(Document query) {
-    List<Filter> parts = new ArrayList<>();
-    for (Map.Entry<String, Object> entry : query.entrySet()) {
-      String name = entry.getKey();
-      Object value = entry.getValue();
-      parts.add(!name.startsWith("$") || Path.isReferenceField(name) ? field(Path.of(name), value) : switch (name) {
-        case "$and" -> new Filter.And(documents(name, value));
-        case "$or" -> new Filter.Or(documents(name, value));
-        case "$nor" -> new Filter.Not(new Filter.Or(documents(name, value)));
-        case "$expr" -> expr(value);
-        case "$comment", "$alwaysTrue" -> Filter.ALL;
-        case "$alwaysFalse" -> new Filter.Not(Filter.ALL);
-        case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
-        case "$where", "$text", "$sampleRate" -> throw Code.unsupported("the query operator " + name);
-        default -> throw Code.BadValue.error("unknown top level operator: " + name);
-      });
+    private FilterParser(Variables variables) {
+        this.variables = variables;
     }
-    return parts.size() == 1 ? parts.get(0) : new Filter.And(parts);
-  }
 
-  private List<Filter> documents(String operator, Object value) {
-    if (!(value instanceof List<?> list) || list.isEmpty() || !list.stream().allMatch(Document.class::isInstance)) {
-      throw Code.BadValue.error(operator + " must be a nonempty array of objects");
+    public static Filter parse(Document query, Variables variables) {
+        return variables.collation().apply(new FilterParser(variables).document(query));
     }
-    return list.stream().map(part -> document((Document) part)).toList();
-  }
 
-  /** Adds the equalities that an index can look up. Without them, a {@code $lookup} with a pipeline would scan once per document. */
-  private Filter expr(Object source) {
-    List<Filter> parts = new ArrayList<>(List.of(new Filter.Expr(source, Expression.parse(source, variables))));
-    List<?> conditions = source instanceof Document and && and.get("$and") instanceof List<?> list ? list : Collections.singletonList(source);
-    for (Object condition : conditions) {
-      if (condition instanceof Document eq && eq.get("$eq") instanceof List<?> sides) {
-        for (int i = 0; i < 2; i++) {
-          if (sides.get(i) instanceof String field && field.matches("\\$[^$.]+") && sides.get(1 - i) instanceof String variable
-              && variable.startsWith("$$") && !variable.matches("\\$\\$(ROOT|CURRENT).*")) {
-            Object value = Expression.parse(variable, variables).evaluate(new Document());
-            parts.add(in(Path.of(field.substring(1)), Collections.singletonList(value)));
-          }
+    /** The condition of {@code $pull} or {@code $elemMatch} for the elements of an array. */
+    static Filter.ElemMatch elements(Object condition, Variables variables) {
+        FilterParser parser = new FilterParser(variables);
+        return (Filter.ElemMatch) variables
+                .collation()
+                .apply(
+                        condition instanceof Document
+                                ? parser.elemMatch(ELEMENT, condition)
+                                : new Filter.ElemMatch(ELEMENT, parser.field(ELEMENT, condition), false));
+    }
+
+    /** Whether a value in a filter is a list of operators, not a document to compare with. */
+    static boolean isOperators(Object value) {
+        String first = value instanceof Document document && !document.isEmpty()
+                ? document.keySet().iterator().next()
+                : "";
+        return first.startsWith("$") && !Path.isReferenceField(first);
+    }
+
+    private Filter document(Document query) {
+        List<Filter> parts = new ArrayList<>();
+        for (Map.Entry<String, Object> entry : query.entrySet()) {
+            String name = entry.getKey();
+            Object value = entry.getValue();
+            parts.add(
+                    !name.startsWith("$") || Path.isReferenceField(name)
+                            ? field(Path.of(name), value)
+                            : switch (name) {
+                                case "$and" -> new Filter.And(documents(name, value));
+                                case "$or" -> new Filter.Or(documents(name, value));
+                                case "$nor" -> new Filter.Not(new Filter.Or(documents(name, value)));
+                                case "$expr" -> expr(value);
+                                case "$comment", "$alwaysTrue" -> Filter.ALL;
+                                case "$alwaysFalse" -> new Filter.Not(Filter.ALL);
+                                case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
+                                case "$where", "$text", "$sampleRate" ->
+                                    throw Code.unsupported("the query operator " + name);
+                                default -> throw Code.BadValue.error("unknown top level operator: " + name);
+                            });
         }
-      }
+        return parts.size() == 1 ? parts.get(0) : new Filter.And(parts);
     }
-    return new Filter.And(parts);
-  }
 
-  private Filter field(Path path, Object condition) {
-    if (!isOperators(condition)) {
-      return anyOf(path, Collections.singletonList(condition));
+    private List<Filter> documents(String operator, Object value) {
+        if (!(value instanceof List<?> list) || list.isEmpty() || !list.stream().allMatch(Document.class::isInstance)) {
+            throw Code.BadValue.error(operator + " must be a nonempty array of objects");
+        }
+        return list.stream().map(part -> document((Document) part)).toList();
     }
-    Document operators = (Document) condition;
-    List<Filter> parts = new ArrayList<>();
-    operators.forEach((name, operand) -> parts.add(operator(path, name, operand, operators)));
-    return parts.size() == 1 ? parts.get(0) : new Filter.And(parts);
-  }
 
-  private Filter operator(Path path, String name, Object operand, Document siblings) {
-    return switch (name) {
-      case "$eq" -> in(path, Collections.singletonList(operand));
-      case "$ne" -> new Filter.Not(in(path, Collections.singletonList(notRegex(name, operand))));
-      case "$gt", "$gte", "$lt", "$lte" -> new Filter.Range(path, name.startsWith("$g"), name.endsWith("e"), notRegex(name, operand));
-      case "$in" -> anyOf(path, array(name, operand));
-      case "$nin" -> new Filter.Not(anyOf(path, array(name, operand)));
-      case "$exists" -> Values.isTrue(operand) ? new Filter.Exists(path) : new Filter.Not(new Filter.Exists(path));
-      case "$elemMatch" -> elemMatch(path, operand);
-      case "$regex" -> regex(path, operand, siblings.get("$options"));
-      case "$options" -> siblings.containsKey("$regex") ? Filter.ALL : fail("$options needs a $regex");
-      case "$not" -> isOperators(operand) || operand instanceof BsonRegularExpression ? new Filter.Not(field(path, operand))
-          : fail("$not needs a regex or a document");
-      case "$all" -> array(name, operand).isEmpty() ? in(path, List.of())
-          : new Filter.And(array(name, operand).stream().map(value -> allPart(path, value)).toList());
-      case "$size" -> {
-        long size = wholeNumber(name, operand);
-        yield new Filter.Other(path, false, value -> value instanceof List<?> list && list.size() == size);
-      }
-      case "$type" -> type(path, operand);
-      case "$mod" -> mod(path, array(name, operand));
-      case "$bitsAllSet", "$bitsAllClear", "$bitsAnySet", "$bitsAnyClear" -> bits(path, name, operand);
-      case "$near", "$nearSphere", "$geoWithin", "$geoIntersects", "$within", "$maxDistance", "$minDistance" ->
-          throw Code.unsupported("the geospatial operator " + name);
-      default -> fail("unknown operator: " + name);
-    };
-  }
-
-  private static Filter fail(String message) {
-    throw Code.BadValue.error(message);
-  }
-
-  private static Object notRegex(String name, Object operand) {
-    return operand instanceof BsonRegularExpression ? fail("Can't have a regular expression as argument to " + name) : operand;
-  }
-
-  private static List<?> array(String name, Object operand) {
-    if (operand instanceof List<?> list) {
-      return list;
+    /**
+     * Adds the equalities that an index can look up. Without them, a {@code $lookup} with a pipeline would scan once
+     * per document.
+     */
+    private Filter expr(Object source) {
+        List<Filter> parts = new ArrayList<>(List.of(new Filter.Expr(source, Expression.parse(source, variables))));
+        List<?> conditions = source instanceof Document and && and.get("$and") instanceof List<?> list
+                ? list
+                : Collections.singletonList(source);
+        for (Object condition : conditions) {
+            if (condition instanceof Document eq && eq.get("$eq") instanceof List<?> sides) {
+                for (int i = 0; i < 2; i++) {
+                    if (sides.get(i) instanceof String field
+                            && field.matches("\\$[^$.]+")
+                            && sides.get(1 - i) instanceof String variable
+                            && variable.startsWith("$$")
+                            && !variable.matches("\\$\\$(ROOT|CURRENT).*")) {
+                        Object value = Expression.parse(variable, variables).evaluate(new Document());
+                        parts.add(in(Path.of(field.substring(1)), Collections.singletonList(value)));
+                    }
+                }
+            }
+        }
+        return new Filter.And(parts);
     }
-    throw Code.BadValue.error(name + " needs an array");
-  }
 
-  private static long wholeNumber(String name, Object operand) {
-    if (operand instanceof Number number && number.doubleValue() == (double) number.longValue() && number.longValue() >= 0) {
-      return number.longValue();
+    private Filter field(Path path, Object condition) {
+        if (!isOperators(condition)) {
+            return anyOf(path, Collections.singletonList(condition));
+        }
+        Document operators = (Document) condition;
+        List<Filter> parts = new ArrayList<>();
+        operators.forEach((name, operand) -> parts.add(operator(path, name, operand, operators)));
+        return parts.size() == 1 ? parts.get(0) : new Filter.And(parts);
     }
-    throw Code.BadValue.error(name + " needs a whole number that is not negative");
-  }
 
-  /** A filter for fields that equal one of the values. Regular expressions are compared, not evaluated. */
-  public static Filter in(Path path, List<?> values) {
-    Set<Object> set = new TreeSet<>(Values::compare);
-    set.addAll(values);
-    return new Filter.In(path, set);
-  }
+    private Filter operator(Path path, String name, Object operand, Document siblings) {
+        return switch (name) {
+            case "$eq" -> in(path, Collections.singletonList(operand));
+            case "$ne" -> new Filter.Not(in(path, Collections.singletonList(notRegex(name, operand))));
+            case "$gt", "$gte", "$lt", "$lte" ->
+                new Filter.Range(path, name.startsWith("$g"), name.endsWith("e"), notRegex(name, operand));
+            case "$in" -> anyOf(path, array(name, operand));
+            case "$nin" -> new Filter.Not(anyOf(path, array(name, operand)));
+            case "$exists" ->
+                Values.isTrue(operand) ? new Filter.Exists(path) : new Filter.Not(new Filter.Exists(path));
+            case "$elemMatch" -> elemMatch(path, operand);
+            case "$regex" -> regex(path, operand, siblings.get("$options"));
+            case "$options" -> siblings.containsKey("$regex") ? Filter.ALL : fail("$options needs a $regex");
+            case "$not" ->
+                isOperators(operand) || operand instanceof BsonRegularExpression
+                        ? new Filter.Not(field(path, operand))
+                        : fail("$not needs a regex or a document");
+            case "$all" ->
+                array(name, operand).isEmpty()
+                        ? in(path, List.of())
+                        : new Filter.And(array(name, operand).stream()
+                                .map(value -> allPart(path, value))
+                                .toList());
+            case "$size" -> {
+                long size = wholeNumber(name, operand);
+                yield new Filter.Other(path, false, value -> value instanceof List<?> list && list.size() == size);
+            }
+            case "$type" -> type(path, operand);
+            case "$mod" -> mod(path, array(name, operand));
+            case "$bitsAllSet", "$bitsAllClear", "$bitsAnySet", "$bitsAnyClear" -> bits(path, name, operand);
+            case "$near", "$nearSphere", "$geoWithin", "$geoIntersects", "$within", "$maxDistance", "$minDistance" ->
+                throw Code.unsupported("the geospatial operator " + name);
+            default -> fail("unknown operator: " + name);
+        };
+    }
 
-  private Filter anyOf(Path path, List<?> values) {
-    List<Filter> parts = new ArrayList<>();
-    List<Object> plain = new ArrayList<>();
-    for (Object value : values) {
-      if (value instanceof BsonRegularExpression) {
-        parts.add(regex(path, value, null));
-      } else {
-        plain.add(isOperators(value) ? fail("cannot nest $ under $in") : value);
-      }
+    private static Filter fail(String message) {
+        throw Code.BadValue.error(message);
     }
-    if (parts.isEmpty() || !plain.isEmpty()) {
-      parts.add(in(path, plain));
-    }
-    return parts.size() == 1 ? parts.get(0) : new Filter.Or(parts);
-  }
 
-  private Filter allPart(Path path, Object value) {
-    return isOperators(value) && !((Document) value).containsKey("$elemMatch") ? fail("no $ expressions in $all") : field(path, value);
-  }
+    private static Object notRegex(String name, Object operand) {
+        return operand instanceof BsonRegularExpression
+                ? fail("Can't have a regular expression as argument to " + name)
+                : operand;
+    }
 
-  private Filter.ElemMatch elemMatch(Path path, Object operand) {
-    if (!(operand instanceof Document condition)) {
-      throw Code.BadValue.error("$elemMatch needs an Object");
+    private static List<?> array(String name, Object operand) {
+        if (operand instanceof List<?> list) {
+            return list;
+        }
+        throw Code.BadValue.error(name + " needs an array");
     }
-    boolean operators = isOperators(condition) && !LOGICAL.contains(condition.keySet().iterator().next());
-    return new Filter.ElemMatch(path, operators ? field(ELEMENT, condition) : document(condition), !operators);
-  }
 
-  private static Filter regex(Path path, Object pattern, Object options) {
-    if (options != null && !(options instanceof String)) {
-      return fail("$options has to be a string");
+    private static long wholeNumber(String name, Object operand) {
+        if (operand instanceof Number number
+                && number.doubleValue() == (double) number.longValue()
+                && number.longValue() >= 0) {
+            return number.longValue();
+        }
+        throw Code.BadValue.error(name + " needs a whole number that is not negative");
     }
-    String flags = options == null ? "" : (String) options;
-    if (pattern instanceof BsonRegularExpression regex) {
-      return new Filter.Matches(path, new Regex(regex.getPattern(), regex.getOptions() + flags));
-    }
-    return pattern instanceof String text ? new Filter.Matches(path, new Regex(text, flags)) : fail("$regex has to be a string");
-  }
 
-  static Filter type(Path path, Object operand) {
-    Set<String> names = new HashSet<>();
-    for (Object type : operand instanceof List<?> list ? list : Collections.singletonList(operand)) {
-      int number = type instanceof Number n ? n.intValue() : 0;
-      Object name = number == -1 ? "minKey" : number == 127 ? "maxKey" : number > 0 && number < TYPES.size() ? TYPES.get(number) : type;
-      if ("number".equals(name)) {
-        names.addAll(List.of("int", "long", "double", "decimal"));
-      } else if (name instanceof String alias && !alias.isEmpty() && (TYPES.contains(alias) || alias.matches("m(in|ax)Key"))) {
-        names.add(alias);
-      } else {
-        return fail("Unknown type name alias: " + type);
-      }
+    /** A filter for fields that equal one of the values. Regular expressions are compared, not evaluated. */
+    public static Filter in(Path path, List<?> values) {
+        Set<Object> set = new TreeSet<>(Values::compare);
+        set.addAll(values);
+        return new Filter.In(path, set);
     }
-    if (names.isEmpty()) {
-      throw Code.FailedToParse.error(path + " must match at least one type");
-    }
-    return new Filter.Other(path, true, value -> names.contains(Values.type(value)));
-  }
 
-  private static Filter mod(Path path, List<?> operands) {
-    if (operands.size() != 2 || !(operands.get(0) instanceof Number divisor) || !(operands.get(1) instanceof Number remainder)) {
-      return fail("malformed mod, needs two numbers");
+    private Filter anyOf(Path path, List<?> values) {
+        List<Filter> parts = new ArrayList<>();
+        List<Object> plain = new ArrayList<>();
+        for (Object value : values) {
+            if (value instanceof BsonRegularExpression) {
+                parts.add(regex(path, value, null));
+            } else {
+                plain.add(isOperators(value) ? fail("cannot nest $ under $in") : value);
+            }
+        }
+        if (parts.isEmpty() || !plain.isEmpty()) {
+            parts.add(in(path, plain));
+        }
+        return parts.size() == 1 ? parts.get(0) : new Filter.Or(parts);
     }
-    if (divisor.longValue() == 0) {
-      return fail("divisor cannot be 0");
-    }
-    return new Filter.Other(path, true, value -> value instanceof Number number && Math.abs(number.doubleValue()) <= 0x1p63
-        && number.longValue() % divisor.longValue() == remainder.longValue());
-  }
 
-  private static Filter bits(Path path, String name, Object operand) {
-    BigInteger mask = BigInteger.ZERO;
-    if (operand instanceof List<?> positions) {
-      for (Object position : positions) {
-        mask = mask.setBit((int) Math.min(wholeNumber(name, position), 1 << 16));
-      }
-    } else {
-      mask = Bson.asBinary(operand) != null ? bitsOf(operand) : BigInteger.valueOf(wholeNumber(name, operand));
+    private Filter allPart(Path path, Object value) {
+        return isOperators(value) && !((Document) value).containsKey("$elemMatch")
+                ? fail("no $ expressions in $all")
+                : field(path, value);
     }
-    BigInteger tested = mask;
-    return new Filter.Other(path, true, value -> {
-      BigInteger bits = bitsOf(value);
-      if (bits == null) {
-        return false;
-      }
-      BigInteger found = (name.endsWith("Set") ? bits : bits.not()).and(tested);
-      return name.startsWith("$bitsAll") ? found.equals(tested) : found.signum() != 0;
-    });
-  }
 
-  private static BigInteger bitsOf(Object value) {
-    BsonBinary binary = Bson.asBinary(value);
-    if (binary != null) {
-      byte[] bigEndian = new byte[binary.getData().length];
-      for (int i = 0; i < bigEndian.length; i++) {
-        bigEndian[i] = binary.getData()[bigEndian.length - 1 - i];
-      }
-      return new BigInteger(1, bigEndian);
+    private Filter.ElemMatch elemMatch(Path path, Object operand) {
+        if (!(operand instanceof Document condition)) {
+            throw Code.BadValue.error("$elemMatch needs an Object");
+        }
+        boolean operators = isOperators(condition)
+                && !LOGICAL.contains(condition.keySet().iterator().next());
+        return new Filter.ElemMatch(path, operators ? field(ELEMENT, condition) : document(condition), !operators);
     }
-    BigDecimal number = value instanceof Number n ? Values.decimal(n) : null;
-    return number != null && number.stripTrailingZeros().scale() <= 0 && number.toBigInteger().bitLength() < 64 ? number.toBigInteger() : null;
-  }
+
+    private static Filter regex(Path path, Object pattern, Object options) {
+        if (options != null && !(options instanceof String)) {
+            return fail("$options has to be a string");
+        }
+        String flags = options == null ? "" : (String) options;
+        if (pattern instanceof BsonRegularExpression regex) {
+            return new Filter.Matches(path, new Regex(regex.getPattern(), regex.getOptions() + flags));
+        }
+        return pattern instanceof String text
+                ? new Filter.Matches(path, new Regex(text, flags))
+                : fail("$regex has to be a string");
+    }
+
+    static Filter type(Path path, Object operand) {
+        Set<String> names = new HashSet<>();
+        for (Object type : operand instanceof List<?> list ? list : Collections.singletonList(operand)) {
+            int number = type instanceof Number n ? n.intValue() : 0;
+            Object name = number == -1
+                    ? "minKey"
+                    : number == 127 ? "maxKey" : number > 0 && number < TYPES.size() ? TYPES.get(number) : type;
+            if ("number".equals(name)) {
+                names.addAll(List.of("int", "long", "double", "decimal"));
+            } else if (name instanceof String alias
+                    && !alias.isEmpty()
+                    && (TYPES.contains(alias) || alias.matches("m(in|ax)Key"))) {
+                names.add(alias);
+            } else {
+                return fail("Unknown type name alias: " + type);
+            }
+        }
+        if (names.isEmpty()) {
+            throw Code.FailedToParse.error(path + " must match at least one type");
+        }
+        return new Filter.Other(path, true, value -> names.contains(Values.type(value)));
+    }
+
+    private static Filter mod(Path path, List<?> operands) {
+        if (operands.size() != 2
+                || !(operands.get(0) instanceof Number divisor)
+                || !(operands.get(1) instanceof Number remainder)) {
+            return fail("malformed mod, needs two numbers");
+        }
+        if (divisor.longValue() == 0) {
+            return fail("divisor cannot be 0");
+        }
+        return new Filter.Other(
+                path,
+                true,
+                value -> value instanceof Number number
+                        && Math.abs(number.doubleValue()) <= 0x1p63
+                        && number.longValue() % divisor.longValue() == remainder.longValue());
+    }
+
+    private static Filter bits(Path path, String name, Object operand) {
+        BigInteger mask = BigInteger.ZERO;
+        if (operand instanceof List<?> positions) {
+            for (Object position : positions) {
+                mask = mask.setBit((int) Math.min(wholeNumber(name, position), 1 << 16));
+            }
+        } else {
+            mask = Bson.asBinary(operand) != null ? bitsOf(operand) : BigInteger.valueOf(wholeNumber(name, operand));
+        }
+        BigInteger tested = mask;
+        return new Filter.Other(path, true, value -> {
+            BigInteger bits = bitsOf(value);
+            if (bits == null) {
+                return false;
+            }
+            BigInteger found = (name.endsWith("Set") ? bits : bits.not()).and(tested);
+            return name.startsWith("$bitsAll") ? found.equals(tested) : found.signum() != 0;
+        });
+    }
+
+    private static BigInteger bitsOf(Object value) {
+        BsonBinary binary = Bson.asBinary(value);
+        if (binary != null) {
+            byte[] bigEndian = new byte[binary.getData().length];
+            for (int i = 0; i < bigEndian.length; i++) {
+                bigEndian[i] = binary.getData()[bigEndian.length - 1 - i];
+            }
+            return new BigInteger(1, bigEndian);
+        }
+        BigDecimal number = value instanceof Number n ? Values.decimal(n) : null;
+        return number != null
+                        && number.stripTrailingZeros().scale() <= 0
+                        && number.toBigInteger().bitLength() < 64
+                ? number.toBigInteger()
+                : null;
+    }
 }

@@ -17,177 +17,218 @@ import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.expression.Arithmetic;
 
 /**
- * One update operator for one field. Operators that compare or calculate are applied here, because mongo-java-server compares large
- * numbers as doubles and lets them overflow. The library applies the others.
+ * One update operator for one field. Operators that compare or calculate are applied here, because mongo-java-server
+ * compares large numbers as doubles and lets them overflow. The library applies the others.
  */
 record Modifier(String operator, Path path, Object operand, Variables variables) {
-  private static final Set<String> OPERATORS = Set.of("$set", "$setOnInsert", "$unset", "$inc", "$mul", "$min", "$max", "$rename",
-      "$currentDate", "$push", "$addToSet", "$pop", "$pull", "$pullAll", "$bit");
-  private static final Set<String> REMOVING = Set.of("$unset", "$pop", "$pull", "$pullAll", "$rename");
-  private static final int MAX_PADDING = 1_500_000;
+    private static final Set<String> OPERATORS = Set.of(
+            "$set",
+            "$setOnInsert",
+            "$unset",
+            "$inc",
+            "$mul",
+            "$min",
+            "$max",
+            "$rename",
+            "$currentDate",
+            "$push",
+            "$addToSet",
+            "$pop",
+            "$pull",
+            "$pullAll",
+            "$bit");
+    private static final Set<String> REMOVING = Set.of("$unset", "$pop", "$pull", "$pullAll", "$rename");
+    private static final int MAX_PADDING = 1_500_000;
 
-  static List<Modifier> parse(String operator, Object fields, Variables variables) {
-    if (!OPERATORS.contains(operator)) {
-      throw Code.FailedToParse.error("Unknown modifier: " + operator + ". Expected a valid update modifier or pipeline-style update specified as an array");
-    }
-    if (!(fields instanceof Document document)) {
-      throw Code.FailedToParse.error("Modifiers operate on fields but we found type " + Values.type(fields) + " instead, for " + operator);
-    }
-    List<Modifier> modifiers = new ArrayList<>();
-    document.forEach((name, operand) -> {
-      if ((operator.equals("$inc") || operator.equals("$mul")) && !(operand instanceof Number)) {
-        throw Code.TypeMismatch.error("Cannot " + (operator.equals("$inc") ? "increment" : "multiply") + " with non-numeric argument: "
-            + new Document(name, operand).toString(true));
-      }
-      if (operator.equals("$rename") && (!(operand instanceof String to) || (name + "." + to).matches("(?s).*\\.\\$(\\[.*|\\..*)?"))) {
-        throw Code.BadValue.error("$rename needs two field names without positional operators: " + name);
-      }
-      if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
-        variables.collation().refuse("$sort in $push");
-      }
-      modifiers.add(new Modifier(operator, path(name), operand, variables));
-    });
-    return modifiers;
-  }
-
-  static Path path(String name) {
-    Path path = Path.of(name);
-    if (path.steps().contains("")) {
-      throw Code.EmptyFieldName.error("The update path '" + name + "' contains an empty field name, which is not allowed.");
-    }
-    return path;
-  }
-
-  /** Changes the document at a path without positional operators. */
-  void apply(Document document, Path target) {
-    Object old = target.get(document);
-    if (old == Values.MISSING) {
-      if (!operator.equals("$unset")) {
-        checkViable(document, target);
-      }
-      if (REMOVING.contains(operator)) {
-        return;
-      }
-    }
-    // Later changes must not reach the operand.
-    Object value = new Document("", operand).cloneDeeply().get("");
-    switch (operator) {
-      case "$set", "$setOnInsert" -> set(document, target, value);
-      case "$min", "$max" -> {
-        if (old == Values.MISSING || Integer.signum(variables.collation().compare(value, old)) == (operator.equals("$min") ? -1 : 1)) {
-          set(document, target, value);
+    static List<Modifier> parse(String operator, Object fields, Variables variables) {
+        if (!OPERATORS.contains(operator)) {
+            throw Code.FailedToParse.error("Unknown modifier: " + operator
+                    + ". Expected a valid update modifier or pipeline-style update specified as an array");
         }
-      }
-      case "$addToSet" -> set(document, target, addToSet(array(old, target), value));
-      case "$pull" -> set(document, target, without(array(old, target), pulled()));
-      case "$pullAll" -> set(document, target, without(array(old, target),
-          ((Filter.Leaf) variables.collation()
-              .apply(FilterParser.in(target, new Fields(operator, new Document("values", value)).list("values"))))::accepts));
-      case "$bit" -> set(document, target, bit(old));
-      case "$rename" -> {
-        Path destination = path((String) operand);
-        for (Path end : List.of(target, destination)) {
-          for (int length = 1; length < end.steps().size(); length++) {
-            if (end.prefix(length).get(document) instanceof List) {
-              throw Code.BadValue.error("$rename cannot move an array element: '" + end + "'");
+        if (!(fields instanceof Document document)) {
+            throw Code.FailedToParse.error("Modifiers operate on fields but we found type " + Values.type(fields)
+                    + " instead, for " + operator);
+        }
+        List<Modifier> modifiers = new ArrayList<>();
+        document.forEach((name, operand) -> {
+            if ((operator.equals("$inc") || operator.equals("$mul")) && !(operand instanceof Number)) {
+                throw Code.TypeMismatch.error("Cannot " + (operator.equals("$inc") ? "increment" : "multiply")
+                        + " with non-numeric argument: " + new Document(name, operand).toString(true));
             }
-          }
+            if (operator.equals("$rename")
+                    && (!(operand instanceof String to) || (name + "." + to).matches("(?s).*\\.\\$(\\[.*|\\..*)?"))) {
+                throw Code.BadValue.error("$rename needs two field names without positional operators: " + name);
+            }
+            if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
+                variables.collation().refuse("$sort in $push");
+            }
+            modifiers.add(new Modifier(operator, path(name), operand, variables));
+        });
+        return modifiers;
+    }
+
+    static Path path(String name) {
+        Path path = Path.of(name);
+        if (path.steps().contains("")) {
+            throw Code.EmptyFieldName.error(
+                    "The update path '" + name + "' contains an empty field name, which is not allowed.");
         }
-        checkViable(document, destination);
-        Utils.removeSubdocumentValue(document, target.toString());
-        set(document, destination, old);
-      }
-      case "$inc", "$mul" -> set(document, target, calculate(old == Values.MISSING ? 0 : old, target));
-      case "$push" -> set(document, target, Push.apply(array(old, target), value));
-      case "$pop" -> {
-        // The library has another error for a field that is not an array.
-        array(old, target);
-        UpdateOperators.apply(document, operator, target.toString(), value);
-      }
-      default -> UpdateOperators.apply(document, operator, target.toString(), value);
+        return path;
     }
-  }
 
-  private Object calculate(Object old, Path target) {
-    if (!(old instanceof Number)) {
-      throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '" + target + "' has the type "
-          + Values.type(old));
+    /** Changes the document at a path without positional operators. */
+    void apply(Document document, Path target) {
+        Object old = target.get(document);
+        if (old == Values.MISSING) {
+            if (!operator.equals("$unset")) {
+                checkViable(document, target);
+            }
+            if (REMOVING.contains(operator)) {
+                return;
+            }
+        }
+        // Later changes must not reach the operand.
+        Object value = new Document("", operand).cloneDeeply().get("");
+        switch (operator) {
+            case "$set", "$setOnInsert" -> set(document, target, value);
+            case "$min", "$max" -> {
+                if (old == Values.MISSING
+                        || Integer.signum(variables.collation().compare(value, old))
+                                == (operator.equals("$min") ? -1 : 1)) {
+                    set(document, target, value);
+                }
+            }
+            case "$addToSet" -> set(document, target, addToSet(array(old, target), value));
+            case "$pull" -> set(document, target, without(array(old, target), pulled()));
+            case "$pullAll" ->
+                set(
+                        document,
+                        target,
+                        without(
+                                array(old, target),
+                                ((Filter.Leaf) variables
+                                        .collation()
+                                        .apply(FilterParser.in(
+                                                target,
+                                                new Fields(operator, new Document("values", value)).list("values"))))
+                                        ::accepts));
+            case "$bit" -> set(document, target, bit(old));
+            case "$rename" -> {
+                Path destination = path((String) operand);
+                for (Path end : List.of(target, destination)) {
+                    for (int length = 1; length < end.steps().size(); length++) {
+                        if (end.prefix(length).get(document) instanceof List) {
+                            throw Code.BadValue.error("$rename cannot move an array element: '" + end + "'");
+                        }
+                    }
+                }
+                checkViable(document, destination);
+                Utils.removeSubdocumentValue(document, target.toString());
+                set(document, destination, old);
+            }
+            case "$inc", "$mul" -> set(document, target, calculate(old == Values.MISSING ? 0 : old, target));
+            case "$push" -> set(document, target, Push.apply(array(old, target), value));
+            case "$pop" -> {
+                // The library has another error for a field that is not an array.
+                array(old, target);
+                UpdateOperators.apply(document, operator, target.toString(), value);
+            }
+            default -> UpdateOperators.apply(document, operator, target.toString(), value);
+        }
     }
-    Object result = operator.equals("$inc") ? Arithmetic.sum(old, operand) : Arithmetic.multiply(old, operand);
-    if (isInteger(old) && isInteger(operand) && !isInteger(result)) {
-      throw Code.BadValue.error("Failed to apply " + operator + " to the field '" + target + "': the result is too large for a long");
+
+    private Object calculate(Object old, Path target) {
+        if (!(old instanceof Number)) {
+            throw Code.TypeMismatch.error("Cannot apply " + operator + " to a value of non-numeric type. The field '"
+                    + target + "' has the type " + Values.type(old));
+        }
+        Object result = operator.equals("$inc") ? Arithmetic.sum(old, operand) : Arithmetic.multiply(old, operand);
+        if (isInteger(old) && isInteger(operand) && !isInteger(result)) {
+            throw Code.BadValue.error("Failed to apply " + operator + " to the field '" + target
+                    + "': the result is too large for a long");
+        }
+        return result;
     }
-    return result;
-  }
 
-  private static boolean isInteger(Object value) {
-    return value instanceof Integer || value instanceof Long;
-  }
-
-  static void set(Document document, Path path, Object value) {
-    Utils.changeSubdocumentValue(document, path.toString(), value);
-  }
-
-  static void checkViable(Document document, Path path) {
-    for (int length = 1; length < path.steps().size(); length++) {
-      Object parent = path.prefix(length).get(document);
-      int position = Path.position(path.steps().get(length));
-      if (parent instanceof List<?> list ? position < 0 : parent != Values.MISSING && !(parent instanceof Document)) {
-        throw Code.PathNotViable.error("Cannot create field '" + path.steps().get(length) + "' in element "
-            + new Document(path.steps().get(length - 1), parent).toString(true));
-      }
-      if (parent instanceof List<?> list && position > list.size() + MAX_PADDING) {
-        throw Code.BadValue.error("can't backfill more than " + MAX_PADDING + " elements");
-      }
+    private static boolean isInteger(Object value) {
+        return value instanceof Integer || value instanceof Long;
     }
-  }
 
-  private List<Object> array(Object old, Path target) {
-    if (old != Values.MISSING && !(old instanceof List)) {
-      throw (operator.equals("$pop") ? Code.TypeMismatch : Code.BadValue)
-          .error("Cannot apply " + operator + " to non-array field. The field '" + target + "' must be an array but is of type " + Values.type(old));
+    static void set(Document document, Path path, Object value) {
+        Utils.changeSubdocumentValue(document, path.toString(), value);
     }
-    return old instanceof List<?> list ? new ArrayList<>(list) : new ArrayList<>();
-  }
 
-  private List<Object> addToSet(List<Object> list, Object value) {
-    Set<Object> present = new TreeSet<>(variables.collation());
-    present.addAll(list);
-    boolean each = value instanceof Document document && document.containsKey("$each");
-    for (Object element : each ? Fields.of(operator, value).allow(Set.of("$each")).list("$each") : Collections.singletonList(value)) {
-      if (present.add(element)) {
-        list.add(element);
-      }
+    static void checkViable(Document document, Path path) {
+        for (int length = 1; length < path.steps().size(); length++) {
+            Object parent = path.prefix(length).get(document);
+            int position = Path.position(path.steps().get(length));
+            if (parent instanceof List<?> list
+                    ? position < 0
+                    : parent != Values.MISSING && !(parent instanceof Document)) {
+                throw Code.PathNotViable.error(
+                        "Cannot create field '" + path.steps().get(length) + "' in element "
+                                + new Document(path.steps().get(length - 1), parent).toString(true));
+            }
+            if (parent instanceof List<?> list && position > list.size() + MAX_PADDING) {
+                throw Code.BadValue.error("can't backfill more than " + MAX_PADDING + " elements");
+            }
+        }
     }
-    return list;
-  }
 
-  private Predicate<Object> pulled() {
-    Filter.ElemMatch match = FilterParser.elements(operand, variables);
-    if (match.onlyDocuments() || !(operand instanceof Document || operand instanceof BsonRegularExpression)) {
-      return element -> !(match.onlyDocuments() && element instanceof List) && match.acceptsElement(element);
+    private List<Object> array(Object old, Path target) {
+        if (old != Values.MISSING && !(old instanceof List)) {
+            throw (operator.equals("$pop") ? Code.TypeMismatch : Code.BadValue)
+                    .error("Cannot apply " + operator + " to non-array field. The field '" + target
+                            + "' must be an array but is of type " + Values.type(old));
+        }
+        return old instanceof List<?> list ? new ArrayList<>(list) : new ArrayList<>();
     }
-    // Unlike in $elemMatch, operators look into an element that is an array.
-    Filter filter = FilterParser.parse(new Document("element", operand), variables);
-    return element -> filter.matches(new Document("element", element));
-  }
 
-  private static List<Object> without(List<Object> list, Predicate<Object> removed) {
-    list.removeIf(removed);
-    return list;
-  }
-
-  private Object bit(Object old) {
-    Object result = old == Values.MISSING ? Integer.valueOf(0) : old;
-    for (Map.Entry<String, Object> step : Fields.of(operator, operand).allow(Set.of("and", "or", "xor")).document().entrySet()) {
-      if (!isInteger(result) || !isInteger(step.getValue())) {
-        throw Code.BadValue.error("$bit needs integers");
-      }
-      long a = ((Number) result).longValue();
-      long b = ((Number) step.getValue()).longValue();
-      long bits = step.getKey().equals("and") ? a & b : step.getKey().equals("or") ? a | b : a ^ b;
-      result = result instanceof Integer && step.getValue() instanceof Integer ? (Object) (int) bits : (Object) bits;
+    private List<Object> addToSet(List<Object> list, Object value) {
+        Set<Object> present = new TreeSet<>(variables.collation());
+        present.addAll(list);
+        boolean each = value instanceof Document document && document.containsKey("$each");
+        for (Object element : each
+                ? Fields.of(operator, value).allow(Set.of("$each")).list("$each")
+                : Collections.singletonList(value)) {
+            if (present.add(element)) {
+                list.add(element);
+            }
+        }
+        return list;
     }
-    return result;
-  }
+
+    private Predicate<Object> pulled() {
+        Filter.ElemMatch match = FilterParser.elements(operand, variables);
+        if (match.onlyDocuments() || !(operand instanceof Document || operand instanceof BsonRegularExpression)) {
+            return element -> !(match.onlyDocuments() && element instanceof List) && match.acceptsElement(element);
+        }
+        // Unlike in $elemMatch, operators look into an element that is an array.
+        Filter filter = FilterParser.parse(new Document("element", operand), variables);
+        return element -> filter.matches(new Document("element", element));
+    }
+
+    private static List<Object> without(List<Object> list, Predicate<Object> removed) {
+        list.removeIf(removed);
+        return list;
+    }
+
+    private Object bit(Object old) {
+        Object result = old == Values.MISSING ? Integer.valueOf(0) : old;
+        for (Map.Entry<String, Object> step : Fields.of(operator, operand)
+                .allow(Set.of("and", "or", "xor"))
+                .document()
+                .entrySet()) {
+            if (!isInteger(result) || !isInteger(step.getValue())) {
+                throw Code.BadValue.error("$bit needs integers");
+            }
+            long a = ((Number) result).longValue();
+            long b = ((Number) step.getValue()).longValue();
+            long bits = step.getKey().equals("and") ? a & b : step.getKey().equals("or") ? a | b : a ^ b;
+            result = result instanceof Integer && step.getValue() instanceof Integer
+                    ? (Object) (int) bits
+                    : (Object) bits;
+        }
+        return result;
+    }
 }

@@ -14,192 +14,213 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 
 /**
- * Keeps, removes or computes fields: the projection of {@code find}, and the stages {@code $project}, {@code $set} and {@code $unset}.
- * The input is not changed, but the result shares parts with it. Immutable after parsing.
+ * Keeps, removes or computes fields: the projection of {@code find}, and the stages {@code $project}, {@code $set} and
+ * {@code $unset}. The input is not changed, but the result shares parts with it. Immutable after parsing.
  */
 public final class Projection implements UnaryOperator<Document> {
-  /** What happens to a field. Exactly one of the members is in use; a rule with none keeps or removes the field. */
-  private static final class Rule {
-    final Map<String, Rule> children = new LinkedHashMap<>();
-    /** Computes a value from the root document and the old value. */
-    BiFunction<Document, Object, Object> change;
-    Expression expression;
+    /** What happens to a field. Exactly one of the members is in use; a rule with none keeps or removes the field. */
+    private static final class Rule {
+        final Map<String, Rule> children = new LinkedHashMap<>();
+        /** Computes a value from the root document and the old value. */
+        BiFunction<Document, Object, Object> change;
 
-    boolean computes() {
-      return expression != null || children.values().stream().anyMatch(Rule::computes);
+        Expression expression;
+
+        boolean computes() {
+            return expression != null || children.values().stream().anyMatch(Rule::computes);
+        }
     }
-  }
 
-  private final Rule root = new Rule();
-  private final Variables variables;
-  private final Filter filter;
-  /** Whether fields without a rule are removed; null until a rule decides it. */
-  private Boolean inclusion;
-  private boolean withoutId;
-  private boolean positional;
+    private final Rule root = new Rule();
+    private final Variables variables;
+    private final Filter filter;
+    /** Whether fields without a rule are removed; null until a rule decides it. */
+    private Boolean inclusion;
 
-  private Projection(Variables variables, Filter filter) {
-    this.variables = variables;
-    this.filter = filter;
-  }
+    private boolean withoutId;
+    private boolean positional;
 
-  /** @param filter the filter of {@code find}, for the positional operator; null in a pipeline */
-  public static Projection parse(Document specification, Filter filter, Variables variables) {
-    Projection projection = new Projection(variables, filter);
-    specification.forEach(projection::add);
-    boolean onlyId = projection.inclusion == null && specification.containsKey("_id") && !projection.withoutId;
-    projection.inclusion = onlyId || Boolean.TRUE.equals(projection.inclusion);
-    if (projection.inclusion != projection.withoutId) {
-      projection.root.children.putIfAbsent("_id", new Rule());
+    private Projection(Variables variables, Filter filter) {
+        this.variables = variables;
+        this.filter = filter;
     }
-    return projection;
-  }
 
-  /** The stage {@code $addFields}. */
-  public static Projection adding(Document specification, Variables variables) {
-    Projection projection = new Projection(variables, null);
-    projection.inclusion = false;
-    specification.forEach(projection::addComputed);
-    return projection;
-  }
-
-  private void addComputed(String name, Object value) {
-    if (value instanceof Document nested && !nested.isEmpty() && !FilterParser.isOperators(nested)) {
-      nested.forEach((child, content) -> addComputed(name + "." + child, content));
-    } else {
-      rule(name).expression = Expression.parse(value, variables);
+    /** @param filter the filter of {@code find}, for the positional operator; null in a pipeline */
+    public static Projection parse(Document specification, Filter filter, Variables variables) {
+        Projection projection = new Projection(variables, filter);
+        specification.forEach(projection::add);
+        boolean onlyId = projection.inclusion == null && specification.containsKey("_id") && !projection.withoutId;
+        projection.inclusion = onlyId || Boolean.TRUE.equals(projection.inclusion);
+        if (projection.inclusion != projection.withoutId) {
+            projection.root.children.putIfAbsent("_id", new Rule());
+        }
+        return projection;
     }
-  }
 
-  private void add(String name, Object value) {
-    if (filter != null && name.endsWith(".$")) {
-      Path array = Path.strict(name.substring(0, name.length() - 2));
-      decide(name, true);
-      positional = true;
-      rule(array.toString()).change = (document, old) -> old instanceof List<?> list ? List.of(matched(document, array, list)) : old;
-    } else if (value instanceof Number || value instanceof Boolean) {
-      if (name.equals("_id")) {
-        withoutId = !Values.isTrue(value);
-      } else {
-        decide(name, Values.isTrue(value));
-        rule(name);
-      }
-    } else if (value instanceof Document nested && !FilterParser.isOperators(nested)) {
-      if (nested.isEmpty()) {
-        throw new MongoServerError(51270, "An empty sub-projection is not a valid value. Found empty object at path " + name);
-      }
-      nested.forEach((child, content) -> add(name + "." + child, content));
-    } else if (filter != null && value instanceof Document operator && operator.containsKey("$elemMatch")) {
-      Filter.ElemMatch match = FilterParser.elements(operator.get("$elemMatch"), variables);
-      inclusion = inclusion == null || inclusion;
-      rule(name).change = (document, old) -> {
-        List<?> first = old instanceof List<?> list ? list.stream().filter(match::acceptsElement).limit(1).toList() : List.of();
-        return first.isEmpty() ? Values.MISSING : first;
-      };
-    } else if (filter != null && value instanceof Document operator && isSlice(operator.get("$slice"))) {
-      rule(name).change = (document, old) -> old instanceof List<?> list ? slice(list, operator.get("$slice")) : old;
-    } else {
-      decide(name, true);
-      rule(name).expression = Expression.parse(value, variables);
+    /** The stage {@code $addFields}. */
+    public static Projection adding(Document specification, Variables variables) {
+        Projection projection = new Projection(variables, null);
+        projection.inclusion = false;
+        specification.forEach(projection::addComputed);
+        return projection;
     }
-  }
 
-  private Object matched(Document document, Path array, List<?> elements) {
-    int position = Positions.matched(filter, document, array);
-    if (position < 0 || position >= elements.size()) {
-      throw new MongoServerError(51246, "positional operator '.$' couldn't find a matching element in the array");
+    private void addComputed(String name, Object value) {
+        if (value instanceof Document nested && !nested.isEmpty() && !FilterParser.isOperators(nested)) {
+            nested.forEach((child, content) -> addComputed(name + "." + child, content));
+        } else {
+            rule(name).expression = Expression.parse(value, variables);
+        }
     }
-    return elements.get(position);
-  }
 
-  private static boolean isSlice(Object operand) {
-    return operand instanceof Number || operand instanceof List<?> pair && pair.size() == 2 && pair.stream().allMatch(Number.class::isInstance);
-  }
-
-  private static List<?> slice(List<?> list, Object operand) {
-    long skip = operand instanceof List<?> pair ? ((Number) pair.get(0)).intValue() : Math.min(((Number) operand).intValue(), 0);
-    long count = operand instanceof List<?> pair ? ((Number) pair.get(1)).intValue() : Math.abs((long) ((Number) operand).intValue());
-    if (operand instanceof List && count <= 0) {
-      throw Code.BadValue.error("$slice limit must be positive");
+    private void add(String name, Object value) {
+        if (filter != null && name.endsWith(".$")) {
+            Path array = Path.strict(name.substring(0, name.length() - 2));
+            decide(name, true);
+            positional = true;
+            rule(array.toString()).change =
+                    (document, old) -> old instanceof List<?> list ? List.of(matched(document, array, list)) : old;
+        } else if (value instanceof Number || value instanceof Boolean) {
+            if (name.equals("_id")) {
+                withoutId = !Values.isTrue(value);
+            } else {
+                decide(name, Values.isTrue(value));
+                rule(name);
+            }
+        } else if (value instanceof Document nested && !FilterParser.isOperators(nested)) {
+            if (nested.isEmpty()) {
+                throw new MongoServerError(
+                        51270, "An empty sub-projection is not a valid value. Found empty object at path " + name);
+            }
+            nested.forEach((child, content) -> add(name + "." + child, content));
+        } else if (filter != null && value instanceof Document operator && operator.containsKey("$elemMatch")) {
+            Filter.ElemMatch match = FilterParser.elements(operator.get("$elemMatch"), variables);
+            inclusion = inclusion == null || inclusion;
+            rule(name).change = (document, old) -> {
+                List<?> first = old instanceof List<?> list
+                        ? list.stream().filter(match::acceptsElement).limit(1).toList()
+                        : List.of();
+                return first.isEmpty() ? Values.MISSING : first;
+            };
+        } else if (filter != null && value instanceof Document operator && isSlice(operator.get("$slice"))) {
+            rule(name).change =
+                    (document, old) -> old instanceof List<?> list ? slice(list, operator.get("$slice")) : old;
+        } else {
+            decide(name, true);
+            rule(name).expression = Expression.parse(value, variables);
+        }
     }
-    return list.stream().skip(skip < 0 ? Math.max(0, list.size() + skip) : skip).limit(count).toList();
-  }
 
-  private void decide(String name, boolean included) {
-    if (inclusion != null && inclusion != included) {
-      throw new MongoServerError(included ? 31253 : 31254, "Cannot do " + (included ? "inclusion" : "exclusion") + " on field " + name
-          + " in " + (included ? "exclusion" : "inclusion") + " projection");
+    private Object matched(Document document, Path array, List<?> elements) {
+        int position = Positions.matched(filter, document, array);
+        if (position < 0 || position >= elements.size()) {
+            throw new MongoServerError(51246, "positional operator '.$' couldn't find a matching element in the array");
+        }
+        return elements.get(position);
     }
-    inclusion = included;
-  }
 
-  private Rule rule(String name) {
-    List<String> steps = Path.strict(name).steps();
-    Rule rule = root;
-    for (int i = 0; i < steps.size(); i++) {
-      Rule existing = rule.children.get(steps.get(i));
-      if (existing != null && (i == steps.size() - 1 || existing.children.isEmpty())) {
-        throw new MongoServerError(i == steps.size() - 1 ? 31250 : 31249, "Path collision at " + name);
-      }
-      rule = rule.children.computeIfAbsent(steps.get(i), step -> new Rule());
+    private static boolean isSlice(Object operand) {
+        return operand instanceof Number
+                || operand instanceof List<?> pair
+                        && pair.size() == 2
+                        && pair.stream().allMatch(Number.class::isInstance);
     }
-    return rule;
-  }
 
-  public Selection selection() {
-    if (positional || root.computes()) {
-      return Selection.ALL;
+    private static List<?> slice(List<?> list, Object operand) {
+        long skip = operand instanceof List<?> pair
+                ? ((Number) pair.get(0)).intValue()
+                : Math.min(((Number) operand).intValue(), 0);
+        long count = operand instanceof List<?> pair
+                ? ((Number) pair.get(1)).intValue()
+                : Math.abs((long) ((Number) operand).intValue());
+        if (operand instanceof List && count <= 0) {
+            throw Code.BadValue.error("$slice limit must be positive");
+        }
+        return list.stream()
+                .skip(skip < 0 ? Math.max(0, list.size() + skip) : skip)
+                .limit(count)
+                .toList();
     }
-    Set<String> names = new HashSet<>(root.children.keySet());
-    if (inclusion) {
-      names.add("_id");
-    } else {
-      names.removeIf(name -> name.equals("_id") || root.children.get(name).change != null || !root.children.get(name).children.isEmpty());
-    }
-    return new Selection(names, inclusion);
-  }
 
-  @Override
-  public Document apply(Document document) {
-    return apply(root, document, document);
-  }
-
-  private Document apply(Rule rules, Document source, Document whole) {
-    Document result = new Document();
-    source.forEach((name, old) -> {
-      Rule rule = rules.children.get(name);
-      if (rule == null) {
-        result.put(name, inclusion ? Values.MISSING : old);
-      } else if (rule.change != null) {
-        result.put(name, rule.change.apply(whole, old));
-      } else if (!rule.children.isEmpty()) {
-        result.put(name, descend(rule, old, whole));
-      } else if (rule.expression == null ? inclusion : !inclusion || name.equals("_id")) {
-        // A computed field keeps this place.
-        result.put(name, old);
-      }
-    });
-    rules.children.forEach((name, rule) -> {
-      if (rule.expression != null) {
-        result.put(name, rule.expression.evaluate(whole));
-      } else if (!source.containsKey(name) && rule.computes()) {
-        result.put(name, apply(rule, new Document(), whole));
-      }
-    });
-    result.values().removeIf(value -> value == Values.MISSING);
-    return result;
-  }
-
-  private Object descend(Rule rule, Object value, Document whole) {
-    if (value instanceof List<?> list) {
-      List<Object> elements = new ArrayList<>();
-      list.forEach(element -> elements.add(descend(rule, element, whole)));
-      elements.removeIf(element -> element == Values.MISSING);
-      return elements;
+    private void decide(String name, boolean included) {
+        if (inclusion != null && inclusion != included) {
+            throw new MongoServerError(
+                    included ? 31253 : 31254,
+                    "Cannot do " + (included ? "inclusion" : "exclusion") + " on field " + name + " in "
+                            + (included ? "exclusion" : "inclusion") + " projection");
+        }
+        inclusion = included;
     }
-    if (value instanceof Document || rule.computes()) {
-      return apply(rule, value instanceof Document document ? document : new Document(), whole);
+
+    private Rule rule(String name) {
+        List<String> steps = Path.strict(name).steps();
+        Rule rule = root;
+        for (int i = 0; i < steps.size(); i++) {
+            Rule existing = rule.children.get(steps.get(i));
+            if (existing != null && (i == steps.size() - 1 || existing.children.isEmpty())) {
+                throw new MongoServerError(i == steps.size() - 1 ? 31250 : 31249, "Path collision at " + name);
+            }
+            rule = rule.children.computeIfAbsent(steps.get(i), step -> new Rule());
+        }
+        return rule;
     }
-    return inclusion ? Values.MISSING : value;
-  }
+
+    public Selection selection() {
+        if (positional || root.computes()) {
+            return Selection.ALL;
+        }
+        Set<String> names = new HashSet<>(root.children.keySet());
+        if (inclusion) {
+            names.add("_id");
+        } else {
+            names.removeIf(name -> name.equals("_id")
+                    || root.children.get(name).change != null
+                    || !root.children.get(name).children.isEmpty());
+        }
+        return new Selection(names, inclusion);
+    }
+
+    @Override
+    public Document apply(Document document) {
+        return apply(root, document, document);
+    }
+
+    private Document apply(Rule rules, Document source, Document whole) {
+        Document result = new Document();
+        source.forEach((name, old) -> {
+            Rule rule = rules.children.get(name);
+            if (rule == null) {
+                result.put(name, inclusion ? Values.MISSING : old);
+            } else if (rule.change != null) {
+                result.put(name, rule.change.apply(whole, old));
+            } else if (!rule.children.isEmpty()) {
+                result.put(name, descend(rule, old, whole));
+            } else if (rule.expression == null ? inclusion : !inclusion || name.equals("_id")) {
+                // A computed field keeps this place.
+                result.put(name, old);
+            }
+        });
+        rules.children.forEach((name, rule) -> {
+            if (rule.expression != null) {
+                result.put(name, rule.expression.evaluate(whole));
+            } else if (!source.containsKey(name) && rule.computes()) {
+                result.put(name, apply(rule, new Document(), whole));
+            }
+        });
+        result.values().removeIf(value -> value == Values.MISSING);
+        return result;
+    }
+
+    private Object descend(Rule rule, Object value, Document whole) {
+        if (value instanceof List<?> list) {
+            List<Object> elements = new ArrayList<>();
+            list.forEach(element -> elements.add(descend(rule, element, whole)));
+            elements.removeIf(element -> element == Values.MISSING);
+            return elements;
+        }
+        if (value instanceof Document || rule.computes()) {
+            return apply(rule, value instanceof Document document ? document : new Document(), whole);
+        }
+        return inclusion ? Values.MISSING : value;
+    }
 }

@@ -13,54 +13,60 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** The stages that turn one document into another. Both pipelines and updates use them. */
 public final class Reshaping {
-  private Reshaping() {}
+    private Reshaping() {}
 
-  /** The name and the operand of an element of a pipeline. */
-  public static Map.Entry<String, Object> stage(Object element) {
-    Document stage = Fields.of("each element of a pipeline", element).document();
-    if (stage.size() != 1) {
-      throw new MongoServerError(40323, "A pipeline stage specification object must contain exactly one field.");
-    }
-    return stage.entrySet().iterator().next();
-  }
-
-  /** The function of a stage; null if the stage is of another kind. */
-  public static UnaryOperator<Document> parse(Map.Entry<String, Object> stage, Variables variables) {
-    String name = stage.getKey();
-    Object operand = stage.getValue();
-    return switch (name) {
-      case "$set", "$addFields" -> Projection.adding(Fields.of(name, operand).document(), variables);
-      case "$project" -> project(Fields.of(name, operand).document(), variables);
-      case "$unset" -> {
-        Document removed = new Document();
-        for (Object field : operand instanceof List<?> list ? list : Collections.singletonList(operand)) {
-          if (!(field instanceof String path)) {
-            throw Code.FailedToParse.error("$unset specification must be a string or an array of strings");
-          }
-          removed.put(path, 0);
+    /** The name and the operand of an element of a pipeline. */
+    public static Map.Entry<String, Object> stage(Object element) {
+        Document stage = Fields.of("each element of a pipeline", element).document();
+        if (stage.size() != 1) {
+            throw new MongoServerError(40323, "A pipeline stage specification object must contain exactly one field.");
         }
-        yield project(removed, variables);
-      }
-      case "$replaceWith" -> replace(Expression.parse(operand, variables));
-      case "$replaceRoot" -> replace(Expression.parse(Fields.of(name, operand).allow(Set.of("newRoot")).required("newRoot"), variables));
-      default -> null;
-    };
-  }
-
-  private static Projection project(Document specification, Variables variables) {
-    if (specification.isEmpty()) {
-      throw new MongoServerError(51272, "projection specification must have at least one field");
+        return stage.entrySet().iterator().next();
     }
-    return Projection.parse(specification, null, variables);
-  }
 
-  private static UnaryOperator<Document> replace(Expression expression) {
-    return document -> {
-      Object root = expression.evaluate(document);
-      if (root instanceof Document result) {
-        return result;
-      }
-      throw new MongoServerError(40228, "'newRoot' expression must evaluate to an object, but resulting value was of type " + Values.type(root));
-    };
-  }
+    /** The function of a stage; null if the stage is of another kind. */
+    public static UnaryOperator<Document> parse(Map.Entry<String, Object> stage, Variables variables) {
+        String name = stage.getKey();
+        Object operand = stage.getValue();
+        return switch (name) {
+            case "$set", "$addFields" ->
+                Projection.adding(Fields.of(name, operand).document(), variables);
+            case "$project" -> project(Fields.of(name, operand).document(), variables);
+            case "$unset" -> {
+                Document removed = new Document();
+                for (Object field : operand instanceof List<?> list ? list : Collections.singletonList(operand)) {
+                    if (!(field instanceof String path)) {
+                        throw Code.FailedToParse.error("$unset specification must be a string or an array of strings");
+                    }
+                    removed.put(path, 0);
+                }
+                yield project(removed, variables);
+            }
+            case "$replaceWith" -> replace(Expression.parse(operand, variables));
+            case "$replaceRoot" ->
+                replace(Expression.parse(
+                        Fields.of(name, operand).allow(Set.of("newRoot")).required("newRoot"), variables));
+            default -> null;
+        };
+    }
+
+    private static Projection project(Document specification, Variables variables) {
+        if (specification.isEmpty()) {
+            throw new MongoServerError(51272, "projection specification must have at least one field");
+        }
+        return Projection.parse(specification, null, variables);
+    }
+
+    private static UnaryOperator<Document> replace(Expression expression) {
+        return document -> {
+            Object root = expression.evaluate(document);
+            if (root instanceof Document result) {
+                return result;
+            }
+            throw new MongoServerError(
+                    40228,
+                    "'newRoot' expression must evaluate to an object, but resulting value was of type "
+                            + Values.type(root));
+        };
+    }
 }

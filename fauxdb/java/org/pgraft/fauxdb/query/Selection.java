@@ -5,8 +5,9 @@ import java.util.Set;
 /**
  * The top-level fields that a projection reads. Its result is the same if the other fields are missing in its input.
  *
- * @param keep whether the names are those of the fields that are needed, or of those that are not. {@code _id} is always needed
+ * @param keep whether the names are those of the fields that are needed, or of those that are not. {@code _id} is
+ *     always needed
  */
 public record Selection(Set<String> names, boolean keep) {
-  public static final Selection ALL = new Selection(Set.of(), false);
+    public static final Selection ALL = new Selection(Set.of(), false);
 }

@@ -11,53 +11,54 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** A sort order. An array sorts by its smallest element, or by its largest if the order is descending. */
 public record Sort(List<Key> keys, Collation collation) implements Comparator<Document> {
-  public static final Sort NONE = new Sort(List.of(), Collation.SIMPLE);
-  private static final int MAX_KEYS = 32;
+    public static final Sort NONE = new Sort(List.of(), Collation.SIMPLE);
+    private static final int MAX_KEYS = 32;
 
-  public record Key(Path path, boolean descending) {}
+    public record Key(Path path, boolean descending) {}
 
-  public static Sort parse(Document specification) {
-    return parse(specification, Collation.SIMPLE);
-  }
-
-  public static Sort parse(Document specification, Collation collation) {
-    List<Key> keys = new ArrayList<>();
-    specification.forEach((name, direction) -> {
-      if (name.equals("$natural") || direction instanceof Document) {
-        throw Code.unsupported("sorting by $natural or $meta; sort by _id or another field");
-      }
-      if (!(direction instanceof Number number) || Math.abs(number.doubleValue()) != 1) {
-        throw new MongoServerError(15975, "$sort key ordering must be 1 (for ascending) or -1 (for descending)");
-      }
-      keys.add(new Key(Path.strict(name), number.doubleValue() < 0));
-    });
-    if (keys.size() > MAX_KEYS) {
-      throw Code.BadValue.error("a sort can have at most " + MAX_KEYS + " keys");
+    public static Sort parse(Document specification) {
+        return parse(specification, Collation.SIMPLE);
     }
-    return keys.isEmpty() ? NONE : new Sort(keys, collation);
-  }
 
-  @Override
-  public int compare(Document a, Document b) {
-    for (Key key : keys) {
-      int order = collation.compare(value(key, a), value(key, b));
-      if (order != 0) {
-        return key.descending ? -order : order;
-      }
+    public static Sort parse(Document specification, Collation collation) {
+        List<Key> keys = new ArrayList<>();
+        specification.forEach((name, direction) -> {
+            if (name.equals("$natural") || direction instanceof Document) {
+                throw Code.unsupported("sorting by $natural or $meta; sort by _id or another field");
+            }
+            if (!(direction instanceof Number number) || Math.abs(number.doubleValue()) != 1) {
+                throw new MongoServerError(
+                        15975, "$sort key ordering must be 1 (for ascending) or -1 (for descending)");
+            }
+            keys.add(new Key(Path.strict(name), number.doubleValue() < 0));
+        });
+        if (keys.size() > MAX_KEYS) {
+            throw Code.BadValue.error("a sort can have at most " + MAX_KEYS + " keys");
+        }
+        return keys.isEmpty() ? NONE : new Sort(keys, collation);
     }
-    return 0;
-  }
 
-  private Object value(Key key, Document document) {
-    List<Object> values = new ArrayList<>(1);
-    key.path.anyValue(document, Path.Yield.SORT_VALUES, value -> {
-      if (value instanceof List<?> list) {
-        values.addAll(list.isEmpty() ? List.of(Values.Rank.EMPTY_ARRAY) : list);
-      } else {
-        values.add(value);
-      }
-      return false;
-    });
-    return values.isEmpty() ? null : Collections.min(values, key.descending ? collation.reversed() : collation);
-  }
+    @Override
+    public int compare(Document a, Document b) {
+        for (Key key : keys) {
+            int order = collation.compare(value(key, a), value(key, b));
+            if (order != 0) {
+                return key.descending ? -order : order;
+            }
+        }
+        return 0;
+    }
+
+    private Object value(Key key, Document document) {
+        List<Object> values = new ArrayList<>(1);
+        key.path.anyValue(document, Path.Yield.SORT_VALUES, value -> {
+            if (value instanceof List<?> list) {
+                values.addAll(list.isEmpty() ? List.of(Values.Rank.EMPTY_ARRAY) : list);
+            } else {
+                values.add(value);
+            }
+            return false;
+        });
+        return values.isEmpty() ? null : Collections.min(values, key.descending ? collation.reversed() : collation);
+    }
 }

@@ -18,127 +18,148 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the role of the PostgreSQL server, and starts and stops the connection pool with it. FauxDB elects nothing: its primary is
- * the instance whose server accepts writes. It is up to pgraft that only one server can commit.
+ * Follows the role of the PostgreSQL server, and starts and stops the connection pool with it. FauxDB elects nothing:
+ * its primary is the instance whose server accepts writes. It is up to pgraft that only one server can commit.
  *
  * <p>Thread-safe. Checks run under the lock of this object; the status is read without it.
  */
 public final class Monitor {
-  private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final String QUERY = """
-      SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END,
-             CASE WHEN NOT pg_is_in_recovery() THEN now()
-                  WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
-                  ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
-             to_regproc('fauxdb.read_changes') IS NOT NULL""";
+    private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+    private static final String QUERY = """
+        SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END,
+               CASE WHEN NOT pg_is_in_recovery() THEN now()
+                    WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
+                    ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
+               to_regproc('fauxdb.read_changes') IS NOT NULL\
+        """;
 
-  private final Postgres postgres;
-  private final Set<CompletableFuture<Void>> waiting = ConcurrentHashMap.newKeySet();
-  private volatile Status status = new Status(Role.UNAVAILABLE, 0, Instant.EPOCH, "not checked yet", 0);
-  private Connection connection;
-  private long connectedNanos = System.nanoTime();
+    private final Postgres postgres;
+    private final Set<CompletableFuture<Void>> waiting = ConcurrentHashMap.newKeySet();
+    private volatile Status status = new Status(Role.UNAVAILABLE, 0, Instant.EPOCH, "not checked yet", 0);
+    private Connection connection;
+    private long connectedNanos = System.nanoTime();
 
-  public Monitor(Postgres postgres) {
-    this.postgres = postgres;
-  }
-
-  public Status status() {
-    return status;
-  }
-
-  /** Completes when the version is no longer the given one, or after the time. */
-  public CompletableFuture<Void> awaitChange(long version, long millis) {
-    CompletableFuture<Void> change = new CompletableFuture<>();
-    waiting.add(change);
-    change.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS).thenRun(() -> waiting.remove(change));
-    if (status.version() != version) {
-      change.complete(null);
+    public Monitor(Postgres postgres) {
+        this.postgres = postgres;
     }
-    return change;
-  }
 
-  /**
-   * Checks with a new connection, because a command has lost its own. A driver retries only once, so this instance must not report
-   * itself as the primary while the server is shutting down.
-   */
-  public void verify() {
-    long lostNanos = System.nanoTime();
-    if (status.role() != Role.UNAVAILABLE) {
-      synchronized (this) {
-        if (connectedNanos - lostNanos < 0 && status.role() != Role.UNAVAILABLE) {
-          disconnect();
-          check();
+    public Status status() {
+        return status;
+    }
+
+    /** Completes when the version is no longer the given one, or after the time. */
+    public CompletableFuture<Void> awaitChange(long version, long millis) {
+        CompletableFuture<Void> change = new CompletableFuture<>();
+        waiting.add(change);
+        change.completeOnTimeout(null, millis, TimeUnit.MILLISECONDS).thenRun(() -> waiting.remove(change));
+        if (status.version() != version) {
+            change.complete(null);
         }
-      }
+        return change;
     }
-  }
 
-  public synchronized void check() {
-    try {
-      if (connection == null) {
-        connectedNanos = System.nanoTime();
-        connection = postgres.connect(TIMEOUT);
-      }
-      try (PreparedStatement statement = connection.prepareStatement(QUERY); ResultSet row = statement.executeQuery()) {
-        row.next();
-        String timeline = row.getString(1);
-        if (row.getBoolean(3)) {
-          publish(timeline == null ? Role.SECONDARY : Role.PRIMARY, timeline == null ? 0 : Long.parseLong(timeline, 16), row.getTimestamp(2).toInstant(), "");
-        } else {
-          publish(Role.UNAVAILABLE, 0, Instant.EPOCH, "the schema \"fauxdb\" is missing or outdated; run \"fauxdb setup\"");
+    /**
+     * Checks with a new connection, because a command has lost its own. A driver retries only once, so this instance
+     * must not report itself as the primary while the server is shutting down.
+     */
+    public void verify() {
+        long lostNanos = System.nanoTime();
+        if (status.role() != Role.UNAVAILABLE) {
+            synchronized (this) {
+                if (connectedNanos - lostNanos < 0 && status.role() != Role.UNAVAILABLE) {
+                    disconnect();
+                    check();
+                }
+            }
         }
-      }
-    } catch (SQLException e) {
-      fail(e);
     }
-  }
 
-  /** Null unless the server is the primary. The session is that of the last check, so the server has not restarted since then. */
-  synchronized Standbys standbys() {
-    if (status.role() != Role.PRIMARY || connection == null) {
-      return null;
+    public synchronized void check() {
+        try {
+            if (connection == null) {
+                connectedNanos = System.nanoTime();
+                connection = postgres.connect(TIMEOUT);
+            }
+            try (PreparedStatement statement = connection.prepareStatement(QUERY);
+                    ResultSet row = statement.executeQuery()) {
+                row.next();
+                String timeline = row.getString(1);
+                if (row.getBoolean(3)) {
+                    publish(
+                            timeline == null ? Role.SECONDARY : Role.PRIMARY,
+                            timeline == null ? 0 : Long.parseLong(timeline, 16),
+                            row.getTimestamp(2).toInstant(),
+                            "");
+                } else {
+                    publish(
+                            Role.UNAVAILABLE,
+                            0,
+                            Instant.EPOCH,
+                            "the schema \"fauxdb\" is missing or outdated; run \"fauxdb setup\"");
+                }
+            }
+        } catch (SQLException e) {
+            fail(e);
+        }
     }
-    try (PreparedStatement statement = connection.prepareStatement("SELECT * FROM fauxdb.standbys()"); ResultSet row = statement.executeQuery()) {
-      row.next();
-      return new Standbys(status.version(), row.getLong(1), List.of((Long[]) row.getArray(2).getArray()), row.getInt(3));
-    } catch (SQLException e) {
-      fail(e);
-      return null;
-    }
-  }
 
-  private void fail(SQLException cause) {
-    disconnect();
-    publish(Role.UNAVAILABLE, 0, Instant.EPOCH, String.valueOf(cause.getMessage()));
-  }
+    /**
+     * Null unless the server is the primary. The session is that of the last check, so the server has not restarted
+     * since then.
+     */
+    synchronized Standbys standbys() {
+        if (status.role() != Role.PRIMARY || connection == null) {
+            return null;
+        }
+        try (PreparedStatement statement = connection.prepareStatement("SELECT * FROM fauxdb.standbys()");
+                ResultSet row = statement.executeQuery()) {
+            row.next();
+            return new Standbys(
+                    status.version(),
+                    row.getLong(1),
+                    List.of((Long[]) row.getArray(2).getArray()),
+                    row.getInt(3));
+        } catch (SQLException e) {
+            fail(e);
+            return null;
+        }
+    }
 
-  private void disconnect() {
-    try (Connection old = connection) {
-      connection = null;
-      LOG.debug("closing {}", old);
-    } catch (SQLException e) {
-      LOG.debug("could not close a connection", e);
+    private void fail(SQLException cause) {
+        disconnect();
+        publish(Role.UNAVAILABLE, 0, Instant.EPOCH, String.valueOf(cause.getMessage()));
     }
-  }
 
-  private void publish(Role role, long timeline, Instant lastWrite, String problem) {
-    Status old = status;
-    boolean changed = role != old.role() || timeline != old.timeline();
-    if (role != Role.UNAVAILABLE) {
-      postgres.start();
+    private void disconnect() {
+        try (Connection old = connection) {
+            connection = null;
+            LOG.debug("closing {}", old);
+        } catch (SQLException e) {
+            LOG.debug("could not close a connection", e);
+        }
     }
-    status = new Status(role, timeline, lastWrite, problem, old.version() + (changed ? 1 : 0));
-    if (role == Role.UNAVAILABLE) {
-      postgres.stop();
+
+    private void publish(Role role, long timeline, Instant lastWrite, String problem) {
+        Status old = status;
+        boolean changed = role != old.role() || timeline != old.timeline();
+        if (role != Role.UNAVAILABLE) {
+            postgres.start();
+        }
+        status = new Status(role, timeline, lastWrite, problem, old.version() + (changed ? 1 : 0));
+        if (role == Role.UNAVAILABLE) {
+            postgres.stop();
+        }
+        if (changed) {
+            waiting.forEach(change -> change.complete(null));
+        }
+        if (!problem.equals(old.problem()) && role == Role.UNAVAILABLE) {
+            LOG.warn("PostgreSQL is not available: {}", problem);
+        } else if (changed) {
+            LOG.info(
+                    "this instance is now {}{}",
+                    role.name().toLowerCase(Locale.ROOT),
+                    timeline == 0 ? "" : " on timeline " + timeline);
+        }
     }
-    if (changed) {
-      waiting.forEach(change -> change.complete(null));
-    }
-    if (!problem.equals(old.problem()) && role == Role.UNAVAILABLE) {
-      LOG.warn("PostgreSQL is not available: {}", problem);
-    } else if (changed) {
-      LOG.info("this instance is now {}{}", role.name().toLowerCase(Locale.ROOT), timeline == 0 ? "" : " on timeline " + timeline);
-    }
-  }
 }

@@ -11,7 +11,7 @@ import java.util.List;
  * @param synchronous the number of standbys for which a commit waits
  */
 record Standbys(long version, long primaryPosition, List<Long> positions, int synchronous) {
-  int countAt(long position) {
-    return (int) positions.stream().filter(flushed -> flushed >= position).count();
-  }
+    int countAt(long position) {
+        return (int) positions.stream().filter(flushed -> flushed >= position).count();
+    }
 }

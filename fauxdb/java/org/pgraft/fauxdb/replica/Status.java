@@ -11,5 +11,9 @@ import java.time.Instant;
  * @param version increases when the role or the timeline changes
  */
 public record Status(Role role, long timeline, Instant lastWrite, String problem, long version) {
-  public enum Role { PRIMARY, SECONDARY, UNAVAILABLE }
+    public enum Role {
+        PRIMARY,
+        SECONDARY,
+        UNAVAILABLE
+    }
 }

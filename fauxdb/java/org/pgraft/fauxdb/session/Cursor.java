@@ -17,121 +17,129 @@ import org.slf4j.LoggerFactory;
 
 /** The rest of a result. It holds a connection until its source is read to the end. All calls need {@link #lock}. */
 final class Cursor {
-  private static final int BATCH_BYTES = 4 << 20;
+    private static final int BATCH_BYTES = 4 << 20;
 
-  /** Reading this far ahead frees the connection of a small result, whatever the batch size is. */
-  private static final int AHEAD_DOCUMENTS = 102;
-  private static final int AHEAD_BYTES = 64 << 10;
+    /** Reading this far ahead frees the connection of a small result, whatever the batch size is. */
+    private static final int AHEAD_DOCUMENTS = 102;
 
-  final ReentrantLock lock = new ReentrantLock();
-  final String namespace;
-  final String user;
-  /** The connection of the transaction to which the cursor belongs; otherwise null. */
-  final Work transaction;
-  volatile long usedNanos = System.nanoTime();
+    private static final int AHEAD_BYTES = 64 << 10;
 
-  private final Deque<byte[]> ahead = new ArrayDeque<>();
-  private Stream<byte[]> stream;
-  private Iterator<byte[]> source;
-  private volatile Work work;
-  private SpillFile file;
-  private MongoServerError failure;
+    final ReentrantLock lock = new ReentrantLock();
+    final String namespace;
+    final String user;
+    /** The connection of the transaction to which the cursor belongs; otherwise null. */
+    final Work transaction;
 
-  Cursor(String namespace, String user, Work work, boolean inTransaction, Stream<byte[]> stream) {
-    this.namespace = namespace;
-    this.user = user;
-    this.stream = stream;
-    this.work = work;
-    transaction = inTransaction ? work : null;
-    source = stream.iterator();
-    work.retain();
-  }
+    volatile long usedNanos = System.nanoTime();
 
-  /** Whether the cursor keeps a connection from other clients. Needs no lock. */
-  boolean holdsConnection() {
-    return work != null && transaction == null;
-  }
+    private final Deque<byte[]> ahead = new ArrayDeque<>();
+    private Stream<byte[]> stream;
+    private Iterator<byte[]> source;
+    private volatile Work work;
+    private SpillFile file;
+    private MongoServerError failure;
 
-  void removeTimeLimit() {
-    if (work != null) {
-      work.limitTime(0);
+    Cursor(String namespace, String user, Work work, boolean inTransaction, Stream<byte[]> stream) {
+        this.namespace = namespace;
+        this.user = user;
+        this.stream = stream;
+        this.work = work;
+        transaction = inTransaction ? work : null;
+        source = stream.iterator();
+        work.retain();
     }
-  }
 
-  List<Bson.Raw> next(long count) {
-    if (failure != null) {
-      throw failure;
+    /** Whether the cursor keeps a connection from other clients. Needs no lock. */
+    boolean holdsConnection() {
+        return work != null && transaction == null;
     }
-    List<Bson.Raw> batch = new ArrayList<>();
-    long bytes = 0;
-    for (int length = nextLength(); batch.size() < count && length > 0 && (batch.isEmpty() || bytes + length <= BATCH_BYTES); length = nextLength()) {
-      bytes += length + 16;
-      batch.add(new Bson.Raw(file != null ? file.next() : ahead.poll()));
-    }
-    bytes = ahead.stream().mapToLong(document -> document.length).sum();
-    while (ahead.size() < AHEAD_DOCUMENTS && bytes < AHEAD_BYTES && read()) {
-      bytes += ahead.peekLast().length;
-    }
-    usedNanos = System.nanoTime();
-    return batch;
-  }
 
-  /** The length of the next document; 0 at the end. */
-  private int nextLength() {
-    return file != null ? file.nextLength() : !ahead.isEmpty() || read() ? ahead.peek().length : 0;
-  }
-
-  private boolean read() {
-    if (source != null && source.hasNext()) {
-      byte[] document = source.next();
-      if (document.length > Bson.MAX_SIZE) {
-        throw Code.BSONObjectTooLarge.error("a document of the result has " + document.length + " bytes; the limit is " + Bson.MAX_SIZE);
-      }
-      return ahead.add(document);
+    void removeTimeLimit() {
+        if (work != null) {
+            work.limitTime(0);
+        }
     }
-    source = null;
-    releaseConnection();
-    return false;
-  }
 
-  boolean isExhausted() {
-    return nextLength() == 0;
-  }
-
-  /** Moves the rest of the result to a file. If that fails, the client gets the error with its next batch. */
-  void spill() {
-    try {
-      removeTimeLimit();
-      file = new SpillFile();
-      while (!ahead.isEmpty() || read()) {
-        file.add(ahead.poll());
-      }
-    } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
-      failure = e instanceof SqlFailure sql ? sql.toError() : e instanceof MongoServerError error ? error : Code.QueryPlanKilled.error("cursor failed: " + e);
-      close();
+    List<Bson.Raw> next(long count) {
+        if (failure != null) {
+            throw failure;
+        }
+        List<Bson.Raw> batch = new ArrayList<>();
+        long bytes = 0;
+        for (int length = nextLength();
+                batch.size() < count && length > 0 && (batch.isEmpty() || bytes + length <= BATCH_BYTES);
+                length = nextLength()) {
+            bytes += length + 16;
+            batch.add(new Bson.Raw(file != null ? file.next() : ahead.poll()));
+        }
+        bytes = ahead.stream().mapToLong(document -> document.length).sum();
+        while (ahead.size() < AHEAD_DOCUMENTS && bytes < AHEAD_BYTES && read()) {
+            bytes += ahead.peekLast().length;
+        }
+        usedNanos = System.nanoTime();
+        return batch;
     }
-  }
 
-  private void releaseConnection() {
-    if (work != null) {
-      try {
-        stream.close();
-      } catch (SqlFailure e) {
-        LoggerFactory.getLogger(Cursor.class).debug("could not close a cursor; the end of its transaction does that", e);
-      }
-      work.close();
-      work = null;
-      stream = null;
+    /** The length of the next document; 0 at the end. */
+    private int nextLength() {
+        return file != null ? file.nextLength() : !ahead.isEmpty() || read() ? ahead.peek().length : 0;
     }
-  }
 
-  void close() {
-    source = null;
-    ahead.clear();
-    releaseConnection();
-    if (file != null) {
-      file.close();
-      file = null;
+    private boolean read() {
+        if (source != null && source.hasNext()) {
+            byte[] document = source.next();
+            if (document.length > Bson.MAX_SIZE) {
+                throw Code.BSONObjectTooLarge.error(
+                        "a document of the result has " + document.length + " bytes; the limit is " + Bson.MAX_SIZE);
+            }
+            return ahead.add(document);
+        }
+        source = null;
+        releaseConnection();
+        return false;
     }
-  }
+
+    boolean isExhausted() {
+        return nextLength() == 0;
+    }
+
+    /** Moves the rest of the result to a file. If that fails, the client gets the error with its next batch. */
+    void spill() {
+        try {
+            removeTimeLimit();
+            file = new SpillFile();
+            while (!ahead.isEmpty() || read()) {
+                file.add(ahead.poll());
+            }
+        } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+            failure = e instanceof SqlFailure sql
+                    ? sql.toError()
+                    : e instanceof MongoServerError error ? error : Code.QueryPlanKilled.error("cursor failed: " + e);
+            close();
+        }
+    }
+
+    private void releaseConnection() {
+        if (work != null) {
+            try {
+                stream.close();
+            } catch (SqlFailure e) {
+                LoggerFactory.getLogger(Cursor.class)
+                        .debug("could not close a cursor; the end of its transaction does that", e);
+            }
+            work.close();
+            work = null;
+            stream = null;
+        }
+    }
+
+    void close() {
+        source = null;
+        ahead.clear();
+        releaseConnection();
+        if (file != null) {
+            file.close();
+            file = null;
+        }
+    }
 }

@@ -14,127 +14,177 @@ import org.pgraft.fauxdb.bson.Json;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds collections in the catalog of PostgreSQL. A table is a collection if its comment starts with {@link #MARK}. FauxDB has no
- * catalog tables, so DROP TABLE, DROP INDEX and pg_dump work as usual. Thread-safe.
+ * Finds collections in the catalog of PostgreSQL. A table is a collection if its comment starts with {@link #MARK}.
+ * FauxDB has no catalog tables, so DROP TABLE, DROP INDEX and pg_dump work as usual. Thread-safe.
  */
 public final class Catalog {
-  static final String MARK = "fauxdb ";
+    static final String MARK = "fauxdb ";
 
-  /** How long a change by SQL, or on another instance, can go unnoticed. */
-  private static final Duration CACHE_TIME = Duration.ofSeconds(2);
-  private static final int CACHE_SIZE = 10_000;
-  private static final String TABLES = " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
-      + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass AND d.objsubid = 0"
-      + " WHERE c.relkind = 'r' AND c.relpersistence <> 't' AND starts_with(d.description, '" + MARK + "{')";
+    /** How long a change by SQL, or on another instance, can go unnoticed. */
+    private static final Duration CACHE_TIME = Duration.ofSeconds(2);
 
-  /** A collection in a list. */
-  public record Table(Namespace namespace, Document options, String owner, long oid) {}
+    private static final int CACHE_SIZE = 10_000;
+    private static final String TABLES = " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
+            + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass AND d.objsubid = 0"
+            + " WHERE c.relkind = 'r' AND c.relpersistence <> 't' AND starts_with(d.description, '" + MARK + "{')";
 
-  private record Cached(Definition definition, long nanos) {}
+    /** A collection in a list. */
+    public record Table(Namespace namespace, Document options, String owner, long oid) {}
 
-  /** Replaced as a whole, so that a lookup that began before a change cannot store its result. */
-  private volatile Map<Namespace, Cached> cache = new ConcurrentHashMap<>();
+    private record Cached(Definition definition, long nanos) {}
 
-  public void forget() {
-    cache = new ConcurrentHashMap<>();
-  }
+    /** Replaced as a whole, so that a lookup that began before a change cannot store its result. */
+    private volatile Map<Namespace, Cached> cache = new ConcurrentHashMap<>();
 
-  /** The collection; null if it does not exist. Fails for a view. */
-  public Collection find(Work work, Namespace namespace) {
-    Definition definition = definition(work, namespace);
-    return definition == null ? null : new Collection(work, definition.requireCollection());
-  }
-
-  /** The definition of a collection or a view; null if it does not exist. */
-  public Definition definition(Work work, Namespace namespace) {
-    Map<Namespace, Cached> current = cache;
-    Cached cached = current.get(namespace);
-    if (cached == null || System.nanoTime() - cached.nanos > CACHE_TIME.toNanos()) {
-      cached = new Cached(load(work, namespace), System.nanoTime());
-      if (cached.definition == null) {
-        return null;
-      }
-      if (current.size() >= CACHE_SIZE) {
-        current.clear();
-      }
-      if (!work.hasPrivateSchema()) {
-        current.put(namespace, cached);
-      }
+    public void forget() {
+        cache = new ConcurrentHashMap<>();
     }
-    return cached.definition;
-  }
 
-  /** The collection, which is created if it does not exist. */
-  public Collection findOrCreate(Work work, Namespace namespace) {
-    Collection collection = find(work, namespace);
-    return collection != null ? collection : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()));
-  }
-
-  /** Reads a definition without the cache; null if the collection does not exist. */
-  static Definition load(Work work, Namespace namespace) {
-    List<Table> tables = tables(work, Sql.of(" AND n.nspname = ?::name AND c.relname = ?::name", namespace.database(), namespace.table()));
-    if (tables.isEmpty()) {
-      return null;
+    /** The collection; null if it does not exist. Fails for a view. */
+    public Collection find(Work work, Namespace namespace) {
+        Definition definition = definition(work, namespace);
+        return definition == null ? null : new Collection(work, definition.requireCollection());
     }
-    Map<String, Index> parts = new LinkedHashMap<>();
-    work.query(Sql.of("SELECT c.relname, d.description FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid"
-        + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass"
-        + " WHERE i.indrelid = ?::oid AND starts_with(d.description, '" + MARK + "{') ORDER BY c.oid", tables.get(0).oid),
-        row -> parts.put(row.getString(1), Index.parse(comment(row.getString(2)))));
-    boolean recorded = work.exists("SELECT FROM pg_trigger WHERE tgrelid = ?::oid AND tgname = '$changes' AND tgenabled <> 'D'", tables.get(0).oid);
-    return new Definition(namespace, tables.get(0).options, parts, recorded);
-  }
 
-  private static Document comment(String text) {
-    return Json.read(text.substring(MARK.length()));
-  }
+    /** The definition of a collection or a view; null if it does not exist. */
+    public Definition definition(Work work, Namespace namespace) {
+        Map<Namespace, Cached> current = cache;
+        Cached cached = current.get(namespace);
+        if (cached == null || System.nanoTime() - cached.nanos > CACHE_TIME.toNanos()) {
+            cached = new Cached(load(work, namespace), System.nanoTime());
+            if (cached.definition == null) {
+                return null;
+            }
+            if (current.size() >= CACHE_SIZE) {
+                current.clear();
+            }
+            if (!work.hasPrivateSchema()) {
+                current.put(namespace, cached);
+            }
+        }
+        return cached.definition;
+    }
 
-  /** The collections for which the role has a privilege, by name. @param database null for all */
-  public static List<Table> list(Work work, String database) {
-    return tables(work, Sql.concat(database == null ? "" : Sql.of(" AND n.nspname = ?::name", database),
-        " AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE') ORDER BY 1, 2"));
-  }
+    /** The collection, which is created if it does not exist. */
+    public Collection findOrCreate(Work work, Namespace namespace) {
+        Collection collection = find(work, namespace);
+        return collection != null
+                ? collection
+                : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()));
+    }
 
-  /** The collections of all owners that have a TTL index. */
-  public static List<Table> withTtl(Work work) {
-    return tables(work, Sql.of(" AND c.oid IN (SELECT indrelid FROM pg_index WHERE obj_description(indexrelid, 'pg_class') LIKE '%\"expireAfterSeconds\"%')"));
-  }
+    /** Reads a definition without the cache; null if the collection does not exist. */
+    static Definition load(Work work, Namespace namespace) {
+        List<Table> tables = tables(
+                work,
+                Sql.of(" AND n.nspname = ?::name AND c.relname = ?::name", namespace.database(), namespace.table()));
+        if (tables.isEmpty()) {
+            return null;
+        }
+        Map<String, Index> parts = new LinkedHashMap<>();
+        work.query(
+                Sql.of(
+                        "SELECT c.relname, d.description FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid"
+                                + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass"
+                                + " WHERE i.indrelid = ?::oid AND starts_with(d.description, '" + MARK
+                                + "{') ORDER BY c.oid",
+                        tables.get(0).oid),
+                row -> parts.put(row.getString(1), Index.parse(comment(row.getString(2)))));
+        boolean recorded = work.exists(
+                "SELECT FROM pg_trigger WHERE tgrelid = ?::oid AND tgname = '$changes' AND tgenabled <> 'D'",
+                tables.get(0).oid);
+        return new Definition(namespace, tables.get(0).options, parts, recorded);
+    }
 
-  /** The collection with the unique index that has refused an array; null if it is gone. */
-  public static Table of(Work work, SqlFailure.FirstArray refused) {
-    return tables(work, Sql.of(" AND n.nspname = ?::name AND c.relname = ?::name", refused.schema(), refused.table()))
-        .stream().findAny().orElse(null);
-  }
+    private static Document comment(String text) {
+        return Json.read(text.substring(MARK.length()));
+    }
 
-  private static List<Table> tables(Work work, Sql condition) {
-    return work.query(Sql.concat("SELECT n.nspname, c.relname, d.description, pg_get_userbyid(c.relowner), c.oid", TABLES, condition), row -> {
-      try {
-        Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
-        return new Table(new Namespace(row.getString(1), comment.string("name", row.getString(2))), comment.document("options"), row.getString(4),
-            row.getLong(5));
-      } catch (MongoServerError e) {
-        LoggerFactory.getLogger(Catalog.class).warn("ignoring the table with the OID {}: {}", row.getLong(5), e.getMessageWithoutErrorCode());
-        return null;
-      }
-    }).stream().filter(Objects::nonNull).toList();
-  }
+    /** The collections for which the role has a privilege, by name. @param database null for all */
+    public static List<Table> list(Work work, String database) {
+        return tables(
+                work,
+                Sql.concat(
+                        database == null ? "" : Sql.of(" AND n.nspname = ?::name", database),
+                        " AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE') ORDER BY 1, 2"));
+    }
 
-  /** The size of an index and the number of its scans since a time. */
-  public record Usage(Index index, long bytes, long scans, Instant since) {}
+    /** The collections of all owners that have a TTL index. */
+    public static List<Table> withTtl(Work work) {
+        return tables(
+                work,
+                Sql.of(" AND c.oid IN (SELECT indrelid FROM pg_index WHERE obj_description(indexrelid, 'pg_class')"
+                        + " LIKE '%\"expireAfterSeconds\"%')"));
+    }
 
-  /** The usage of each index of a collection. */
-  public static List<Usage> usage(Work work, Definition definition) {
-    List<Usage> parts = work.query(Sql.of("SELECT indexrelname, pg_relation_size(indexrelid), idx_scan,"
-        + " coalesce(pg_stat_get_db_stat_reset_time(d.oid), pg_postmaster_start_time()) FROM pg_stat_all_indexes, pg_database d"
-        + " WHERE relid = to_regclass(?) AND datname = current_database()", definition.namespace().sql()),
-        row -> new Usage(definition.owner(row.getString(1)), row.getLong(2), row.getLong(3), row.getTimestamp(4).toInstant()));
-    return definition.indexes().stream().flatMap(index -> parts.stream().filter(part -> part.index != null && part.index.name().equals(index.name()))
-        .reduce((a, b) -> new Usage(index, a.bytes + b.bytes, a.scans + b.scans, a.since)).stream()).toList();
-  }
+    /** The collection with the unique index that has refused an array; null if it is gone. */
+    public static Table of(Work work, SqlFailure.FirstArray refused) {
+        return tables(
+                        work,
+                        Sql.of(" AND n.nspname = ?::name AND c.relname = ?::name", refused.schema(), refused.table()))
+                .stream()
+                .findAny()
+                .orElse(null);
+    }
 
-  /** The bytes of the table, and of its indexes. */
-  public static long[] sizes(Work work, Table table) {
-    return work.query(Sql.of("SELECT pg_table_size(?::oid), pg_indexes_size(?::oid)", table.oid, table.oid),
-        row -> new long[] {row.getLong(1), row.getLong(2)}).get(0);
-  }
+    private static List<Table> tables(Work work, Sql condition) {
+        return work
+                .query(
+                        Sql.concat(
+                                "SELECT n.nspname, c.relname, d.description, pg_get_userbyid(c.relowner), c.oid",
+                                TABLES,
+                                condition),
+                        row -> {
+                            try {
+                                Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
+                                return new Table(
+                                        new Namespace(row.getString(1), comment.string("name", row.getString(2))),
+                                        comment.document("options"),
+                                        row.getString(4),
+                                        row.getLong(5));
+                            } catch (MongoServerError e) {
+                                LoggerFactory.getLogger(Catalog.class)
+                                        .warn(
+                                                "ignoring the table with the OID {}: {}",
+                                                row.getLong(5),
+                                                e.getMessageWithoutErrorCode());
+                                return null;
+                            }
+                        })
+                .stream()
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /** The size of an index and the number of its scans since a time. */
+    public record Usage(Index index, long bytes, long scans, Instant since) {}
+
+    /** The usage of each index of a collection. */
+    public static List<Usage> usage(Work work, Definition definition) {
+        List<Usage> parts = work.query(
+                Sql.of(
+                        "SELECT indexrelname, pg_relation_size(indexrelid), idx_scan,"
+                                + " coalesce(pg_stat_get_db_stat_reset_time(d.oid), pg_postmaster_start_time()) FROM"
+                                + " pg_stat_all_indexes, pg_database d WHERE relid = to_regclass(?) AND datname ="
+                                + " current_database()",
+                        definition.namespace().sql()),
+                row -> new Usage(
+                        definition.owner(row.getString(1)),
+                        row.getLong(2),
+                        row.getLong(3),
+                        row.getTimestamp(4).toInstant()));
+        return definition.indexes().stream()
+                .flatMap(index -> parts.stream()
+                        .filter(part -> part.index != null && part.index.name().equals(index.name()))
+                        .reduce((a, b) -> new Usage(index, a.bytes + b.bytes, a.scans + b.scans, a.since))
+                        .stream())
+                .toList();
+    }
+
+    /** The bytes of the table, and of its indexes. */
+    public static long[] sizes(Work work, Table table) {
+        return work.query(Sql.of("SELECT pg_table_size(?::oid), pg_indexes_size(?::oid)", table.oid, table.oid), row ->
+                        new long[] {row.getLong(1), row.getLong(2)})
+                .get(0);
+    }
 }

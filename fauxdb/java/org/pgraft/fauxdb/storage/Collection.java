@@ -28,227 +28,289 @@ import org.pgraft.fauxdb.query.Variables;
 /**
  * Reads and writes the documents of a collection on one connection.
  *
- * <p>A row has the document twice: as jsonb for SQL and indexes, and as the BSON of the client. When SQL changes the first, a trigger
- * discards the second.
+ * <p>A row has the document twice: as jsonb for SQL and indexes, and as the BSON of the client. When SQL changes the
+ * first, a trigger discards the second.
  */
 public final class Collection {
-  /** A document before and after a write. The latter is null if it was deleted, and the same object if nothing changed. */
-  public record Change(Document before, Document after) {}
+    /**
+     * A document before and after a write. The latter is null if it was deleted, and the same object if nothing
+     * changed.
+     */
+    public record Change(Document before, Document after) {}
 
-  /** A result of up to this many rows needs no cursor in PostgreSQL. */
-  private static final int SMALL_RESULT = 101;
+    /** A result of up to this many rows needs no cursor in PostgreSQL. */
+    private static final int SMALL_RESULT = 101;
 
+    private final Work work;
+    private final Definition definition;
+    private final String table;
+    private Filter validator;
 
-  private final Work work;
-  private final Definition definition;
-  private final String table;
-  private Filter validator;
-
-  Collection(Work work, Definition definition) {
-    this.work = work;
-    this.definition = definition;
-    table = definition.namespace().sql();
-  }
-
-  public Definition definition() {
-    return definition;
-  }
-
-  private static Row row(ResultSet row) throws SQLException {
-    return new Row(row.getString(1), row.getString(2), Row.bson(row.getBytes(3), row.getString(4)));
-  }
-
-  /** The documents of a query, read on demand. The caller closes the stream. */
-  public Stream<Row> find(Query query) {
-    return find(query, Selection.ALL);
-  }
-
-  /** The same, but fields that are not selected may be missing. */
-  public Stream<Row> find(Query query, Selection selection) {
-    Select select = new Select(definition, query);
-    boolean exact = select.isExact();
-    long skip = exact ? query.skip() : 0;
-    long limit = exact ? query.limit() : Query.NO_LIMIT;
-    Selection needed = exact ? selection : Selection.ALL;
-    List<Row> first = work.query(select.rows(Columns.of(needed, limit == 1), skip, Math.min(limit, SMALL_RESULT + 1)), Collection::row);
-    Stream<Row> rows = first.stream();
-    if (first.size() > SMALL_RESULT || first.stream().anyMatch(row -> row.bson() == null)) {
-      // Start again, so that all rows are from one snapshot.
-      rows = work.stream(select.rows(Columns.of(needed, false), skip, limit), Collection::row)
-          .map(row -> row.bson() != null ? row : reread(row, query.filter(), "")).filter(Objects::nonNull);
+    Collection(Work work, Definition definition) {
+        this.work = work;
+        this.definition = definition;
+        table = definition.namespace().sql();
     }
-    return exact ? rows : rows.filter(row -> query.filter().matches(row.document())).skip(query.skip()).limit(query.limit());
-  }
 
-  /** The current version of a row; null if it was deleted or no longer matches. */
-  private Row reread(Row row, Filter filter, String locking) {
-    return work.query(Sql.of("SELECT " + Columns.WHOLE.text().replace("version", "xmin") + " FROM " + table + " WHERE key = ?" + locking, row.key()),
-        Collection::row).stream().filter(current -> current.version().equals(row.version()) || filter.matches(current.document())).findAny().orElse(null);
-  }
-
-  public long count(Query query) {
-    Select select = new Select(definition, query);
-    if (select.isExact()) {
-      return work.query(select.count(), row -> row.getLong(1)).get(0);
+    public Definition definition() {
+        return definition;
     }
-    try (Stream<Row> rows = find(query)) {
-      return rows.count();
-    }
-  }
 
-  /** The number of documents, and their bytes. A document that SQL has changed counts with the length of its JSON. */
-  public long[] measure() {
-    return work.query(Sql.of("SELECT count(*), sum(coalesce(octet_length(bson), octet_length(doc::text))) FROM " + table),
-        row -> new long[] {row.getLong(1), row.getLong(2)}).get(0);
-  }
-
-  /** The SQL of a query, PostgreSQL's plan for it, and whether FauxDB must test the rows again. */
-  public Document explain(Query query, Selection selection, boolean analyze) {
-    Select select = new Select(definition, query);
-    Sql sql = select.isExact() ? select.rows(Columns.of(selection, true), query.skip(), query.limit()) : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
-    List<String> plan = work.query(Sql.concat(analyze ? "EXPLAIN (ANALYZE) " : "EXPLAIN ", sql), row -> row.getString(1));
-    Document result = new Document("stage", "COLLSCAN");
-    for (String line : plan) {
-      String found = definition.parts().keySet().stream().filter(name -> line.contains(name.replace("\"", "\"\""))).findAny().orElse(null);
-      if (found != null || line.contains("Index Cond: (key ") || line.contains("Index Cond: ((key ")) {
-        result.append("stage", "IXSCAN").append("indexName", (found == null ? Index.ID : definition.parts().get(found)).name());
-        break;
-      }
+    private static Row row(ResultSet row) throws SQLException {
+        return new Row(row.getString(1), row.getString(2), Row.bson(row.getBytes(3), row.getString(4)));
     }
-    return result.append("sql", sql.text()).append("plan", plan).append("filteredInMemory", !select.isExact());
-  }
 
-  /** Rejects documents that do not match the validator of the collection, from now on. */
-  public Collection validating(boolean enabled) {
-    Fields options = new Fields("the options of a collection", definition.options());
-    if (enabled && options.has("validator") && !"off".equals(options.get("validationLevel")) && !"warn".equals(options.get("validationAction"))) {
-      validator = FilterParser.parse(options.document("validator"), Variables.at(Instant.now()).with(Collation.parse(definition.collation())));
+    /** The documents of a query, read on demand. The caller closes the stream. */
+    public Stream<Row> find(Query query) {
+        return find(query, Selection.ALL);
     }
-    return this;
-  }
 
-  /** A document that is ready to be written. */
-  public record Prepared(byte[] bson, String json) {}
+    /** The same, but fields that are not selected may be missing. */
+    public Stream<Row> find(Query query, Selection selection) {
+        Select select = new Select(definition, query);
+        boolean exact = select.isExact();
+        long skip = exact ? query.skip() : 0;
+        long limit = exact ? query.limit() : Query.NO_LIMIT;
+        Selection needed = exact ? selection : Selection.ALL;
+        List<Row> first = work.query(
+                select.rows(Columns.of(needed, limit == 1), skip, Math.min(limit, SMALL_RESULT + 1)), Collection::row);
+        Stream<Row> rows = first.stream();
+        if (first.size() > SMALL_RESULT || first.stream().anyMatch(row -> row.bson() == null)) {
+            // Start again, so that all rows are from one snapshot.
+            rows = work.stream(select.rows(Columns.of(needed, false), skip, limit), Collection::row)
+                    .map(row -> row.bson() != null ? row : reread(row, query.filter(), ""))
+                    .filter(Objects::nonNull);
+        }
+        return exact
+                ? rows
+                : rows.filter(row -> query.filter().matches(row.document()))
+                        .skip(query.skip())
+                        .limit(query.limit());
+    }
 
-  /** Checks a new document, and puts its _id first. @param bson the encoded document, or null */
-  public Prepared prepare(Document document, byte[] bson) {
-    Object id = document.containsKey("_id") ? document.get("_id") : Bson.newId();
-    if (List.of("array", "regex", "undefined").contains(Values.type(id))) {
-      throw Code.InvalidIdField.error("The '_id' value cannot be of type " + Values.type(id));
+    /** The current version of a row; null if it was deleted or no longer matches. */
+    private Row reread(Row row, Filter filter, String locking) {
+        return work
+                .query(
+                        Sql.of(
+                                "SELECT " + Columns.WHOLE.text().replace("version", "xmin") + " FROM " + table
+                                        + " WHERE key = ?" + locking,
+                                row.key()),
+                        Collection::row)
+                .stream()
+                .filter(current -> current.version().equals(row.version()) || filter.matches(current.document()))
+                .findAny()
+                .orElse(null);
     }
-    if (definition.options().containsKey("collation") && Collation.hasString(id)) {
-      // The primary key would accept two values that the collation considers equal.
-      throw Code.unsupported("strings in the _id of a collection with a collation");
-    }
-    boolean idFirst = !document.isEmpty() && document.keySet().iterator().next().equals("_id");
-    Document ordered = idFirst ? document : new Document("_id", id).appendAll(document);
-    validate(ordered);
-    return encode(ordered, idFirst && bson != null ? bson : Bson.encode(ordered));
-  }
 
-  private void validate(Document document) {
-    if (validator != null && !validator.matches(document)) {
-      throw Code.DocumentValidationFailure.error("Document failed validation");
+    public long count(Query query) {
+        Select select = new Select(definition, query);
+        if (select.isExact()) {
+            return work.query(select.count(), row -> row.getLong(1)).get(0);
+        }
+        try (Stream<Row> rows = find(query)) {
+            return rows.count();
+        }
     }
-  }
 
-  private static Prepared encode(Document document, byte[] bson) {
-    if (bson.length > Bson.MAX_SIZE) {
-      throw Code.BSONObjectTooLarge.error("document has " + bson.length + " bytes; the limit is " + Bson.MAX_SIZE);
+    /** The number of documents, and their bytes. A document that SQL has changed counts with the length of its JSON. */
+    public long[] measure() {
+        return work.query(
+                        Sql.of("SELECT count(*), sum(coalesce(octet_length(bson), octet_length(doc::text))) FROM "
+                                + table),
+                        row -> new long[] {row.getLong(1), row.getLong(2)})
+                .get(0);
     }
-    return new Prepared(bson, Json.write(document));
-  }
 
-  public void insert(List<Prepared> documents) {
-    String insert = "INSERT INTO " + table + " (doc, bson) ";
-    if (documents.size() == 1) {
-      write(Sql.of(insert + "VALUES (?::jsonb, ?)", documents.get(0).json, documents.get(0).bson), documents.get(0));
-    } else {
-      work.write(Sql.of(insert + "SELECT unnest(?::text[])::jsonb, unnest(?::bytea[])", documents.stream().map(Prepared::json).toArray(String[]::new),
-          documents.stream().map(Prepared::bson).toArray(byte[][]::new)));
+    /** The SQL of a query, PostgreSQL's plan for it, and whether FauxDB must test the rows again. */
+    public Document explain(Query query, Selection selection, boolean analyze) {
+        Select select = new Select(definition, query);
+        Sql sql = select.isExact()
+                ? select.rows(Columns.of(selection, true), query.skip(), query.limit())
+                : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
+        List<String> plan =
+                work.query(Sql.concat(analyze ? "EXPLAIN (ANALYZE) " : "EXPLAIN ", sql), row -> row.getString(1));
+        Document result = new Document("stage", "COLLSCAN");
+        for (String line : plan) {
+            String found = definition.parts().keySet().stream()
+                    .filter(name -> line.contains(name.replace("\"", "\"\"")))
+                    .findAny()
+                    .orElse(null);
+            if (found != null || line.contains("Index Cond: (key ") || line.contains("Index Cond: ((key ")) {
+                result.append("stage", "IXSCAN")
+                        .append(
+                                "indexName",
+                                (found == null ? Index.ID : definition.parts().get(found)).name());
+                break;
+            }
+        }
+        return result.append("sql", sql.text()).append("plan", plan).append("filteredInMemory", !select.isExact());
     }
-  }
 
-  private boolean write(Sql sql, Prepared document) {
-    try {
-      return work.write(sql);
-    } catch (SqlFailure e) {
-      String name = e.violatedIndex();
-      Index index = name == null ? null : definition.owner(name);
-      throw index == null ? e : e.duplicateEntry() != null ? DuplicateKey.ofEntry(definition.namespace(), index, e.duplicateEntry())
-          : DuplicateKey.of(definition.namespace(), index, Bson.decode(document.bson));
+    /** Rejects documents that do not match the validator of the collection, from now on. */
+    public Collection validating(boolean enabled) {
+        Fields options = new Fields("the options of a collection", definition.options());
+        if (enabled
+                && options.has("validator")
+                && !"off".equals(options.get("validationLevel"))
+                && !"warn".equals(options.get("validationAction"))) {
+            validator = FilterParser.parse(
+                    options.document("validator"),
+                    Variables.at(Instant.now()).with(Collation.parse(definition.collation())));
+        }
+        return this;
     }
-  }
 
-  /**
-   * Changes or deletes a row that was read without a lock. If another session has changed it since, it is locked and read again.
-   *
-   * @param function returns the new document, or null to delete it. Change streams report a replacement unless it is an {@link Update}
-   * @return null if the document is gone or no longer matches the filter
-   */
-  public Change modify(Row found, Filter filter, UnaryOperator<Document> function) {
-    Row row = found;
-    for (int attempt = 0; row != null; attempt++) {
-      Document before = row.document();
-      Document after = function.apply(before);
-      Sql same = Sql.of(" WHERE key = ? AND xmin = ?::xid", row.key(), row.version());
-      byte[] bson = after == null ? null : Bson.encode(after);
-      if (Arrays.equals(bson, row.bson())) {
-        return new Change(before, before);
-      }
-      if (after != null && (!"moderate".equals(definition.options().get("validationLevel")) || validator != null && validator.matches(before))) {
-        validate(after);
-      }
-      Prepared next = after == null ? null : encode(after, bson);
-      Document difference = definition.recorded() && function instanceof Update update && !update.isReplacement() ? Difference.between(before, after) : null;
-      if (next == null ? work.write(Sql.concat("DELETE FROM ", table, same)) : write(Sql.concat(update(next, difference), same), next)) {
-        return new Change(before, after);
-      }
-      if (attempt > 0) {
-        throw Code.Unauthorized.error("a trigger or a row security policy has prevented the change of a document");
-      }
-      row = reread(row, filter, " FOR UPDATE");
-    }
-    return null;
-  }
+    /** A document that is ready to be written. */
+    public record Prepared(byte[] bson, String json) {}
 
-  /** @param difference the changed fields, for the trigger that records the change; null for a replacement */
-  private Sql update(Prepared next, Document difference) {
-    String update = "UPDATE " + table + " SET doc = ?::jsonb, bson = ";
-    // A replacement sets the variable, too. An earlier statement that changed no row may have left a value.
-    return !definition.recorded() ? Sql.of(update + "?", next.json, next.bson)
-        : Sql.of(update + "CASE WHEN set_config('fauxdb.update', ?, true) IS NOT NULL THEN ? END", next.json,
-            difference == null ? "" : Base64.getEncoder().encodeToString(Bson.encode(difference)), next.bson);
-  }
+    /** Checks a new document, and puts its _id first. @param bson the encoded document, or null */
+    public Prepared prepare(Document document, byte[] bson) {
+        Object id = document.containsKey("_id") ? document.get("_id") : Bson.newId();
+        if (List.of("array", "regex", "undefined").contains(Values.type(id))) {
+            throw Code.InvalidIdField.error("The '_id' value cannot be of type " + Values.type(id));
+        }
+        if (definition.options().containsKey("collation") && Collation.hasString(id)) {
+            // The primary key would accept two values that the collation considers equal.
+            throw Code.unsupported("strings in the _id of a collection with a collation");
+        }
+        boolean idFirst =
+                !document.isEmpty() && document.keySet().iterator().next().equals("_id");
+        Document ordered = idFirst ? document : new Document("_id", id).appendAll(document);
+        validate(ordered);
+        return encode(ordered, idFirst && bson != null ? bson : Bson.encode(ordered));
+    }
 
-  /** Changes or deletes the first document of a query, like {@link #modify}; null if there is none. */
-  public Change modifyFirst(Query query, UnaryOperator<Document> function) {
-    Row failed = null;
-    while (true) {
-      Row row;
-      boolean collated = !query.sort().collation().isSimple();
-      try (Stream<Row> rows = find(collated ? Query.of(query.filter()) : new Query(query.filter(), query.sort(), 0, 1))) {
-        row = (collated ? rows.min(Comparator.comparing(Row::document, query.sort())) : rows.findFirst()).orElse(null);
-      }
-      if (row != null && failed != null && row.key().equals(failed.key()) && row.version().equals(failed.version())) {
-        throw Code.Unauthorized.error("a row security policy has prevented the change of a document");
-      }
-      Change change = row == null ? null : modify(row, query.filter(), function);
-      if (row == null || change != null) {
-        return change;
-      }
-      failed = row;
+    private void validate(Document document) {
+        if (validator != null && !validator.matches(document)) {
+            throw Code.DocumentValidationFailure.error("Document failed validation");
+        }
     }
-  }
 
-  /** Deletes all documents that match, and returns their number. */
-  public long deleteAll(Filter filter) {
-    FilterSql.Condition condition = new FilterSql(Map.of(), definition::isInPartialFilter).translate(filter);
-    if (condition.exact()) {
-      return work.execute(Sql.concat("DELETE FROM ", table, " WHERE ", condition.sql()));
+    private static Prepared encode(Document document, byte[] bson) {
+        if (bson.length > Bson.MAX_SIZE) {
+            throw Code.BSONObjectTooLarge.error(
+                    "document has " + bson.length + " bytes; the limit is " + Bson.MAX_SIZE);
+        }
+        return new Prepared(bson, Json.write(document));
     }
-    try (Stream<Row> rows = find(Query.of(filter))) {
-      return rows.filter(row -> modify(row, filter, document -> null) != null).count();
+
+    public void insert(List<Prepared> documents) {
+        String insert = "INSERT INTO " + table + " (doc, bson) ";
+        if (documents.size() == 1) {
+            write(
+                    Sql.of(insert + "VALUES (?::jsonb, ?)", documents.get(0).json, documents.get(0).bson),
+                    documents.get(0));
+        } else {
+            work.write(Sql.of(
+                    insert + "SELECT unnest(?::text[])::jsonb, unnest(?::bytea[])",
+                    documents.stream().map(Prepared::json).toArray(String[]::new),
+                    documents.stream().map(Prepared::bson).toArray(byte[][]::new)));
+        }
     }
-  }
+
+    private boolean write(Sql sql, Prepared document) {
+        try {
+            return work.write(sql);
+        } catch (SqlFailure e) {
+            String name = e.violatedIndex();
+            Index index = name == null ? null : definition.owner(name);
+            throw index == null
+                    ? e
+                    : e.duplicateEntry() != null
+                            ? DuplicateKey.ofEntry(definition.namespace(), index, e.duplicateEntry())
+                            : DuplicateKey.of(definition.namespace(), index, Bson.decode(document.bson));
+        }
+    }
+
+    /**
+     * Changes or deletes a row that was read without a lock. If another session has changed it since, it is locked and
+     * read again.
+     *
+     * @param function returns the new document, or null to delete it. Change streams report a replacement unless it is
+     *     an {@link Update}
+     * @return null if the document is gone or no longer matches the filter
+     */
+    public Change modify(Row found, Filter filter, UnaryOperator<Document> function) {
+        Row row = found;
+        for (int attempt = 0; row != null; attempt++) {
+            Document before = row.document();
+            Document after = function.apply(before);
+            Sql same = Sql.of(" WHERE key = ? AND xmin = ?::xid", row.key(), row.version());
+            byte[] bson = after == null ? null : Bson.encode(after);
+            if (Arrays.equals(bson, row.bson())) {
+                return new Change(before, before);
+            }
+            if (after != null
+                    && (!"moderate".equals(definition.options().get("validationLevel"))
+                            || validator != null && validator.matches(before))) {
+                validate(after);
+            }
+            Prepared next = after == null ? null : encode(after, bson);
+            Document difference = definition.recorded() && function instanceof Update update && !update.isReplacement()
+                    ? Difference.between(before, after)
+                    : null;
+            if (next == null
+                    ? work.write(Sql.concat("DELETE FROM ", table, same))
+                    : write(Sql.concat(update(next, difference), same), next)) {
+                return new Change(before, after);
+            }
+            if (attempt > 0) {
+                throw Code.Unauthorized.error(
+                        "a trigger or a row security policy has prevented the change of a document");
+            }
+            row = reread(row, filter, " FOR UPDATE");
+        }
+        return null;
+    }
+
+    /** @param difference the changed fields, for the trigger that records the change; null for a replacement */
+    private Sql update(Prepared next, Document difference) {
+        String update = "UPDATE " + table + " SET doc = ?::jsonb, bson = ";
+        // A replacement sets the variable, too. An earlier statement that changed no row may have left a value.
+        return !definition.recorded()
+                ? Sql.of(update + "?", next.json, next.bson)
+                : Sql.of(
+                        update + "CASE WHEN set_config('fauxdb.update', ?, true) IS NOT NULL THEN ? END",
+                        next.json,
+                        difference == null ? "" : Base64.getEncoder().encodeToString(Bson.encode(difference)),
+                        next.bson);
+    }
+
+    /** Changes or deletes the first document of a query, like {@link #modify}; null if there is none. */
+    public Change modifyFirst(Query query, UnaryOperator<Document> function) {
+        Row failed = null;
+        while (true) {
+            Row row;
+            boolean collated = !query.sort().collation().isSimple();
+            try (Stream<Row> rows =
+                    find(collated ? Query.of(query.filter()) : new Query(query.filter(), query.sort(), 0, 1))) {
+                row = (collated ? rows.min(Comparator.comparing(Row::document, query.sort())) : rows.findFirst())
+                        .orElse(null);
+            }
+            if (row != null
+                    && failed != null
+                    && row.key().equals(failed.key())
+                    && row.version().equals(failed.version())) {
+                throw Code.Unauthorized.error("a row security policy has prevented the change of a document");
+            }
+            Change change = row == null ? null : modify(row, query.filter(), function);
+            if (row == null || change != null) {
+                return change;
+            }
+            failed = row;
+        }
+    }
+
+    /** Deletes all documents that match, and returns their number. */
+    public long deleteAll(Filter filter) {
+        FilterSql.Condition condition = new FilterSql(Map.of(), definition::isInPartialFilter).translate(filter);
+        if (condition.exact()) {
+            return work.execute(Sql.concat("DELETE FROM ", table, " WHERE ", condition.sql()));
+        }
+        try (Stream<Row> rows = find(Query.of(filter))) {
+            return rows.filter(row -> modify(row, filter, document -> null) != null)
+                    .count();
+        }
+    }
 }

@@ -12,58 +12,75 @@ import org.pgraft.fauxdb.query.Path;
  * What the catalog says about a collection.
  *
  * @param options as {@code listCollections} reports them
- * @param parts the index of MongoDB to which each index in PostgreSQL belongs, by the name of the latter; without the primary key
+ * @param parts the index of MongoDB to which each index in PostgreSQL belongs, by the name of the latter; without the
+ *     primary key
  * @param recorded whether its changes are recorded for change streams
  */
 public record Definition(Namespace namespace, Document options, Map<String, Index> parts, boolean recorded) {
-  /** A view is a table without columns, whose options have its pipeline. */
-  public boolean isView() {
-    return options.containsKey("viewOn");
-  }
-
-  Definition requireCollection() {
-    if (isView()) {
-      throw Code.CommandNotSupportedOnView.error("Namespace " + namespace + " is a view, not a collection");
+    /** A view is a table without columns, whose options have its pipeline. */
+    public boolean isView() {
+        return options.containsKey("viewOn");
     }
-    return this;
-  }
 
-  /** The default for commands and new indexes; empty for the simple collation. */
-  public Document collation() {
-    return options.get("collation") instanceof Document collation ? collation : new Document();
-  }
+    Definition requireCollection() {
+        if (isView()) {
+            throw Code.CommandNotSupportedOnView.error("Namespace " + namespace + " is a view, not a collection");
+        }
+        return this;
+    }
 
-  /** The index with this name or key; null if there is none. */
-  public Index index(Object nameOrKey) {
-    return indexes().stream().filter(index -> index.name().equals(nameOrKey) || Values.equal(index.specification().get("key"), nameOrKey))
-        .findFirst().orElse(null);
-  }
+    /** The default for commands and new indexes; empty for the simple collation. */
+    public Document collation() {
+        return options.get("collation") instanceof Document collation ? collation : new Document();
+    }
 
-  /** The index to which an index in PostgreSQL belongs; null if it was created with SQL. */
-  Index owner(String part) {
-    return part.contains("$_id_$") ? Index.ID : parts.get(part);
-  }
+    /** The index with this name or key; null if there is none. */
+    public Index index(Object nameOrKey) {
+        return indexes().stream()
+                .filter(index -> index.name().equals(nameOrKey)
+                        || Values.equal(index.specification().get("key"), nameOrKey))
+                .findFirst()
+                .orElse(null);
+    }
 
-  /** The name of one of the indexes in PostgreSQL that belong to an index. It is the same after a dump and a restore. */
-  String anyPart(Index index) {
-    return parts.keySet().stream().filter(part -> parts.get(part).name().equals(index.name())).min(String::compareTo).orElseThrow();
-  }
+    /** The index to which an index in PostgreSQL belongs; null if it was created with SQL. */
+    Index owner(String part) {
+        return part.contains("$_id_$") ? Index.ID : parts.get(part);
+    }
 
-  public List<Index> indexes() {
-    List<Index> indexes = new ArrayList<>(List.of(Index.ID));
-    parts.values().stream().filter(index -> indexes.stream().noneMatch(other -> other.name().equals(index.name()))).forEach(indexes::add);
-    return indexes;
-  }
+    /**
+     * The name of one of the indexes in PostgreSQL that belong to an index. It is the same after a dump and a restore.
+     */
+    String anyPart(Index index) {
+        return parts.keySet().stream()
+                .filter(part -> parts.get(part).name().equals(index.name()))
+                .min(String::compareTo)
+                .orElseThrow();
+    }
 
-  boolean isIndexed(Path path) {
-    return !path.equals(Path.ID) && parts.values().stream().anyMatch(index -> index.keys().stream().anyMatch(key -> key.path().equals(path)));
-  }
+    public List<Index> indexes() {
+        List<Index> indexes = new ArrayList<>(List.of(Index.ID));
+        parts.values().stream()
+                .filter(index ->
+                        indexes.stream().noneMatch(other -> other.name().equals(index.name())))
+                .forEach(indexes::add);
+        return indexes;
+    }
 
-  boolean hasIndexBelow(Path path) {
-    return !path.equals(Path.ID) && parts.values().stream().anyMatch(index -> index.keys().get(0).path().startsWith(path));
-  }
+    boolean isIndexed(Path path) {
+        return !path.equals(Path.ID)
+                && parts.values().stream()
+                        .anyMatch(index ->
+                                index.keys().stream().anyMatch(key -> key.path().equals(path)));
+    }
 
-  boolean isInPartialFilter(Path path) {
-    return parts.values().stream().anyMatch(index -> index.partialPaths().contains(path));
-  }
+    boolean hasIndexBelow(Path path) {
+        return !path.equals(Path.ID)
+                && parts.values().stream()
+                        .anyMatch(index -> index.keys().get(0).path().startsWith(path));
+    }
+
+    boolean isInPartialFilter(Path path) {
+        return parts.values().stream().anyMatch(index -> index.partialPaths().contains(path));
+    }
 }

@@ -14,127 +14,159 @@ import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.storage.FieldSql.Shape;
 
 /**
- * Translates a filter to SQL. The condition is true for every document that matches. If it is not exact, it is true for other
- * documents, too, and the caller must test each of them in memory. A condition may be null instead of false.
+ * Translates a filter to SQL. The condition is true for every document that matches. If it is not exact, it is true for
+ * other documents, too, and the caller must test each of them in memory. A condition may be null instead of false.
  *
  * @param shapes what is known about fields; the default is ANY
  * @param literals the fields whose values must be in the text, so that PostgreSQL can use a partial index
  */
 record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
-  record Condition(Sql sql, boolean exact) {}
+    record Condition(Sql sql, boolean exact) {}
 
-  private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
-  private static final int MAX_TEXT = 200_000;
+    private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
+    private static final int MAX_TEXT = 200_000;
 
-  Condition translate(Filter filter) {
-    if (filter instanceof Filter.And and) {
-      return combine(and.parts(), " AND ");
-    } else if (filter instanceof Filter.Or or) {
-      return combine(or.parts(), " OR ");
-    } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
-      // An index has missing fields under the key of null.
-      FieldSql field = new FieldSql(exists.path());
-      return new Condition(byShape(field, () -> Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND " + field.value() + " IS NULL)"),
-          () -> Sql.of(field.countInArrays() + " = 0")), true);
-    } else if (filter instanceof Filter.Not not) {
-      Condition part = translate(not.part());
-      return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
-    } else if (filter instanceof Filter.In in) {
-      return in(new FieldSql(in.path()), in.values());
-    } else if (filter instanceof Filter.Range range) {
-      return range(range);
-    } else if (filter instanceof Filter.Exists exists) {
-      FieldSql field = new FieldSql(exists.path());
-      return new Condition(byShape(field, () -> Sql.of(field.value() + " IS NOT NULL"), () -> Sql.of(field.countInArrays() + " > 0")), true);
-    } else if (filter instanceof Filter.Matches matches) {
-      return prefix(matches);
-    } else if (filter instanceof Filter.ElemMatch match) {
-      return elemMatch(match);
-    }
-    return UNKNOWN;
-  }
-
-  private Condition combine(List<Filter> filters, String operator) {
-    List<Sql> parts = new ArrayList<>();
-    boolean exact = true;
-    int length = 0;
-    for (Filter filter : filters) {
-      Condition part = translate(filter);
-      parts.add(part.sql);
-      exact &= part.exact;
-      length += part.sql.text().length();
-      if (length > MAX_TEXT) {
-        // This also keeps the number of parameters below the limit of the protocol.
-        return UNKNOWN;
-      }
-    }
-    return new Condition(parts.isEmpty() ? Sql.TRUE : Sql.concat("(", Sql.join(operator, parts), ")"), exact);
-  }
-
-  private Sql byShape(FieldSql field, Supplier<Sql> plain, Supplier<Sql> array) {
-    return switch (field.isId() ? Shape.PLAIN : shapes.getOrDefault(field.path(), Shape.ANY)) {
-      case PLAIN -> plain.get();
-      case ARRAY -> array.get();
-      case ANY -> Sql.concat("(", field.isPlain(), " AND ", plain.get(), " OR ", field.isArray(), " AND ", array.get(), ")");
-    };
-  }
-
-  private Sql key(FieldSql field, String key) {
-    return literals.test(field.path()) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
-  }
-
-  private Condition in(FieldSql field, Set<Object> values) {
-    List<String> keys = values.stream().map(Keys::of).toList();
-    Sql list = literals.test(field.path()) ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
-        : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
-    Supplier<Sql> plain = () -> keys.size() == 1 ? Sql.concat(field.key(), " = ", key(field, keys.get(0)))
-        : Sql.concat(field.key(), " = ANY (", list, ")");
-    // No key stands for a whole array, and jsonb does not keep the order of fields.
-    boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
-    boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
-    return new Condition(byShape(field, plain, () -> wholeArray ? Sql.TRUE : Sql.concat(field.keys(), " && ", list)), exact);
-  }
-
-  private Condition range(Filter.Range range) {
-    Rank rank = Values.rank(range.bound());
-    String key = Keys.of(range.bound());
-    if (List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY).contains(rank) || Keys.isLong(key)) {
-      return UNKNOWN;
-    }
-    // NaN is comparable only with itself.
-    String first = Values.isNaN(range.bound()) ? key : rank == Rank.NUMBER ? Keys.of(Double.NEGATIVE_INFINITY) : Keys.first(rank.ordinal());
-    String end = Values.isNaN(range.bound()) ? key + Keys.NEXT : Keys.first(rank.ordinal() + 1);
-    String border = range.greater() == range.inclusive() ? key : key + Keys.NEXT;
-    return new Condition(between(new FieldSql(range.path()), range.greater() ? border : first, range.greater() ? end : border), true);
-  }
-
-  private Sql between(FieldSql field, String low, String high) {
-    return byShape(field, () -> Sql.concat("(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"),
-        () -> Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")"));
-  }
-
-  private Condition prefix(Filter.Matches matches) {
-    String start = Keys.of(matches.regex().prefix());
-    if (matches.regex().prefix().isEmpty() || Keys.isLong(start)) {
-      return UNKNOWN;
-    }
-    FieldSql field = new FieldSql(matches.path());
-    String end = start.substring(0, start.length() - 1) + (char) (start.charAt(start.length() - 1) + 1);
-    return new Condition(Sql.concat("(", between(field, start, end), " OR ", in(field, Set.of(matches.regex().source())).sql, ")"), false);
-  }
-
-  /** Each condition on an element is also true for some element of the array. */
-  private Condition elemMatch(Filter.ElemMatch match) {
-    List<Filter> implied = new ArrayList<>();
-    for (Filter part : match.element().conjuncts()) {
-      if (part instanceof Filter.In in && !in.values().contains(null)) {
-        List<String> steps = new ArrayList<>(match.path().steps());
-        steps.addAll(in.path().steps());
-        if (steps.stream().noneMatch(step -> step.matches("\\d+"))) {
-          implied.add(new Filter.In(new Path(steps), in.values()));
+    Condition translate(Filter filter) {
+        if (filter instanceof Filter.And and) {
+            return combine(and.parts(), " AND ");
+        } else if (filter instanceof Filter.Or or) {
+            return combine(or.parts(), " OR ");
+        } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
+            // An index has missing fields under the key of null.
+            FieldSql field = new FieldSql(exists.path());
+            return new Condition(
+                    byShape(
+                            field,
+                            () -> Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND "
+                                    + field.value() + " IS NULL)"),
+                            () -> Sql.of(field.countInArrays() + " = 0")),
+                    true);
+        } else if (filter instanceof Filter.Not not) {
+            Condition part = translate(not.part());
+            return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
+        } else if (filter instanceof Filter.In in) {
+            return in(new FieldSql(in.path()), in.values());
+        } else if (filter instanceof Filter.Range range) {
+            return range(range);
+        } else if (filter instanceof Filter.Exists exists) {
+            FieldSql field = new FieldSql(exists.path());
+            return new Condition(
+                    byShape(
+                            field,
+                            () -> Sql.of(field.value() + " IS NOT NULL"),
+                            () -> Sql.of(field.countInArrays() + " > 0")),
+                    true);
+        } else if (filter instanceof Filter.Matches matches) {
+            return prefix(matches);
+        } else if (filter instanceof Filter.ElemMatch match) {
+            return elemMatch(match);
         }
-      }
+        return UNKNOWN;
     }
-    return new Condition(combine(implied, " AND ").sql, false);
-  }
+
+    private Condition combine(List<Filter> filters, String operator) {
+        List<Sql> parts = new ArrayList<>();
+        boolean exact = true;
+        int length = 0;
+        for (Filter filter : filters) {
+            Condition part = translate(filter);
+            parts.add(part.sql);
+            exact &= part.exact;
+            length += part.sql.text().length();
+            if (length > MAX_TEXT) {
+                // This also keeps the number of parameters below the limit of the protocol.
+                return UNKNOWN;
+            }
+        }
+        return new Condition(parts.isEmpty() ? Sql.TRUE : Sql.concat("(", Sql.join(operator, parts), ")"), exact);
+    }
+
+    private Sql byShape(FieldSql field, Supplier<Sql> plain, Supplier<Sql> array) {
+        return switch (field.isId() ? Shape.PLAIN : shapes.getOrDefault(field.path(), Shape.ANY)) {
+            case PLAIN -> plain.get();
+            case ARRAY -> array.get();
+            case ANY ->
+                Sql.concat(
+                        "(", field.isPlain(), " AND ", plain.get(), " OR ", field.isArray(), " AND ", array.get(), ")");
+        };
+    }
+
+    private Sql key(FieldSql field, String key) {
+        return literals.test(field.path()) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
+    }
+
+    private Condition in(FieldSql field, Set<Object> values) {
+        List<String> keys = values.stream().map(Keys::of).toList();
+        Sql list = literals.test(field.path())
+                ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
+                : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
+        Supplier<Sql> plain = () -> keys.size() == 1
+                ? Sql.concat(field.key(), " = ", key(field, keys.get(0)))
+                : Sql.concat(field.key(), " = ANY (", list, ")");
+        // No key stands for a whole array, and jsonb does not keep the order of fields.
+        boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
+        boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
+        return new Condition(
+                byShape(field, plain, () -> wholeArray ? Sql.TRUE : Sql.concat(field.keys(), " && ", list)), exact);
+    }
+
+    private Condition range(Filter.Range range) {
+        Rank rank = Values.rank(range.bound());
+        String key = Keys.of(range.bound());
+        if (List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY)
+                        .contains(rank)
+                || Keys.isLong(key)) {
+            return UNKNOWN;
+        }
+        // NaN is comparable only with itself.
+        String first = Values.isNaN(range.bound())
+                ? key
+                : rank == Rank.NUMBER ? Keys.of(Double.NEGATIVE_INFINITY) : Keys.first(rank.ordinal());
+        String end = Values.isNaN(range.bound()) ? key + Keys.NEXT : Keys.first(rank.ordinal() + 1);
+        String border = range.greater() == range.inclusive() ? key : key + Keys.NEXT;
+        return new Condition(
+                between(new FieldSql(range.path()), range.greater() ? border : first, range.greater() ? end : border),
+                true);
+    }
+
+    private Sql between(FieldSql field, String low, String high) {
+        return byShape(
+                field,
+                () -> Sql.concat(
+                        "(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"),
+                () -> Sql.concat(
+                        "fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")"));
+    }
+
+    private Condition prefix(Filter.Matches matches) {
+        String start = Keys.of(matches.regex().prefix());
+        if (matches.regex().prefix().isEmpty() || Keys.isLong(start)) {
+            return UNKNOWN;
+        }
+        FieldSql field = new FieldSql(matches.path());
+        String end = start.substring(0, start.length() - 1) + (char) (start.charAt(start.length() - 1) + 1);
+        return new Condition(
+                Sql.concat(
+                        "(",
+                        between(field, start, end),
+                        " OR ",
+                        in(field, Set.of(matches.regex().source())).sql,
+                        ")"),
+                false);
+    }
+
+    /** Each condition on an element is also true for some element of the array. */
+    private Condition elemMatch(Filter.ElemMatch match) {
+        List<Filter> implied = new ArrayList<>();
+        for (Filter part : match.element().conjuncts()) {
+            if (part instanceof Filter.In in && !in.values().contains(null)) {
+                List<String> steps = new ArrayList<>(match.path().steps());
+                steps.addAll(in.path().steps());
+                if (steps.stream().noneMatch(step -> step.matches("\\d+"))) {
+                    implied.add(new Filter.In(new Path(steps), in.values()));
+                }
+            }
+        }
+        return new Condition(combine(implied, " AND ").sql, false);
+    }
 }

@@ -22,191 +22,247 @@ import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.query.Variables;
 
 /**
- * An index of MongoDB. In PostgreSQL it is a B-tree on the keys of its fields, and for each field an index of the documents with an
- * array there. Each of them has the specification as its comment. {@link Multikey} keeps the elements of arrays unique.
+ * An index of MongoDB. In PostgreSQL it is a B-tree on the keys of its fields, and for each field an index of the
+ * documents with an array there. Each of them has the specification as its comment. {@link Multikey} keeps the elements
+ * of arrays unique.
  *
  * @param specification as {@code listIndexes} reports it
  * @param partial the documents in the index
  */
 public record Index(Document specification, List<Sort.Key> keys, Filter partial) {
-  private static final Map<String, Object> SMALLEST = Map.of("string", "", "number", Double.NEGATIVE_INFINITY, "bool", false,
-      "objectId", new ObjectId(new byte[12]), "date", Instant.ofEpochMilli(Long.MIN_VALUE));
+    private static final Map<String, Object> SMALLEST = Map.of(
+            "string",
+            "",
+            "number",
+            Double.NEGATIVE_INFINITY,
+            "bool",
+            false,
+            "objectId",
+            new ObjectId(new byte[12]),
+            "date",
+            Instant.ofEpochMilli(Long.MIN_VALUE));
 
-  public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
+    public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
-  static final String COLLATION_PREFIX = "fauxdb$";
-  private static final int MAX_FIELDS = 32;
+    static final String COLLATION_PREFIX = "fauxdb$";
+    private static final int MAX_FIELDS = 32;
 
-  /** Checks the specification of a client. */
-  public static Index parse(Document given) {
-    Fields fields = new Fields("an index", given);
-    Document specification = new Document("v", 2).append("key", fields.document("key")).append("name", fields.string("name"));
-    List<Sort.Key> keys = new ArrayList<>();
-    fields.document("key").forEach((name, kind) -> {
-      if (name.contains("$**") || kind instanceof String && !kind.equals("hashed")) {
-        throw Code.CannotCreateIndex.error("FauxDB does not support indexes of the type " + (kind instanceof String ? kind : "wildcard"));
-      }
-      if (!(kind instanceof Number || kind instanceof String || kind instanceof Boolean) || !Values.isTrue(kind)) {
-        throw Code.CannotCreateIndex.error("Values in the index key pattern must be numbers other than 0, or strings: " + name);
-      }
-      keys.add(new Sort.Key(Path.strict(name), kind instanceof Number number && number.doubleValue() < 0));
-    });
-    if (keys.isEmpty() || keys.size() > MAX_FIELDS || fields.string("name").isEmpty()) {
-      throw Code.CannotCreateIndex.error("an index needs a name and 1 to " + MAX_FIELDS + " fields");
+    /** Checks the specification of a client. */
+    public static Index parse(Document given) {
+        Fields fields = new Fields("an index", given);
+        Document specification =
+                new Document("v", 2).append("key", fields.document("key")).append("name", fields.string("name"));
+        List<Sort.Key> keys = new ArrayList<>();
+        fields.document("key").forEach((name, kind) -> {
+            if (name.contains("$**") || kind instanceof String && !kind.equals("hashed")) {
+                throw Code.CannotCreateIndex.error(
+                        "FauxDB does not support indexes of the type " + (kind instanceof String ? kind : "wildcard"));
+            }
+            if (!(kind instanceof Number || kind instanceof String || kind instanceof Boolean)
+                    || !Values.isTrue(kind)) {
+                throw Code.CannotCreateIndex.error(
+                        "Values in the index key pattern must be numbers other than 0, or strings: " + name);
+            }
+            keys.add(new Sort.Key(Path.strict(name), kind instanceof Number number && number.doubleValue() < 0));
+        });
+        if (keys.isEmpty() || keys.size() > MAX_FIELDS || fields.string("name").isEmpty()) {
+            throw Code.CannotCreateIndex.error("an index needs a name and 1 to " + MAX_FIELDS + " fields");
+        }
+        given.forEach((name, value) -> {
+            switch (name) {
+                case "key", "name", "v", "ns", "dropDups" -> {}
+                case "background" -> specification.put(name, fields.flag(name, false));
+                case "unique", "sparse" -> specification.putIfNotNull(name, fields.flag(name, false) ? true : null);
+                case "expireAfterSeconds" ->
+                    specification.put(name, (int) Math.min(fields.count(name), Integer.MAX_VALUE));
+                case "partialFilterExpression" -> specification.put(name, fields.document(name));
+                case "collation" ->
+                    specification.putIfNotNull(
+                            name, Collation.parse(fields.document(name)).specification());
+                default ->
+                    throw Code.InvalidIndexSpecificationOption.error(
+                            "FauxDB does not support the index option '" + name + "'");
+            }
+        });
+        if (specification.containsKey("expireAfterSeconds") && keys.size() > 1) {
+            throw Code.CannotCreateIndex.error(
+                    "TTL indexes are single-field indexes, compound indexes do not support TTL");
+        }
+        Variables variables = Variables.at(Instant.EPOCH).with(Collation.parse(fields.document("collation")));
+        Index index = new Index(
+                specification,
+                keys,
+                FilterParser.parse((Document) typesAsRanges(fields.document("partialFilterExpression")), variables));
+        if (!index.condition().exact()) {
+            throw Code.CannotCreateIndex.error(
+                    "FauxDB supports only $exists, $type with " + String.join(", ", new TreeSet<>(SMALLEST.keySet()))
+                            + ", and comparisons with single values that need no collation in partialFilterExpression");
+        }
+        return index;
     }
-    given.forEach((name, value) -> {
-      switch (name) {
-        case "key", "name", "v", "ns", "dropDups" -> { }
-        case "background" -> specification.put(name, fields.flag(name, false));
-        case "unique", "sparse" -> specification.putIfNotNull(name, fields.flag(name, false) ? true : null);
-        case "expireAfterSeconds" -> specification.put(name, (int) Math.min(fields.count(name), Integer.MAX_VALUE));
-        case "partialFilterExpression" -> specification.put(name, fields.document(name));
-        case "collation" -> specification.putIfNotNull(name, Collation.parse(fields.document(name)).specification());
-        default -> throw Code.InvalidIndexSpecificationOption.error("FauxDB does not support the index option '" + name + "'");
-      }
-    });
-    if (specification.containsKey("expireAfterSeconds") && keys.size() > 1) {
-      throw Code.CannotCreateIndex.error("TTL indexes are single-field indexes, compound indexes do not support TTL");
+
+    /**
+     * Replaces {@code $type} with a range that has all values of the type, because only ranges have a translation to
+     * SQL.
+     */
+    private static Object typesAsRanges(Object filter) {
+        if (filter instanceof Document document) {
+            Document result = new Document();
+            document.forEach((name, value) -> {
+                boolean known = name.equals("$type")
+                        && value instanceof String
+                        && SMALLEST.containsKey(value)
+                        && !document.containsKey("$gte");
+                result.put(known ? "$gte" : name, known ? SMALLEST.get(value) : typesAsRanges(value));
+            });
+            return result;
+        }
+        return filter instanceof List<?> list
+                ? list.stream().map(Index::typesAsRanges).toList()
+                : filter;
     }
-    Variables variables = Variables.at(Instant.EPOCH).with(Collation.parse(fields.document("collation")));
-    Index index = new Index(specification, keys, FilterParser.parse((Document) typesAsRanges(fields.document("partialFilterExpression")), variables));
-    if (!index.condition().exact()) {
-      throw Code.CannotCreateIndex.error("FauxDB supports only $exists, $type with " + String.join(", ", new TreeSet<>(SMALLEST.keySet()))
-          + ", and comparisons with single values that need no collation in partialFilterExpression");
+
+    public Collation collation() {
+        return Collation.parse(new Fields("an index", specification).document("collation"));
     }
-    return index;
-  }
 
-  /** Replaces {@code $type} with a range that has all values of the type, because only ranges have a translation to SQL. */
-  private static Object typesAsRanges(Object filter) {
-    if (filter instanceof Document document) {
-      Document result = new Document();
-      document.forEach((name, value) -> {
-        boolean known = name.equals("$type") && value instanceof String && SMALLEST.containsKey(value) && !document.containsKey("$gte");
-        result.put(known ? "$gte" : name, known ? SMALLEST.get(value) : typesAsRanges(value));
-      });
-      return result;
+    /** Limits a filter to the documents that have an entry in the index. */
+    public Filter restrict(Filter filter) {
+        List<Filter> parts = new ArrayList<>(List.of(filter));
+        if (specification.containsKey("partialFilterExpression")) {
+            // An upsert takes no values from a disjunction.
+            parts.add(new Filter.Or(List.of(partial, new Filter.Not(Filter.ALL))));
+        }
+        if (specification.containsKey("sparse")) {
+            parts.add(new Filter.Or(keys.stream()
+                    .<Filter>map(key -> new Filter.Exists(key.path()))
+                    .toList()));
+        }
+        return new Filter.And(parts);
     }
-    return filter instanceof List<?> list ? list.stream().map(Index::typesAsRanges).toList() : filter;
-  }
 
-  public Collation collation() {
-    return Collation.parse(new Fields("an index", specification).document("collation"));
-  }
-
-  /** Limits a filter to the documents that have an entry in the index. */
-  public Filter restrict(Filter filter) {
-    List<Filter> parts = new ArrayList<>(List.of(filter));
-    if (specification.containsKey("partialFilterExpression")) {
-      // An upsert takes no values from a disjunction.
-      parts.add(new Filter.Or(List.of(partial, new Filter.Not(Filter.ALL))));
+    public String name() {
+        return (String) specification.get("name");
     }
-    if (specification.containsKey("sparse")) {
-      parts.add(new Filter.Or(keys.stream().<Filter>map(key -> new Filter.Exists(key.path())).toList()));
+
+    /** Whether the other index differs at most in its name. */
+    boolean isEquivalent(Index other) {
+        return List.of("key", "unique", "sparse", "expireAfterSeconds", "partialFilterExpression", "collation").stream()
+                .allMatch(option -> Values.equal(specification.get(option), other.specification.get(option)));
     }
-    return new Filter.And(parts);
-  }
 
-  public String name() {
-    return (String) specification.get("name");
-  }
-
-  /** Whether the other index differs at most in its name. */
-  boolean isEquivalent(Index other) {
-    return List.of("key", "unique", "sparse", "expireAfterSeconds", "partialFilterExpression", "collation").stream()
-        .allMatch(option -> Values.equal(specification.get(option), other.specification.get(option)));
-  }
-
-  private FilterSql.Condition condition() {
-    return new FilterSql(Map.of(), path -> true).translate(partial);
-  }
-
-  Set<Path> partialPaths() {
-    Set<Path> paths = new HashSet<>();
-    collectPaths(partial, paths);
-    return paths;
-  }
-
-  static void collectPaths(Filter filter, Set<Path> paths) {
-    if (filter instanceof Filter.Leaf leaf) {
-      paths.add(leaf.path());
-    } else if (filter instanceof Filter.And and) {
-      and.parts().forEach(part -> collectPaths(part, paths));
-    } else if (filter instanceof Filter.Or or) {
-      or.parts().forEach(part -> collectPaths(part, paths));
+    private FilterSql.Condition condition() {
+        return new FilterSql(Map.of(), path -> true).translate(partial);
     }
-  }
 
-  boolean isUnique() {
-    return specification.containsKey("unique");
-  }
-
-  /** The condition for the documents of a partial index. */
-  String where() {
-    return condition().sql().text();
-  }
-
-  /** The condition for the documents with an array in a field of the index; null instead of false is possible. */
-  String hasArray(String document) {
-    return keys.stream().map(key -> new FieldSql(key.path()).isArray(document)).collect(Collectors.joining(" OR ", "(", ")"));
-  }
-
-  String collationName(Namespace namespace) {
-    return Sql.identifier(namespace.database()) + "." + Sql.identifier(COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
-  }
-
-  String createCollation(Namespace namespace) {
-    return "CREATE COLLATION IF NOT EXISTS " + collationName(namespace) + " (provider = icu, deterministic = false, locale = "
-        + Sql.literal(collation().languageTag()) + ")";
-  }
-
-  /** The number of its indexes in PostgreSQL. */
-  long partCount(Namespace namespace) {
-    return create(namespace, "").stream().filter(statement -> statement.startsWith("COMMENT")).count();
-  }
-
-  /** The statements that create the indexes in PostgreSQL. */
-  List<String> create(Namespace namespace, String suffix) {
-    boolean sparse = specification.containsKey("sparse");
-    String where = where();
-    List<FieldSql> fields = keys.stream().map(key -> new FieldSql(key.path())).toList();
-    String columns = keys.stream().map(key -> "(" + new FieldSql(key.path()).key() + ")" + (key.descending() ? " DESC" : ""))
-        .collect(Collectors.joining(", "));
-    List<String> definitions = new ArrayList<>();
-    for (FieldSql field : fields) {
-      if (!field.isId()) {
-        definitions.add("INDEX %s " + ("USING gin ((" + field.keys() + ")) WITH (fastupdate = off) WHERE " + field.isArray() + " AND " + where)
-            .replace("%", "%%"));
-      }
+    Set<Path> partialPaths() {
+        Set<Path> paths = new HashSet<>();
+        collectPaths(partial, paths);
+        return paths;
     }
-    // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete: it ignores the statistics of partial indexes.
-    FieldSql first = fields.get(0);
-    String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
-    // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
-    boolean collated = isUnique() && !collation().isSimple();
-    boolean second = collated || isUnique() && (sparse || keys.size() == MAX_FIELDS);
-    // The last column is null for documents with arrays, so that they are never duplicates here.
-    definitions.add(isUnique() && !second
-        ? "UNIQUE INDEX %s " + ("(" + columns + ", nullif(" + hasArray("doc") + " IS TRUE, true)) WHERE " + plain).replace("%", "%%")
-        : "INDEX %s " + ("(" + columns + ") WHERE " + plain).replace("%", "%%"));
-    List<String> statements = new ArrayList<>();
-    if (collated) {
-      statements.add(createCollation(namespace));
-      columns = fields.stream().flatMap(field -> FieldSql.collatedKey(field.value(), field.key(), collationName(namespace)).stream())
-          .collect(Collectors.joining(", "));
+
+    static void collectPaths(Filter filter, Set<Path> paths) {
+        if (filter instanceof Filter.Leaf leaf) {
+            paths.add(leaf.path());
+        } else if (filter instanceof Filter.And and) {
+            and.parts().forEach(part -> collectPaths(part, paths));
+        } else if (filter instanceof Filter.Or or) {
+            or.parts().forEach(part -> collectPaths(part, paths));
+        }
     }
-    if (second) {
-      String present = fields.stream().map(field -> field.value() + " IS NOT NULL").collect(Collectors.joining(" OR ", "(", ") AND "));
-      definitions.add("UNIQUE INDEX %s " + ("(" + columns + ") WHERE " + (sparse ? present : "") + hasArray("doc") + " IS NOT TRUE AND " + where)
-          .replace("%", "%%"));
+
+    boolean isUnique() {
+        return specification.containsKey("unique");
     }
-    for (int i = 0; i < definitions.size(); i++) {
-      // No collection has "$" in its name.
-      String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + (i < keys.size() && i + 1 < definitions.size()
-          ? "$array" + i : "$" + i) + "$" + suffix);
-      statements.add("CREATE " + definitions.get(i).formatted(name + " ON " + namespace.sql()));
-      statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS " + Sql.literal(Catalog.MARK + Json.write(specification)));
+
+    /** The condition for the documents of a partial index. */
+    String where() {
+        return condition().sql().text();
     }
-    return statements;
-  }
+
+    /** The condition for the documents with an array in a field of the index; null instead of false is possible. */
+    String hasArray(String document) {
+        return keys.stream()
+                .map(key -> new FieldSql(key.path()).isArray(document))
+                .collect(Collectors.joining(" OR ", "(", ")"));
+    }
+
+    String collationName(Namespace namespace) {
+        return Sql.identifier(namespace.database()) + "."
+                + Sql.identifier(
+                        COLLATION_PREFIX + Keys.hash(collation().languageTag()).substring(0, 16));
+    }
+
+    String createCollation(Namespace namespace) {
+        return "CREATE COLLATION IF NOT EXISTS " + collationName(namespace)
+                + " (provider = icu, deterministic = false, locale = "
+                + Sql.literal(collation().languageTag()) + ")";
+    }
+
+    /** The number of its indexes in PostgreSQL. */
+    long partCount(Namespace namespace) {
+        return create(namespace, "").stream()
+                .filter(statement -> statement.startsWith("COMMENT"))
+                .count();
+    }
+
+    /** The statements that create the indexes in PostgreSQL. */
+    List<String> create(Namespace namespace, String suffix) {
+        boolean sparse = specification.containsKey("sparse");
+        String where = where();
+        List<FieldSql> fields =
+                keys.stream().map(key -> new FieldSql(key.path())).toList();
+        String columns = keys.stream()
+                .map(key -> "(" + new FieldSql(key.path()).key() + ")" + (key.descending() ? " DESC" : ""))
+                .collect(Collectors.joining(", "));
+        List<String> definitions = new ArrayList<>();
+        for (FieldSql field : fields) {
+            if (!field.isId()) {
+                definitions.add("INDEX %s "
+                        + ("USING gin ((" + field.keys() + ")) WITH (fastupdate = off) WHERE " + field.isArray()
+                                        + " AND " + where)
+                                .replace("%", "%%"));
+            }
+        }
+        // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete: it ignores the
+        // statistics of partial indexes.
+        FieldSql first = fields.get(0);
+        String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
+        // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
+        boolean collated = isUnique() && !collation().isSimple();
+        boolean second = collated || isUnique() && (sparse || keys.size() == MAX_FIELDS);
+        // The last column is null for documents with arrays, so that they are never duplicates here.
+        definitions.add(
+                isUnique() && !second
+                        ? "UNIQUE INDEX %s "
+                                + ("(" + columns + ", nullif(" + hasArray("doc") + " IS TRUE, true)) WHERE " + plain)
+                                        .replace("%", "%%")
+                        : "INDEX %s " + ("(" + columns + ") WHERE " + plain).replace("%", "%%"));
+        List<String> statements = new ArrayList<>();
+        if (collated) {
+            statements.add(createCollation(namespace));
+            columns = fields.stream()
+                    .flatMap(field ->
+                            FieldSql.collatedKey(field.value(), field.key(), collationName(namespace)).stream())
+                    .collect(Collectors.joining(", "));
+        }
+        if (second) {
+            String present = fields.stream()
+                    .map(field -> field.value() + " IS NOT NULL")
+                    .collect(Collectors.joining(" OR ", "(", ") AND "));
+            definitions.add("UNIQUE INDEX %s "
+                    + ("(" + columns + ") WHERE " + (sparse ? present : "") + hasArray("doc") + " IS NOT TRUE AND "
+                                    + where)
+                            .replace("%", "%%"));
+        }
+        for (int i = 0; i < definitions.size(); i++) {
+            // No collection has "$" in its name.
+            String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44)
+                    + (i < keys.size() && i + 1 < definitions.size() ? "$array" + i : "$" + i) + "$" + suffix);
+            statements.add("CREATE " + definitions.get(i).formatted(name + " ON " + namespace.sql()));
+            statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS "
+                    + Sql.literal(Catalog.MARK + Json.write(specification)));
+        }
+        return statements;
+    }
 }

@@ -7,54 +7,64 @@ import org.pgraft.fauxdb.bson.Code;
 
 /** The name of a collection. A database is a schema in PostgreSQL, and a collection is a table. */
 public record Namespace(String database, String collection) {
-  private static final Set<String> RESERVED = Set.of("fauxdb", "pgraft", "information_schema");
-  private static final Pattern FORBIDDEN = Pattern.compile("[/\\\\. \"$\0]");
-  private static final int MAX_IDENTIFIER = 63;
-  private static final int MAX_LENGTH = 255;
+    private static final Set<String> RESERVED = Set.of("fauxdb", "pgraft", "information_schema");
+    private static final Pattern FORBIDDEN = Pattern.compile("[/\\\\. \"$\0]");
+    private static final int MAX_IDENTIFIER = 63;
+    private static final int MAX_LENGTH = 255;
 
-  public Namespace {
-    checkDatabase(database);
-    if (collection.isEmpty() || collection.startsWith(".") || collection.indexOf('$') >= 0 || collection.indexOf(0) >= 0
-        || bytes(database + "." + collection) > MAX_LENGTH) {
-      throw Code.InvalidNamespace.error("Invalid namespace specified '" + database + "." + collection + "'");
+    public Namespace {
+        checkDatabase(database);
+        if (collection.isEmpty()
+                || collection.startsWith(".")
+                || collection.indexOf('$') >= 0
+                || collection.indexOf(0) >= 0
+                || bytes(database + "." + collection) > MAX_LENGTH) {
+            throw Code.InvalidNamespace.error("Invalid namespace specified '" + database + "." + collection + "'");
+        }
     }
-  }
 
-  public static String checkDatabase(String name) {
-    if (name.isEmpty() || bytes(name) > MAX_IDENTIFIER || FORBIDDEN.matcher(name).find()) {
-      throw Code.InvalidNamespace.error("Invalid database name: '" + name + "'");
+    public static String checkDatabase(String name) {
+        if (name.isEmpty()
+                || bytes(name) > MAX_IDENTIFIER
+                || FORBIDDEN.matcher(name).find()) {
+            throw Code.InvalidNamespace.error("Invalid database name: '" + name + "'");
+        }
+        if (RESERVED.contains(name) || name.startsWith("pg_")) {
+            throw Code.InvalidNamespace.error(
+                    "database name '" + name + "' is reserved for a schema of PostgreSQL or FauxDB");
+        }
+        return name;
     }
-    if (RESERVED.contains(name) || name.startsWith("pg_")) {
-      throw Code.InvalidNamespace.error("database name '" + name + "' is reserved for a schema of PostgreSQL or FauxDB");
+
+    private static int bytes(String name) {
+        return name.getBytes(StandardCharsets.UTF_8).length;
     }
-    return name;
-  }
 
-  private static int bytes(String name) {
-    return name.getBytes(StandardCharsets.UTF_8).length;
-  }
-
-  /** The longest start of a name with at most so many bytes. */
-  static String truncate(String name, int bytes) {
-    String start = name.substring(0, Math.min(name.length(), bytes));
-    while (bytes(start) > bytes || !start.isEmpty() && Character.isHighSurrogate(start.charAt(start.length() - 1))) {
-      start = start.substring(0, start.length() - 1);
+    /** The longest start of a name with at most so many bytes. */
+    static String truncate(String name, int bytes) {
+        String start = name.substring(0, Math.min(name.length(), bytes));
+        while (bytes(start) > bytes
+                || !start.isEmpty() && Character.isHighSurrogate(start.charAt(start.length() - 1))) {
+            start = start.substring(0, start.length() - 1);
+        }
+        return start;
     }
-    return start;
-  }
 
-  /** The name of the table. A name that is too long for PostgreSQL ends in a hash. */
-  String table() {
-    return bytes(collection) <= MAX_IDENTIFIER ? collection : truncate(collection, MAX_IDENTIFIER - 17) + "$" + Keys.hash(collection).substring(0, 16);
-  }
+    /** The name of the table. A name that is too long for PostgreSQL ends in a hash. */
+    String table() {
+        return bytes(collection) <= MAX_IDENTIFIER
+                ? collection
+                : truncate(collection, MAX_IDENTIFIER - 17) + "$"
+                        + Keys.hash(collection).substring(0, 16);
+    }
 
-  /** The name of the table in SQL. */
-  String sql() {
-    return Sql.identifier(database) + "." + Sql.identifier(table());
-  }
+    /** The name of the table in SQL. */
+    String sql() {
+        return Sql.identifier(database) + "." + Sql.identifier(table());
+    }
 
-  @Override
-  public String toString() {
-    return database + "." + collection;
-  }
+    @Override
+    public String toString() {
+        return database + "." + collection;
+    }
 }

@@ -5,9 +5,9 @@ import org.pgraft.fauxdb.query.Sort;
 
 /** Which documents to read. The filter applies first, then the sort, the skip and the limit. */
 public record Query(Filter filter, Sort sort, long skip, long limit) {
-  public static final long NO_LIMIT = Long.MAX_VALUE;
+    public static final long NO_LIMIT = Long.MAX_VALUE;
 
-  public static Query of(Filter filter) {
-    return new Query(filter, Sort.NONE, 0, NO_LIMIT);
-  }
+    public static Query of(Filter filter) {
+        return new Query(filter, Sort.NONE, 0, NO_LIMIT);
+    }
 }

@@ -12,16 +12,16 @@ import org.pgraft.fauxdb.bson.Json;
  * @param bson null while a large document has not been fetched
  */
 public record Row(String key, String version, byte[] bson) {
-  /** The BSON of a document, from the column that is not null. */
-  static byte[] bson(byte[] stored, String json) {
-    if (json == null) {
-      return stored;
+    /** The BSON of a document, from the column that is not null. */
+    static byte[] bson(byte[] stored, String json) {
+        if (json == null) {
+            return stored;
+        }
+        Document document = Json.read(json);
+        return Bson.encode(new Document("_id", document.get("_id")).appendAll(document));
     }
-    Document document = Json.read(json);
-    return Bson.encode(new Document("_id", document.get("_id")).appendAll(document));
-  }
 
-  public Document document() {
-    return Bson.decode(bson);
-  }
+    public Document document() {
+        return Bson.decode(bson);
+    }
 }

@@ -17,111 +17,154 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
 /**
  * Builds the SELECT for a query.
  *
- * <p>A B-tree cannot find the elements of an array, so each indexed field has a second index for only the documents with an array
- * in it. A query on such fields is a UNION ALL: one branch for the documents without arrays, which gets its order from the B-tree,
- * and one branch for each field. The branches are disjoint and complete whichever indexes exist. So outdated knowledge about indexes
- * can make a query slow, but not wrong.
+ * <p>A B-tree cannot find the elements of an array, so each indexed field has a second index for only the documents
+ * with an array in it. A query on such fields is a UNION ALL: one branch for the documents without arrays, which gets
+ * its order from the B-tree, and one branch for each field. The branches are disjoint and complete whichever indexes
+ * exist. So outdated knowledge about indexes can make a query slow, but not wrong.
  */
 final class Select {
-  private static final int MAX_SPLITS = 4;
+    private static final int MAX_SPLITS = 4;
 
-  private final Definition collection;
-  private final Query query;
-  private final Set<Path> equal = new HashSet<>();
-  private final List<Path> splits;
-  private final boolean indexed;
-  private final List<FilterSql.Condition> conditions = new ArrayList<>();
+    private final Definition collection;
+    private final Query query;
+    private final Set<Path> equal = new HashSet<>();
+    private final List<Path> splits;
+    private final boolean indexed;
+    private final List<FilterSql.Condition> conditions = new ArrayList<>();
 
-  Select(Definition collection, Query query) {
-    this.collection = collection;
-    this.query = query;
-    Set<Path> candidates = new LinkedHashSet<>();
-    for (Filter part : query.filter().conjuncts()) {
-      if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
-        candidates.add(((Filter.Leaf) part).path());
-        if (part instanceof Filter.In in) {
-          equal.add(in.path());
+    Select(Definition collection, Query query) {
+        this.collection = collection;
+        this.query = query;
+        Set<Path> candidates = new LinkedHashSet<>();
+        for (Filter part : query.filter().conjuncts()) {
+            if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
+                candidates.add(((Filter.Leaf) part).path());
+                if (part instanceof Filter.In in) {
+                    equal.add(in.path());
+                }
+            } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
+                candidates.add(missing.path());
+            }
         }
-      } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
-        candidates.add(missing.path());
-      }
+        boolean byId = equal.contains(Path.ID);
+        Set<Path> filtered = new HashSet<>();
+        Index.collectPaths(query.filter(), filtered);
+        query.sort().keys().forEach(key -> candidates.add(key.path()));
+        splits = byId
+                ? List.of()
+                : candidates.stream()
+                        .filter(collection::isIndexed)
+                        .limit(MAX_SPLITS)
+                        .toList();
+        indexed = !splits.isEmpty() || !byId && filtered.stream().anyMatch(collection::hasIndexBelow);
+        for (int branch = 0; branch <= splits.size(); branch++) {
+            conditions.add(condition(branch));
+        }
     }
-    boolean byId = equal.contains(Path.ID);
-    Set<Path> filtered = new HashSet<>();
-    Index.collectPaths(query.filter(), filtered);
-    query.sort().keys().forEach(key -> candidates.add(key.path()));
-    splits = byId ? List.of() : candidates.stream().filter(collection::isIndexed).limit(MAX_SPLITS).toList();
-    indexed = !splits.isEmpty() || !byId && filtered.stream().anyMatch(collection::hasIndexBelow);
-    for (int branch = 0; branch <= splits.size(); branch++) {
-      conditions.add(condition(branch));
+
+    /** Whether PostgreSQL decides alone which documents match. */
+    boolean isExact() {
+        return conditions.stream().allMatch(FilterSql.Condition::exact);
     }
-  }
 
-  /** Whether PostgreSQL decides alone which documents match. */
-  boolean isExact() {
-    return conditions.stream().allMatch(FilterSql.Condition::exact);
-  }
-
-  /** Branch n has its first array in the field n. The last branch has none. */
-  private Map<Path, Shape> shapes(int branch) {
-    Map<Path, Shape> shapes = new HashMap<>();
-    for (int i = 0; i <= branch && i < splits.size(); i++) {
-      shapes.put(splits.get(i), i == branch ? Shape.ARRAY : Shape.PLAIN);
+    /** Branch n has its first array in the field n. The last branch has none. */
+    private Map<Path, Shape> shapes(int branch) {
+        Map<Path, Shape> shapes = new HashMap<>();
+        for (int i = 0; i <= branch && i < splits.size(); i++) {
+            shapes.put(splits.get(i), i == branch ? Shape.ARRAY : Shape.PLAIN);
+        }
+        return shapes;
     }
-    return shapes;
-  }
 
-  private FilterSql.Condition condition(int branch) {
-    FilterSql.Condition filter = new FilterSql(shapes(branch), collection::isInPartialFilter).translate(query.filter());
-    List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
-    if (branch < splits.size() && !equal.contains(splits.get(branch))) {
-      // This is always true. Without a condition, the planner considers even an empty GIN index too expensive.
-      parts.add(Sql.of(new FieldSql(splits.get(branch)).keys() + " && ARRAY['']"));
+    private FilterSql.Condition condition(int branch) {
+        FilterSql.Condition filter =
+                new FilterSql(shapes(branch), collection::isInPartialFilter).translate(query.filter());
+        List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
+        if (branch < splits.size() && !equal.contains(splits.get(branch))) {
+            // This is always true. Without a condition, the planner considers even an empty GIN index too expensive.
+            parts.add(Sql.of(new FieldSql(splits.get(branch)).keys() + " && ARRAY['']"));
+        }
+        for (int i = 0; i <= branch && i < splits.size(); i++) {
+            parts.add(Sql.of(
+                    i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
+        }
+        return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
     }
-    for (int i = 0; i <= branch && i < splits.size(); i++) {
-      parts.add(Sql.of(i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
+
+    /**
+     * The order. Unless an index gives one, _id is the last key: rows move when they are updated, and pages must be
+     * stable.
+     */
+    private List<Sort.Key> order() {
+        List<Sort.Key> keys = new ArrayList<>(query.sort().keys());
+        boolean sortedByIndex = keys.isEmpty() ? indexed : keys.stream().allMatch(key -> splits.contains(key.path()));
+        if (!sortedByIndex && keys.stream().noneMatch(key -> key.path().equals(Path.ID))) {
+            keys.add(new Sort.Key(Path.ID, false));
+        }
+        return keys;
     }
-    return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
-  }
 
-  /** The order. Unless an index gives one, _id is the last key: rows move when they are updated, and pages must be stable. */
-  private List<Sort.Key> order() {
-    List<Sort.Key> keys = new ArrayList<>(query.sort().keys());
-    boolean sortedByIndex = keys.isEmpty() ? indexed : keys.stream().allMatch(key -> splits.contains(key.path()));
-    if (!sortedByIndex && keys.stream().noneMatch(key -> key.path().equals(Path.ID))) {
-      keys.add(new Sort.Key(Path.ID, false));
+    /** @param columns expressions over key, version, doc and bson */
+    Sql rows(Sql columns, long skip, long limit) {
+        List<Sort.Key> order = order();
+        String orderBy = order.isEmpty()
+                ? ""
+                : IntStream.range(0, order.size())
+                        .mapToObj(i -> "s" + i + (order.get(i).descending() ? " DESC" : ""))
+                        .collect(Collectors.joining(", ", " ORDER BY ", ""));
+        List<Sql> branches = new ArrayList<>();
+        for (int branch = splits.size(); branch >= 0; branch--) {
+            StringBuilder keys = new StringBuilder();
+            for (int i = 0; i < order.size(); i++) {
+                Sort.Key key = order.get(i);
+                keys.append(", ")
+                        .append(new FieldSql(key.path())
+                                .sortKey(shapes(branch).getOrDefault(key.path(), Shape.ANY), key.descending()))
+                        .append(" AS s")
+                        .append(i);
+            }
+            branches.add(Sql.concat(
+                    "(SELECT key, xmin AS version, doc, bson",
+                    keys,
+                    " FROM ",
+                    collection.namespace().sql(),
+                    " WHERE ",
+                    conditions.get(branch).sql(),
+                    splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)),
+                    ")"));
+        }
+        return Sql.concat(
+                "SELECT ",
+                columns,
+                " FROM (",
+                Sql.join(" UNION ALL ", branches),
+                ") AS found",
+                orderBy,
+                limit(0, limit),
+                skip == 0 ? "" : Sql.of(" OFFSET ?", skip));
     }
-    return keys;
-  }
 
-  /** @param columns expressions over key, version, doc and bson */
-  Sql rows(Sql columns, long skip, long limit) {
-    List<Sort.Key> order = order();
-    String orderBy = order.isEmpty() ? "" : IntStream.range(0, order.size()).mapToObj(i -> "s" + i + (order.get(i).descending() ? " DESC" : ""))
-        .collect(Collectors.joining(", ", " ORDER BY ", ""));
-    List<Sql> branches = new ArrayList<>();
-    for (int branch = splits.size(); branch >= 0; branch--) {
-      StringBuilder keys = new StringBuilder();
-      for (int i = 0; i < order.size(); i++) {
-        Sort.Key key = order.get(i);
-        keys.append(", ").append(new FieldSql(key.path()).sortKey(shapes(branch).getOrDefault(key.path(), Shape.ANY), key.descending()))
-            .append(" AS s").append(i);
-      }
-      branches.add(Sql.concat("(SELECT key, xmin AS version, doc, bson", keys, " FROM ", collection.namespace().sql(), " WHERE ",
-          conditions.get(branch).sql(), splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)), ")"));
+    /**
+     * The limit is in the text, because the plan depends on it. A sum with a skip is a parameter, so that pages share a
+     * plan.
+     */
+    private static Sql limit(long skip, long limit) {
+        return skip + limit < 0 || limit == Query.NO_LIMIT
+                ? Sql.of("")
+                : skip == 0 ? Sql.of(" LIMIT " + limit) : Sql.of(" LIMIT ?", skip + limit);
     }
-    return Sql.concat("SELECT ", columns, " FROM (", Sql.join(" UNION ALL ", branches), ") AS found", orderBy, limit(0, limit),
-        skip == 0 ? "" : Sql.of(" OFFSET ?", skip));
-  }
 
-  /** The limit is in the text, because the plan depends on it. A sum with a skip is a parameter, so that pages share a plan. */
-  private static Sql limit(long skip, long limit) {
-    return skip + limit < 0 || limit == Query.NO_LIMIT ? Sql.of("") : skip == 0 ? Sql.of(" LIMIT " + limit) : Sql.of(" LIMIT ?", skip + limit);
-  }
-
-  /** Counts the rows, after the skip and the limit of the query. */
-  Sql count() {
-    List<Sql> branches = conditions.stream().map(condition -> Sql.concat("SELECT FROM ", collection.namespace().sql(), " WHERE ", condition.sql())).toList();
-    return Sql.concat("SELECT count(*) FROM (", Sql.join(" UNION ALL ", branches), limit(0, query.limit()), Sql.of(" OFFSET ?", query.skip()), ") AS found");
-  }
+    /** Counts the rows, after the skip and the limit of the query. */
+    Sql count() {
+        List<Sql> branches = conditions.stream()
+                .map(condition ->
+                        Sql.concat("SELECT FROM ", collection.namespace().sql(), " WHERE ", condition.sql()))
+                .toList();
+        return Sql.concat(
+                "SELECT count(*) FROM (",
+                Sql.join(" UNION ALL ", branches),
+                limit(0, query.limit()),
+                Sql.of(" OFFSET ?", query.skip()),
+                ") AS found");
+    }
 }

@@ -12,68 +12,72 @@ import org.pgraft.fauxdb.bson.Code;
 
 /** Documents in a temporary file that has no name, so that it disappears with the process. Not thread-safe. */
 public final class SpillFile implements AutoCloseable {
-  private static final long MAX_TOTAL_BYTES = 1L << 30;
-  private static final AtomicLong TOTAL_BYTES = new AtomicLong();
+    private static final long MAX_TOTAL_BYTES = 1L << 30;
+    private static final AtomicLong TOTAL_BYTES = new AtomicLong();
 
-  private final FileChannel channel;
-  private long bytes;
-  private long position;
+    private final FileChannel channel;
+    private long bytes;
+    private long position;
 
-  public SpillFile() {
-    try {
-      channel = FileChannel.open(Files.createTempFile("fauxdb", ".bson"), StandardOpenOption.READ, StandardOpenOption.WRITE,
-          StandardOpenOption.DELETE_ON_CLOSE);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  public void add(byte[] document) {
-    bytes += document.length;
-    if (TOTAL_BYTES.addAndGet(document.length) > MAX_TOTAL_BYTES) {
-      throw Code.QueryPlanKilled.error("the temporary files of cursors, $out and $merge exceed " + MAX_TOTAL_BYTES + " bytes in total");
-    }
-    try {
-      for (ByteBuffer buffer = ByteBuffer.wrap(document); buffer.hasRemaining();) {
-        channel.write(buffer);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** The length of the next document to read; 0 at the end. */
-  public int nextLength() {
-    return position == bytes ? 0 : read(4).getInt(0);
-  }
-
-  public byte[] next() {
-    byte[] document = read(nextLength()).array();
-    position += document.length;
-    return document;
-  }
-
-  private ByteBuffer read(int length) {
-    ByteBuffer buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-    try {
-      while (buffer.hasRemaining()) {
-        if (channel.read(buffer, position + buffer.position()) < 0) {
-          throw new IOException("temporary file is truncated");
+    public SpillFile() {
+        try {
+            channel = FileChannel.open(
+                    Files.createTempFile("fauxdb", ".bson"),
+                    StandardOpenOption.READ,
+                    StandardOpenOption.WRITE,
+                    StandardOpenOption.DELETE_ON_CLOSE);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-      }
-      return buffer;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
-  }
 
-  @Override
-  public void close() {
-    TOTAL_BYTES.addAndGet(-bytes);
-    try {
-      channel.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    public void add(byte[] document) {
+        bytes += document.length;
+        if (TOTAL_BYTES.addAndGet(document.length) > MAX_TOTAL_BYTES) {
+            throw Code.QueryPlanKilled.error(
+                    "the temporary files of cursors, $out and $merge exceed " + MAX_TOTAL_BYTES + " bytes in total");
+        }
+        try {
+            for (ByteBuffer buffer = ByteBuffer.wrap(document); buffer.hasRemaining(); ) {
+                channel.write(buffer);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
-  }
+
+    /** The length of the next document to read; 0 at the end. */
+    public int nextLength() {
+        return position == bytes ? 0 : read(4).getInt(0);
+    }
+
+    public byte[] next() {
+        byte[] document = read(nextLength()).array();
+        position += document.length;
+        return document;
+    }
+
+    private ByteBuffer read(int length) {
+        ByteBuffer buffer = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        try {
+            while (buffer.hasRemaining()) {
+                if (channel.read(buffer, position + buffer.position()) < 0) {
+                    throw new IOException("temporary file is truncated");
+                }
+            }
+            return buffer;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        TOTAL_BYTES.addAndGet(-bytes);
+        try {
+            channel.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 }

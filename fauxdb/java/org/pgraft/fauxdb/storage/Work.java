@@ -17,262 +17,272 @@ import org.postgresql.jdbc.PgStatement;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to PostgreSQL for the time of a command, a cursor or a transaction. It starts in autocommit mode. All methods throw
- * {@link SqlFailure}. One thread at a time may use it.
+ * A connection to PostgreSQL for the time of a command, a cursor or a transaction. It starts in autocommit mode. All
+ * methods throw {@link SqlFailure}. One thread at a time may use it.
  *
- * <p>A command with a single write can defer it. The write, the record of its reply and the commit are then one statement.
+ * <p>A command with a single write can defer it. The write, the record of its reply and the commit are then one
+ * statement.
  */
 public final class Work implements AutoCloseable {
-  /** Converts the current row. */
-  public interface Reader<T> {
-    T read(ResultSet row) throws SQLException;
-  }
-
-  private interface Call<T> {
-    T call() throws SQLException;
-  }
-
-  private static final int FETCH_SIZE = 128;
-
-  private final Connection connection;
-  private int owners = 1;
-  private boolean inTransaction;
-  private boolean privateSchema;
-  private boolean deferring;
-  private Sql deferred;
-  private Long deadline;
-
-  Work(Connection connection) {
-    this.connection = connection;
-  }
-
-  private <T> T call(Call<T> call) {
-    try {
-      return call.call();
-    } catch (SQLException e) {
-      throw new SqlFailure(e);
-    } catch (VirtualMachineError e) {
-      // The driver may have stopped in the middle of a message. The next user of the connection would get the rest.
-      try {
-        connection.abort(Runnable::run);
-      } catch (SQLException failure) {
-        e.addSuppressed(failure);
-      }
-      throw e;
+    /** Converts the current row. */
+    public interface Reader<T> {
+        T read(ResultSet row) throws SQLException;
     }
-  }
 
-  /** Sets the time that is left from now, in milliseconds; 0 for no limit. */
-  public void limitTime(long millis) {
-    deadline = millis == 0 ? null : System.nanoTime() + millis * 1_000_000;
-  }
-
-  /** The milliseconds that are left; 0 without a limit. Fails with MaxTimeMSExpired if there are none. */
-  public long checkTime() {
-    long left = deadline == null ? 0 : (deadline - System.nanoTime()) / 1_000_000 + 1;
-    if (deadline != null && left <= 0) {
-      throw Code.MaxTimeMSExpired.error("operation exceeded time limit");
+    private interface Call<T> {
+        T call() throws SQLException;
     }
-    return left;
-  }
 
-  private PreparedStatement prepare(Sql sql) throws SQLException {
-    long timeout = checkTime();
-    PreparedStatement statement = connection.prepareStatement(sql.text());
-    for (int i = 0; i < sql.parameters().size(); i++) {
-      statement.setObject(i + 1, sql.parameters().get(i));
+    private static final int FETCH_SIZE = 128;
+
+    private final Connection connection;
+    private int owners = 1;
+    private boolean inTransaction;
+    private boolean privateSchema;
+    private boolean deferring;
+    private Sql deferred;
+    private Long deadline;
+
+    Work(Connection connection) {
+        this.connection = connection;
     }
-    if (timeout > 0) {
-      statement.unwrap(PgStatement.class).setQueryTimeoutMs(timeout);
+
+    private <T> T call(Call<T> call) {
+        try {
+            return call.call();
+        } catch (SQLException e) {
+            throw new SqlFailure(e);
+        } catch (VirtualMachineError e) {
+            // The driver may have stopped in the middle of a message. The next user of the connection would get the
+            // rest.
+            try {
+                connection.abort(Runnable::run);
+            } catch (SQLException failure) {
+                e.addSuppressed(failure);
+            }
+            throw e;
+        }
     }
-    return statement;
-  }
 
-  /** Returns the number of changed rows. */
-  public long execute(Sql sql) {
-    return call(() -> {
-      try (PreparedStatement statement = prepare(sql)) {
-        statement.execute();
-        return statement.getLargeUpdateCount();
-      }
-    });
-  }
+    /** Sets the time that is left from now, in milliseconds; 0 for no limit. */
+    public void limitTime(long millis) {
+        deadline = millis == 0 ? null : System.nanoTime() + millis * 1_000_000;
+    }
 
-  /** Executes a statement without parameters. */
-  void run(String statement) {
-    execute(Sql.of(statement));
-  }
+    /** The milliseconds that are left; 0 without a limit. Fails with MaxTimeMSExpired if there are none. */
+    public long checkTime() {
+        long left = deadline == null ? 0 : (deadline - System.nanoTime()) / 1_000_000 + 1;
+        if (deadline != null && left <= 0) {
+            throw Code.MaxTimeMSExpired.error("operation exceeded time limit");
+        }
+        return left;
+    }
 
-  /** Whether a query returns a row. */
-  boolean exists(String query, Object... parameters) {
-    return !query(Sql.of(query, parameters), row -> true).isEmpty();
-  }
+    private PreparedStatement prepare(Sql sql) throws SQLException {
+        long timeout = checkTime();
+        PreparedStatement statement = connection.prepareStatement(sql.text());
+        for (int i = 0; i < sql.parameters().size(); i++) {
+            statement.setObject(i + 1, sql.parameters().get(i));
+        }
+        if (timeout > 0) {
+            statement.unwrap(PgStatement.class).setQueryTimeoutMs(timeout);
+        }
+        return statement;
+    }
 
-  public <T> List<T> query(Sql sql, Reader<T> reader) {
-    return call(() -> {
-      try (PreparedStatement statement = prepare(sql); ResultSet rows = statement.executeQuery()) {
-        List<T> result = new ArrayList<>();
-        while (rows.next()) {
-          result.add(reader.read(rows));
+    /** Returns the number of changed rows. */
+    public long execute(Sql sql) {
+        return call(() -> {
+            try (PreparedStatement statement = prepare(sql)) {
+                statement.execute();
+                return statement.getLargeUpdateCount();
+            }
+        });
+    }
+
+    /** Executes a statement without parameters. */
+    void run(String statement) {
+        execute(Sql.of(statement));
+    }
+
+    /** Whether a query returns a row. */
+    boolean exists(String query, Object... parameters) {
+        return !query(Sql.of(query, parameters), row -> true).isEmpty();
+    }
+
+    public <T> List<T> query(Sql sql, Reader<T> reader) {
+        return call(() -> {
+            try (PreparedStatement statement = prepare(sql);
+                    ResultSet rows = statement.executeQuery()) {
+                List<T> result = new ArrayList<>();
+                while (rows.next()) {
+                    result.add(reader.read(rows));
+                }
+                return result;
+            }
+        });
+    }
+
+    /** Reads rows on demand, from a cursor of PostgreSQL. This needs a transaction, and starts one if necessary. */
+    <T> Stream<T> stream(Sql sql, Reader<T> reader) {
+        if (!inTransaction && deferring) {
+            begin();
+        } else if (!inTransaction) {
+            beginSnapshot();
+        }
+        PreparedStatement statement = call(() -> prepare(sql));
+        ResultSet rows = call(() -> {
+            statement.setFetchSize(FETCH_SIZE);
+            return statement.executeQuery();
+        });
+        return StreamSupport.stream(
+                        new Spliterators.AbstractSpliterator<T>(Long.MAX_VALUE, Spliterator.ORDERED) {
+                            @Override
+                            public boolean tryAdvance(Consumer<? super T> action) {
+                                checkTime();
+                                boolean found = call(rows::next);
+                                if (found) {
+                                    action.accept(call(() -> reader.read(rows)));
+                                }
+                                return found;
+                            }
+                        },
+                        false)
+                .onClose(() -> call(() -> {
+                    statement.close();
+                    return null;
+                }));
+    }
+
+    /** Starts a transaction with READ COMMITTED. */
+    public void begin() {
+        setTransaction(true);
+    }
+
+    /** Starts a transaction with REPEATABLE READ. */
+    public void beginSnapshot() {
+        begin();
+        privateSchema = true;
+        execute(Sql.of("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
+    }
+
+    private void setTransaction(boolean open) {
+        call(() -> {
+            connection.setAutoCommit(!open);
+            return null;
+        });
+        inTransaction = open;
+        privateSchema = false;
+    }
+
+    /** Runs a change of the schema in the open transaction, or else in its own. */
+    <T> T changeSchema(Supplier<T> change) {
+        boolean own = !inTransaction;
+        if (own) {
+            begin();
+        }
+        privateSchema = true;
+        T result = change.get();
+        if (own) {
+            execute(Sql.of("COMMIT"));
+            setTransaction(false);
         }
         return result;
-      }
-    });
-  }
-
-  /** Reads rows on demand, from a cursor of PostgreSQL. This needs a transaction, and starts one if necessary. */
-  <T> Stream<T> stream(Sql sql, Reader<T> reader) {
-    if (!inTransaction && deferring) {
-      begin();
-    } else if (!inTransaction) {
-      beginSnapshot();
     }
-    PreparedStatement statement = call(() -> prepare(sql));
-    ResultSet rows = call(() -> {
-      statement.setFetchSize(FETCH_SIZE);
-      return statement.executeQuery();
-    });
-    return StreamSupport.stream(new Spliterators.AbstractSpliterator<T>(Long.MAX_VALUE, Spliterator.ORDERED) {
-      @Override
-      public boolean tryAdvance(Consumer<? super T> action) {
-        checkTime();
-        boolean found = call(rows::next);
-        if (found) {
-          action.accept(call(() -> reader.read(rows)));
+
+    /** Whether this transaction may see other tables and indexes than other sessions do. */
+    boolean hasPrivateSchema() {
+        return privateSchema;
+    }
+
+    /** Undoes the changes of the body if it fails, so that the transaction can continue. */
+    public <T> T undoOnError(Supplier<T> body) {
+        execute(Sql.of("SAVEPOINT statement"));
+        try {
+            T result = body.get();
+            execute(Sql.of("RELEASE statement"));
+            return result;
+        } catch (RuntimeException e) {
+            if (!(e instanceof SqlFailure failure && failure.lostConnection())) {
+                execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
+            }
+            throw e;
         }
-        return found;
-      }
-    }, false).onClose(() -> call(() -> {
-      statement.close();
-      return null;
-    }));
-  }
-
-  /** Starts a transaction with READ COMMITTED. */
-  public void begin() {
-    setTransaction(true);
-  }
-
-  /** Starts a transaction with REPEATABLE READ. */
-  public void beginSnapshot() {
-    begin();
-    privateSchema = true;
-    execute(Sql.of("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
-  }
-
-  private void setTransaction(boolean open) {
-    call(() -> {
-      connection.setAutoCommit(!open);
-      return null;
-    });
-    inTransaction = open;
-    privateSchema = false;
-  }
-
-  /** Runs a change of the schema in the open transaction, or else in its own. */
-  <T> T changeSchema(Supplier<T> change) {
-    boolean own = !inTransaction;
-    if (own) {
-      begin();
     }
-    privateSchema = true;
-    T result = change.get();
-    if (own) {
-      execute(Sql.of("COMMIT"));
-      setTransaction(false);
-    }
-    return result;
-  }
 
-  /** Whether this transaction may see other tables and indexes than other sessions do. */
-  boolean hasPrivateSchema() {
-    return privateSchema;
-  }
-
-  /** Undoes the changes of the body if it fails, so that the transaction can continue. */
-  public <T> T undoOnError(Supplier<T> body) {
-    execute(Sql.of("SAVEPOINT statement"));
-    try {
-      T result = body.get();
-      execute(Sql.of("RELEASE statement"));
-      return result;
-    } catch (RuntimeException e) {
-      if (!(e instanceof SqlFailure failure && failure.lostConnection())) {
-        execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
-      }
-      throw e;
+    /** Lets the next {@link #write} wait for {@link #commit}. There must be no second one. */
+    public void deferWrite() {
+        deferring = true;
     }
-  }
 
-  /** Lets the next {@link #write} wait for {@link #commit}. There must be no second one. */
-  public void deferWrite() {
-    deferring = true;
-  }
+    /** Runs INSERT, UPDATE or DELETE, and returns whether it changed a row. A deferred write returns true. */
+    boolean write(Sql sql) {
+        if (!deferring) {
+            return execute(sql) > 0;
+        }
+        if (deferred != null) {
+            throw new IllegalStateException("second deferred write");
+        }
+        deferred = sql;
+        return true;
+    }
 
-  /** Runs INSERT, UPDATE or DELETE, and returns whether it changed a row. A deferred write returns true. */
-  boolean write(Sql sql) {
-    if (!deferring) {
-      return execute(sql) > 0;
+    /**
+     * Commits, without a time limit: a commit that is canceled while it waits for a standby would be reported as
+     * durable.
+     *
+     * @param record a function call that must commit together with the changes; may be null
+     * @return false if the deferred write found no row; nothing was changed then
+     */
+    public boolean commit(Sql record) {
+        deadline = null;
+        Sql write = deferred;
+        deferred = null;
+        deferring = false;
+        boolean written = true;
+        if (write != null && record != null) {
+            written = !query(
+                            Sql.concat("WITH w AS (", write, " RETURNING 1) SELECT ", record, " FROM w LIMIT 1"),
+                            row -> true)
+                    .isEmpty();
+        } else if (write != null) {
+            written = execute(write) > 0;
+        } else if (record != null) {
+            execute(Sql.concat("SELECT ", record, inTransaction ? "; COMMIT" : ""));
+        }
+        if (inTransaction) {
+            // The driver sends nothing if the transaction has already ended.
+            setTransaction(false);
+        }
+        return written;
     }
-    if (deferred != null) {
-      throw new IllegalStateException("second deferred write");
-    }
-    deferred = sql;
-    return true;
-  }
 
-  /**
-   * Commits, without a time limit: a commit that is canceled while it waits for a standby would be reported as durable.
-   *
-   * @param record a function call that must commit together with the changes; may be null
-   * @return false if the deferred write found no row; nothing was changed then
-   */
-  public boolean commit(Sql record) {
-    deadline = null;
-    Sql write = deferred;
-    deferred = null;
-    deferring = false;
-    boolean written = true;
-    if (write != null && record != null) {
-      written = !query(Sql.concat("WITH w AS (", write, " RETURNING 1) SELECT ", record, " FROM w LIMIT 1"), row -> true).isEmpty();
-    } else if (write != null) {
-      written = execute(write) > 0;
-    } else if (record != null) {
-      execute(Sql.concat("SELECT ", record, inTransaction ? "; COMMIT" : ""));
+    public void rollback() {
+        deferred = null;
+        deferring = false;
+        if (inTransaction) {
+            call(() -> {
+                connection.rollback();
+                return null;
+            });
+            setTransaction(false);
+        }
     }
-    if (inTransaction) {
-      // The driver sends nothing if the transaction has already ended.
-      setTransaction(false);
-    }
-    return written;
-  }
 
-  public void rollback() {
-    deferred = null;
-    deferring = false;
-    if (inTransaction) {
-      call(() -> {
-        connection.rollback();
-        return null;
-      });
-      setTransaction(false);
+    /** Keeps the connection until one more call of {@link #close}. */
+    public synchronized void retain() {
+        owners++;
     }
-  }
 
-  /** Keeps the connection until one more call of {@link #close}. */
-  public synchronized void retain() {
-    owners++;
-  }
-
-  /** Rolls back, and returns the connection to the pool. */
-  @Override
-  public synchronized void close() {
-    if (--owners == 0) {
-      try {
-        connection.close();
-      } catch (SQLException e) {
-        LoggerFactory.getLogger(Work.class).debug("could not reset a connection; the pool discards it", e);
-      }
+    /** Rolls back, and returns the connection to the pool. */
+    @Override
+    public synchronized void close() {
+        if (--owners == 0) {
+            try {
+                connection.close();
+            } catch (SQLException e) {
+                LoggerFactory.getLogger(Work.class).debug("could not reset a connection; the pool discards it", e);
+            }
+        }
     }
-  }
 }

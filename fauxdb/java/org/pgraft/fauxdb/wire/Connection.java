@@ -21,240 +21,275 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One connection of a client. It reads a message, lets a worker execute it, writes the reply, and only then reads the next one. So a
- * client can hold one message and one reply in memory, and only for a limited time.
+ * One connection of a client. It reads a message, lets a worker execute it, writes the reply, and only then reads the
+ * next one. So a client can hold one message and one reply in memory, and only for a limited time.
  *
  * <p>All fields belong to the event loop. Only {@link #parse} and {@link #execute} may run in other threads.
  */
 final class Connection extends ChannelInboundHandlerAdapter {
-  private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
-  private static final int TRANSFER_SECONDS = 30;
-  private static final int RETRY_MILLIS = 20;
+    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+    private static final int TRANSFER_SECONDS = 30;
+    private static final int RETRY_MILLIS = 20;
 
-  private final Server server;
-  private final Client client;
-  private final Deque<ByteBuf> received = new ArrayDeque<>();
-  private final ByteBuf header = Unpooled.buffer(Message.HEADER, Message.HEADER);
-  private ChannelHandlerContext context;
-  /** The message that is being received. */
-  private ByteBuf message;
-  /** Whether a command is running, or its message waits for memory. */
-  private boolean busy;
-  private boolean closed;
-  private Future<?> timeout;
-  /** The wait for the write concern of the current command; otherwise null. */
-  private Future<?> replication;
-  private int lastId;
+    private final Server server;
+    private final Client client;
+    private final Deque<ByteBuf> received = new ArrayDeque<>();
+    private final ByteBuf header = Unpooled.buffer(Message.HEADER, Message.HEADER);
+    private ChannelHandlerContext context;
+    /** The message that is being received. */
+    private ByteBuf message;
+    /** Whether a command is running, or its message waits for memory. */
+    private boolean busy;
 
-  Connection(Server server, Client client) {
-    this.server = server;
-    this.client = client;
-  }
+    private boolean closed;
+    private Future<?> timeout;
+    /** The wait for the write concern of the current command; otherwise null. */
+    private Future<?> replication;
 
-  @Override
-  public void handlerAdded(ChannelHandlerContext added) {
-    context = added;
-  }
+    private int lastId;
 
-  @Override
-  public void channelRead(ChannelHandlerContext ignored, Object data) {
-    received.add((ByteBuf) data);
-    proceed();
-  }
-
-  private void proceed() {
-    while (!busy && !closed && !received.isEmpty() && (message == null || message.isWritable() || grow())) {
-      ByteBuf target = message == null ? header : message;
-      target.writeBytes(received.peek(), Math.min(target.writableBytes(), received.peek().readableBytes()));
-      if (!received.peek().isReadable()) {
-        received.poll().release();
-      }
-      if (message == null && !header.isWritable()) {
-        startMessage();
-      } else if (message != null && message.writerIndex() == message.maxCapacity()) {
-        Message complete = new Message(message.array());
-        message = null;
-        header.clear();
-        cancelTimeout();
-        busy = true;
-        server.commands.incrementAndGet();
-        server.executor(complete.bytes().length > Budget.SMALL ? Lane.HAS_CONNECTION : Lane.IMMEDIATE).execute(() -> parse(complete));
-      }
+    Connection(Server server, Client client) {
+        this.server = server;
+        this.client = client;
     }
-    if (closed) {
-      discardInput();
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext added) {
+        context = added;
     }
-    context.channel().config().setAutoRead(received.isEmpty() && !closed);
-  }
 
-  private void startMessage() {
-    int length = header.getIntLE(0);
-    if (!Message.isValidHeader(length, header.getIntLE(12)) || length > Budget.SMALL && !server.allowsLargeMessages(client)) {
-      close("invalid message header, or a large message before the login");
-    } else {
-      message = Unpooled.buffer(Math.min(length, Budget.SMALL), length).writeBytes(header, 0, Message.HEADER);
-      limitTransfer(length);
+    @Override
+    public void channelRead(ChannelHandlerContext ignored, Object data) {
+        received.add((ByteBuf) data);
+        proceed();
     }
-  }
 
-  /** The buffer grows with the bytes that have arrived. The length in a header alone reserves nothing. */
-  private boolean grow() {
-    int capacity = Math.min(4 * message.capacity(), message.maxCapacity());
-    busy = !server.requests.reserve(this, capacity);
-    if (busy) {
-      context.executor().schedule(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-    } else {
-      message.capacity(capacity);
-    }
-    return !busy;
-  }
-
-  private void resume() {
-    busy = false;
-    proceed();
-  }
-
-  private void limitTransfer(int length) {
-    if (length > Budget.SMALL) {
-      timeout = context.executor().schedule(() -> close("message took more than " + TRANSFER_SECONDS + " seconds"), TRANSFER_SECONDS, TimeUnit.SECONDS);
-    }
-  }
-
-  private void cancelTimeout() {
-    if (timeout != null) {
-      timeout.cancel(false);
-      timeout = null;
-    }
-  }
-
-  private void parse(Message complete) {
-    try {
-      submit(complete, complete.parse(), complete.id());
-    } catch (RuntimeException | OutOfMemoryError e) {
-      Document failure = Replies.failure(e);
-      byte[] reply = Bson.encode(complete.isLegacyFind() ? new Document("$err", failure.get("errmsg")).appendAll(failure) : failure);
-      context.executor().execute(() -> send(complete, complete.id(), reply, null));
-    }
-  }
-
-  private void submit(Message complete, Request request, int responseTo) {
-    server.dispatcher.ready(client, request)
-        .thenRun(() -> server.executor(server.dispatcher.lane(client, request)).execute(() -> execute(complete, request, responseTo)));
-  }
-
-  private void execute(Message complete, Request request, int responseTo) {
-    byte[] encoded = null;
-    Request next = null;
-    CompletableFuture<Document> concern = null;
-    try {
-      // Skip the command if its client has disconnected. A late write could undo a newer one.
-      Result result = complete.expectsReply() && !context.channel().isActive() ? new Result(null, null) : server.dispatcher.execute(client, request);
-      Document reply = result.reply();
-      concern = result.concern();
-      encoded = reply == null ? null : Bson.encode(reply);
-      if (reply != null && request.isHello() && complete.allowsStream() && complete.expectsReply()
-          && request.body().get("maxAwaitTimeMS") instanceof Number && reply.containsKey("topologyVersion")) {
-        next = new Request(new Document(request.body()).append("topologyVersion", reply.get("topologyVersion")), request.sequences());
-      }
-    } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
-      encoded = Bson.encode(Replies.failure(e));
-    } finally {
-      byte[] reply = encoded;
-      Request following = next;
-      CompletableFuture<Document> pending = concern;
-      context.executor().execute(pending == null ? () -> send(complete, responseTo, reply, following)
-          : () -> hold(complete.withoutSections(), reply, pending));
-    }
-  }
-
-  /** Sends a reply when the wait for its write concern has ended. That can take forever, so it must not keep memory that other commands need. */
-  private void hold(Message head, byte[] reply, CompletableFuture<Document> concern) {
-    server.requests.release(this);
-    if (!server.heldReplies.reserve(this, reply.length)) {
-      close("too many large replies are waiting for standbys");
-    }
-    replication = concern;
-    if (closed || !head.expectsReply()) {
-      concern.cancel(false);
-    }
-    concern.thenApplyAsync(fields -> fields.isEmpty() ? reply : Bson.encode(Bson.decode(reply).appendAll(fields)), context.executor())
-        .whenCompleteAsync((complete, failure) -> {
-          replication = null;
-          server.heldReplies.release(this);
-          send(head, head.id(), head.expectsReply() ? complete : reply, null);
-        }, context.executor());
-  }
-
-  /**
-   * @param reply null to close the connection
-   * @param next the request to execute afterwards, for a stream of replies; otherwise null
-   */
-  private void send(Message complete, int responseTo, byte[] reply, Request next) {
-    if (reply != null && !complete.expectsReply()) {
-      finish();
-    } else if (reply == null) {
-      context.close();
-      finish();
-    } else if (!server.replies.reserve(this, reply.length)) {
-      close("too many large replies are waiting for their clients");
-      finish();
-    } else {
-      int id = ++lastId;
-      limitTransfer(reply.length);
-      context.writeAndFlush(Unpooled.wrappedBuffer(complete.replyHeader(id, responseTo, next != null, reply.length), reply)).addListener(written -> {
-        cancelTimeout();
-        server.replies.release(this);
-        if (!written.isSuccess()) {
-          context.close();
+    private void proceed() {
+        while (!busy && !closed && !received.isEmpty() && (message == null || message.isWritable() || grow())) {
+            ByteBuf target = message == null ? header : message;
+            target.writeBytes(
+                    received.peek(),
+                    Math.min(target.writableBytes(), received.peek().readableBytes()));
+            if (!received.peek().isReadable()) {
+                received.poll().release();
+            }
+            if (message == null && !header.isWritable()) {
+                startMessage();
+            } else if (message != null && message.writerIndex() == message.maxCapacity()) {
+                Message complete = new Message(message.array());
+                message = null;
+                header.clear();
+                cancelTimeout();
+                busy = true;
+                server.commands.incrementAndGet();
+                server.executor(complete.bytes().length > Budget.SMALL ? Lane.HAS_CONNECTION : Lane.IMMEDIATE)
+                        .execute(() -> parse(complete));
+            }
         }
-        if (next != null && written.isSuccess()) {
-          submit(complete, next, id);
+        if (closed) {
+            discardInput();
+        }
+        context.channel().config().setAutoRead(received.isEmpty() && !closed);
+    }
+
+    private void startMessage() {
+        int length = header.getIntLE(0);
+        if (!Message.isValidHeader(length, header.getIntLE(12))
+                || length > Budget.SMALL && !server.allowsLargeMessages(client)) {
+            close("invalid message header, or a large message before the login");
         } else {
-          finish();
+            message = Unpooled.buffer(Math.min(length, Budget.SMALL), length).writeBytes(header, 0, Message.HEADER);
+            limitTransfer(length);
         }
-      });
     }
-  }
 
-  private void finish() {
-    server.commands.decrementAndGet();
-    server.requests.release(this);
-    resume();
-  }
-
-  private void close(String reason) {
-    if (!closed) {
-      closed = true;
-      LOG.info("closing the connection from {}: {}", context.channel().remoteAddress(), reason);
+    /** The buffer grows with the bytes that have arrived. The length in a header alone reserves nothing. */
+    private boolean grow() {
+        int capacity = Math.min(4 * message.capacity(), message.maxCapacity());
+        busy = !server.requests.reserve(this, capacity);
+        if (busy) {
+            context.executor().schedule(this::resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        } else {
+            message.capacity(capacity);
+        }
+        return !busy;
     }
-    context.close();
-  }
 
-  private void discardInput() {
-    received.forEach(ByteBuf::release);
-    received.clear();
-    if (message != null) {
-      server.requests.release(this);
-      message = null;
+    private void resume() {
+        busy = false;
+        proceed();
     }
-  }
 
-  @Override
-  public void channelInactive(ChannelHandlerContext ignored) {
-    closed = true;
-    if (replication != null) {
-      replication.cancel(false);
+    private void limitTransfer(int length) {
+        if (length > Budget.SMALL) {
+            timeout = context.executor()
+                    .schedule(
+                            () -> close("message took more than " + TRANSFER_SECONDS + " seconds"),
+                            TRANSFER_SECONDS,
+                            TimeUnit.SECONDS);
+        }
     }
-    cancelTimeout();
-    discardInput();
-  }
 
-  @Override
-  public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
-    if (cause instanceof IOException) {
-      context.close();
-    } else {
-      close(cause.toString());
+    private void cancelTimeout() {
+        if (timeout != null) {
+            timeout.cancel(false);
+            timeout = null;
+        }
     }
-  }
+
+    private void parse(Message complete) {
+        try {
+            submit(complete, complete.parse(), complete.id());
+        } catch (RuntimeException | OutOfMemoryError e) {
+            Document failure = Replies.failure(e);
+            byte[] reply = Bson.encode(
+                    complete.isLegacyFind() ? new Document("$err", failure.get("errmsg")).appendAll(failure) : failure);
+            context.executor().execute(() -> send(complete, complete.id(), reply, null));
+        }
+    }
+
+    private void submit(Message complete, Request request, int responseTo) {
+        server.dispatcher
+                .ready(client, request)
+                .thenRun(() -> server.executor(server.dispatcher.lane(client, request))
+                        .execute(() -> execute(complete, request, responseTo)));
+    }
+
+    private void execute(Message complete, Request request, int responseTo) {
+        byte[] encoded = null;
+        Request next = null;
+        CompletableFuture<Document> concern = null;
+        try {
+            // Skip the command if its client has disconnected. A late write could undo a newer one.
+            Result result = complete.expectsReply() && !context.channel().isActive()
+                    ? new Result(null, null)
+                    : server.dispatcher.execute(client, request);
+            Document reply = result.reply();
+            concern = result.concern();
+            encoded = reply == null ? null : Bson.encode(reply);
+            if (reply != null
+                    && request.isHello()
+                    && complete.allowsStream()
+                    && complete.expectsReply()
+                    && request.body().get("maxAwaitTimeMS") instanceof Number
+                    && reply.containsKey("topologyVersion")) {
+                next = new Request(
+                        new Document(request.body()).append("topologyVersion", reply.get("topologyVersion")),
+                        request.sequences());
+            }
+        } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+            encoded = Bson.encode(Replies.failure(e));
+        } finally {
+            byte[] reply = encoded;
+            Request following = next;
+            CompletableFuture<Document> pending = concern;
+            context.executor()
+                    .execute(
+                            pending == null
+                                    ? () -> send(complete, responseTo, reply, following)
+                                    : () -> hold(complete.withoutSections(), reply, pending));
+        }
+    }
+
+    /**
+     * Sends a reply when the wait for its write concern has ended. That can take forever, so it must not keep memory
+     * that other commands need.
+     */
+    private void hold(Message head, byte[] reply, CompletableFuture<Document> concern) {
+        server.requests.release(this);
+        if (!server.heldReplies.reserve(this, reply.length)) {
+            close("too many large replies are waiting for standbys");
+        }
+        replication = concern;
+        if (closed || !head.expectsReply()) {
+            concern.cancel(false);
+        }
+        concern.thenApplyAsync(
+                        fields -> fields.isEmpty()
+                                ? reply
+                                : Bson.encode(Bson.decode(reply).appendAll(fields)),
+                        context.executor())
+                .whenCompleteAsync(
+                        (complete, failure) -> {
+                            replication = null;
+                            server.heldReplies.release(this);
+                            send(head, head.id(), head.expectsReply() ? complete : reply, null);
+                        },
+                        context.executor());
+    }
+
+    /**
+     * @param reply null to close the connection
+     * @param next the request to execute afterwards, for a stream of replies; otherwise null
+     */
+    private void send(Message complete, int responseTo, byte[] reply, Request next) {
+        if (reply != null && !complete.expectsReply()) {
+            finish();
+        } else if (reply == null) {
+            context.close();
+            finish();
+        } else if (!server.replies.reserve(this, reply.length)) {
+            close("too many large replies are waiting for their clients");
+            finish();
+        } else {
+            int id = ++lastId;
+            limitTransfer(reply.length);
+            context.writeAndFlush(Unpooled.wrappedBuffer(
+                            complete.replyHeader(id, responseTo, next != null, reply.length), reply))
+                    .addListener(written -> {
+                        cancelTimeout();
+                        server.replies.release(this);
+                        if (!written.isSuccess()) {
+                            context.close();
+                        }
+                        if (next != null && written.isSuccess()) {
+                            submit(complete, next, id);
+                        } else {
+                            finish();
+                        }
+                    });
+        }
+    }
+
+    private void finish() {
+        server.commands.decrementAndGet();
+        server.requests.release(this);
+        resume();
+    }
+
+    private void close(String reason) {
+        if (!closed) {
+            closed = true;
+            LOG.info("closing the connection from {}: {}", context.channel().remoteAddress(), reason);
+        }
+        context.close();
+    }
+
+    private void discardInput() {
+        received.forEach(ByteBuf::release);
+        received.clear();
+        if (message != null) {
+            server.requests.release(this);
+            message = null;
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ignored) {
+        closed = true;
+        if (replication != null) {
+            replication.cancel(false);
+        }
+        cancelTimeout();
+        discardInput();
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
+        if (cause instanceof IOException) {
+            context.close();
+        } else {
+            close(cause.toString());
+        }
+    }
 }

@@ -26,79 +26,95 @@ import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Hello;
 
 /**
- * Accepts clients. Event loops do the network I/O and never block. Commands run in two pools of workers, each as large as the pool of
- * connections. Their queues are bounded by max_connections, because a client has one command at a time.
+ * Accepts clients. Event loops do the network I/O and never block. Commands run in two pools of workers, each as large
+ * as the pool of connections. Their queues are bounded by max_connections, because a client has one command at a time.
  */
 public final class Server {
-  final Dispatcher dispatcher;
-  final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
-  final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
-  final Budget heldReplies = new Budget(2L * Hello.MAX_MESSAGE_SIZE);
+    final Dispatcher dispatcher;
+    final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
+    final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
+    final Budget heldReplies = new Budget(2L * Hello.MAX_MESSAGE_SIZE);
 
-  /** The commands that are waiting or running. */
-  final AtomicInteger commands = new AtomicInteger();
+    /** The commands that are waiting or running. */
+    final AtomicInteger commands = new AtomicInteger();
 
-  private final Settings settings;
-  private final Executor starting;
-  private final Executor continuing;
-  private final AtomicInteger connections = new AtomicInteger();
-  private final AtomicLong accepted = new AtomicLong();
+    private final Settings settings;
+    private final Executor starting;
+    private final Executor continuing;
+    private final AtomicInteger connections = new AtomicInteger();
+    private final AtomicLong accepted = new AtomicLong();
 
-  public Server(Services services) {
-    settings = services.settings();
-    dispatcher = new Dispatcher(services);
-    starting = workers("command");
-    continuing = workers("continue");
-  }
-
-  private Executor workers(String name) {
-    int count = settings.maxPostgresConnections();
-    ThreadPoolExecutor pool = new ThreadPoolExecutor(count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory(name));
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
-  }
-
-  Executor executor(Dispatcher.Lane lane) {
-    return switch (lane) {
-      case IMMEDIATE -> Runnable::run;
-      case NEEDS_CONNECTION -> starting;
-      case HAS_CONNECTION -> continuing;
-    };
-  }
-
-  boolean allowsLargeMessages(Client client) {
-    return !settings.authentication() || client.isLoggedIn();
-  }
-
-  public int connections() {
-    return connections.get();
-  }
-
-  /** Opens the port. */
-  public void listen() throws IOException {
-    SslContext tls = settings.tlsKeyFile().isEmpty() ? null
-        : SslContextBuilder.forServer(new File(settings.tlsCertificateFile()), new File(settings.tlsKeyFile())).build();
-    int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
-    Throwable failure = new ServerBootstrap().group(new MultiThreadIoEventLoopGroup(loops, new DefaultThreadFactory("network"), NioIoHandler.newFactory()))
-        .channel(NioServerSocketChannel.class).option(ChannelOption.SO_REUSEADDR, true).childOption(ChannelOption.SO_KEEPALIVE, true)
-        .childHandler(new ChannelInitializer<SocketChannel>() {
-          @Override
-          protected void initChannel(SocketChannel channel) {
-            channel.closeFuture().addListener(closed -> connections.decrementAndGet());
-            // A command may still wait in a queue after its client has gone.
-            if (connections.incrementAndGet() > settings.maxConnections() || commands.get() >= settings.maxConnections()) {
-              channel.close();
-              return;
-            }
-            if (tls != null) {
-              channel.pipeline().addLast(tls.newHandler(channel.alloc()));
-            }
-            channel.pipeline().addLast(new Connection(Server.this, new Client(accepted.incrementAndGet(),
-                NetUtil.toSocketAddressString(channel.localAddress()), NetUtil.toSocketAddressString(channel.remoteAddress()))));
-          }
-        }).bind(settings.listenAddress(), settings.port()).awaitUninterruptibly().cause();
-    if (failure != null) {
-      throw new IOException("could not listen on port " + settings.port() + ": " + failure.getMessage(), failure);
+    public Server(Services services) {
+        settings = services.settings();
+        dispatcher = new Dispatcher(services);
+        starting = workers("command");
+        continuing = workers("continue");
     }
-  }
+
+    private Executor workers(String name) {
+        int count = settings.maxPostgresConnections();
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory(name));
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    Executor executor(Dispatcher.Lane lane) {
+        return switch (lane) {
+            case IMMEDIATE -> Runnable::run;
+            case NEEDS_CONNECTION -> starting;
+            case HAS_CONNECTION -> continuing;
+        };
+    }
+
+    boolean allowsLargeMessages(Client client) {
+        return !settings.authentication() || client.isLoggedIn();
+    }
+
+    public int connections() {
+        return connections.get();
+    }
+
+    /** Opens the port. */
+    public void listen() throws IOException {
+        SslContext tls = settings.tlsKeyFile().isEmpty()
+                ? null
+                : SslContextBuilder.forServer(new File(settings.tlsCertificateFile()), new File(settings.tlsKeyFile()))
+                        .build();
+        int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
+        Throwable failure = new ServerBootstrap()
+                .group(new MultiThreadIoEventLoopGroup(
+                        loops, new DefaultThreadFactory("network"), NioIoHandler.newFactory()))
+                .channel(NioServerSocketChannel.class)
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childHandler(new ChannelInitializer<SocketChannel>() {
+                    @Override
+                    protected void initChannel(SocketChannel channel) {
+                        channel.closeFuture().addListener(closed -> connections.decrementAndGet());
+                        // A command may still wait in a queue after its client has gone.
+                        if (connections.incrementAndGet() > settings.maxConnections()
+                                || commands.get() >= settings.maxConnections()) {
+                            channel.close();
+                            return;
+                        }
+                        if (tls != null) {
+                            channel.pipeline().addLast(tls.newHandler(channel.alloc()));
+                        }
+                        channel.pipeline()
+                                .addLast(new Connection(
+                                        Server.this,
+                                        new Client(
+                                                accepted.incrementAndGet(),
+                                                NetUtil.toSocketAddressString(channel.localAddress()),
+                                                NetUtil.toSocketAddressString(channel.remoteAddress()))));
+                    }
+                })
+                .bind(settings.listenAddress(), settings.port())
+                .awaitUninterruptibly()
+                .cause();
+        if (failure != null) {
+            throw new IOException("could not listen on port " + settings.port() + ": " + failure.getMessage(), failure);
+        }
+    }
 }

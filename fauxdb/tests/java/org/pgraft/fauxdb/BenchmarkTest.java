@@ -36,194 +36,289 @@ import org.pgraft.fauxdb.harness.TestPostgres;
 import org.postgresql.PGConnection;
 
 /**
- * Measures FauxDB and plain SQL on jsonb in turns, on one durable server, and prints the medians. Both tables have a unique index on
- * _id and an index on the field n. docs/performance.md has the results.
+ * Measures FauxDB and plain SQL on jsonb in turns, on one durable server, and prints the medians. Both tables have a
+ * unique index on _id and an index on the field n. docs/performance.md has the results.
  */
 @Tag("bench")
 final class BenchmarkTest {
-  private static final int CLIENTS = 16;
-  private static final int SMALL = 10_000;
-  private static final int BULK = 100_000;
-  private static final int LARGE = Integer.getInteger("documents", 1_000_000);
-  private static final int ROUNDS = 3;
-  private static final long ROUND_NANOS = 2_000_000_000L;
+    private static final int CLIENTS = 16;
+    private static final int SMALL = 10_000;
+    private static final int BULK = 100_000;
+    private static final int LARGE = Integer.getInteger("documents", 1_000_000);
+    private static final int ROUNDS = 3;
+    private static final long ROUND_NANOS = 2_000_000_000L;
 
-  /** Operations per second, and microseconds of CPU time per operation. */
-  private record Result(double rate, double postgres, double fauxdb, double client) {}
+    /** Operations per second, and microseconds of CPU time per operation. */
+    private record Result(double rate, double postgres, double fauxdb, double client) {}
 
-  private final TestPostgres postgres = new TestPostgres("-c shared_buffers=2GB -c max_wal_size=8GB");
-  private final TestFauxdb fauxdb = new TestFauxdb(postgres);
-  private final MongoClient client = fauxdb.connect();
-  private final List<Connection> connections = new ArrayList<>();
-  private final AtomicInteger next = new AtomicInteger(SMALL);
-  private ProcessHandle postmaster;
+    private final TestPostgres postgres = new TestPostgres("-c shared_buffers=2GB -c max_wal_size=8GB");
+    private final TestFauxdb fauxdb = new TestFauxdb(postgres);
+    private final MongoClient client = fauxdb.connect();
+    private final List<Connection> connections = new ArrayList<>();
+    private final AtomicInteger next = new AtomicInteger(SMALL);
+    private ProcessHandle postmaster;
 
-  private static Document document(int id) {
-    return new Document("_id", id).append("n", id).append("name", "customer " + id).append("visits", 0).append("tags", List.of("new", "retail"))
-        .append("address", new Document("street", "Main Street " + id % 500).append("city", "Springfield")).append("note", "x".repeat(150));
-  }
-
-  private static int any(int count) {
-    return ThreadLocalRandom.current().nextInt(count);
-  }
-
-  private MongoCollection<Document> collection(String name) {
-    MongoCollection<Document> collection = client.getDatabase("bench").getCollection(name);
-    collection.createIndex(Indexes.ascending("n"));
-    return collection;
-  }
-
-  private void table(String name) {
-    postgres.sql("CREATE TABLE " + name + " (doc jsonb NOT NULL); CREATE UNIQUE INDEX ON " + name + " ((doc->'_id')); CREATE INDEX ON " + name
-        + " ((doc->'n'))");
-  }
-
-  private void sql(int connection, String sql, Object value) {
-    try (PreparedStatement statement = connections.get(connection).prepareStatement(sql)) {
-      statement.setObject(1, value);
-      if (statement.execute()) {
-        ResultSet rows = statement.getResultSet();
-        rows.next();
-        Document.parse(rows.getString(1));
-      }
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
+    private static Document document(int id) {
+        return new Document("_id", id)
+                .append("n", id)
+                .append("name", "customer " + id)
+                .append("visits", 0)
+                .append("tags", List.of("new", "retail"))
+                .append("address", new Document("street", "Main Street " + id % 500).append("city", "Springfield"))
+                .append("note", "x".repeat(150));
     }
-  }
 
-  private static double micros(Stream<ProcessHandle> processes) {
-    return processes.flatMap(process -> process.info().totalCpuDuration().stream()).mapToLong(time -> time.toNanos() / 1000).sum();
-  }
-
-  private Result run(IntConsumer operation, int clients, long nanos) {
-    List<ProcessHandle> proxy = ProcessHandle.of(fauxdb.pid()).stream().toList();
-    double postgresBefore = micros(postmaster.children());
-    double fauxdbBefore = micros(proxy.stream());
-    double clientBefore = micros(Stream.of(ProcessHandle.current()));
-    LongAdder count = new LongAdder();
-    long start = System.nanoTime();
-    Programs.inParallel(clients, number -> {
-      while (System.nanoTime() - start < nanos) {
-        operation.accept(number);
-        count.increment();
-      }
-    });
-    return new Result(count.sum() * 1e9 / (System.nanoTime() - start), (micros(postmaster.children()) - postgresBefore) / count.sum(),
-        (micros(proxy.stream()) - fauxdbBefore) / count.sum(), (micros(Stream.of(ProcessHandle.current())) - clientBefore) / count.sum());
-  }
-
-  /** The rounds with the median rate of two operations, after a warm-up. */
-  private List<Result> inTurns(int clients, int warmUpRounds, IntConsumer first, IntConsumer second) {
-    run(first, clients, ROUND_NANOS);
-    run(second, clients, warmUpRounds * ROUND_NANOS);
-    List<List<Result>> rounds = Stream.generate(() -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS))).limit(ROUNDS).toList();
-    return IntStream.of(0, 1).mapToObj(side -> rounds.stream().map(round -> round.get(side)).sorted(Comparator.comparingDouble(Result::rate))
-        .toList().get(ROUNDS / 2)).toList();
-  }
-
-  private void compare(String name, IntConsumer plain, IntConsumer driver) {
-    List<Result> results = inTurns(CLIENTS, 12, plain, driver);
-    Result sql = results.get(0);
-    Result faux = results.get(1);
-    System.out.printf("%s: %.0f per second, SQL %.0f (%.2f); CPU %.0f us in PostgreSQL and %.0f us in FauxDB, SQL %.0f us (%.2f); client %.0f us, SQL %.0f us%n",
-        name, faux.rate, sql.rate, faux.rate / sql.rate, faux.postgres, faux.fauxdb, sql.postgres, (faux.postgres + faux.fauxdb) / sql.postgres,
-        faux.client, sql.client);
-  }
-
-  private double copy(String table, int count) throws SQLException, IOException {
-    String rows = IntStream.range(0, count).mapToObj(id -> document(id).toJson()).collect(Collectors.joining("\n"));
-    table(table);
-    long start = System.nanoTime();
-    assertEquals(count, connections.get(0).unwrap(PGConnection.class).getCopyAPI().copyIn("COPY " + table + " FROM STDIN", new StringReader(rows)));
-    return (System.nanoTime() - start) / 1e9;
-  }
-
-  private static double insert(MongoCollection<Document> collection, int first, int end) {
-    List<Document> documents = IntStream.range(first, end).mapToObj(BenchmarkTest::document).toList();
-    long start = System.nanoTime();
-    collection.insertMany(documents);
-    return (System.nanoTime() - start) / 1e9;
-  }
-
-  @Test
-  void measure() throws Exception {
-    try (postgres; fauxdb; client) {
-      postmaster = ProcessHandle.of(Long.parseLong(Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid")).get(0))).orElseThrow();
-      for (int i = 0; i < CLIENTS; i++) {
-        connections.add(postgres.connect());
-      }
-      MongoCollection<Document> items = collection("items");
-      copy("items", SMALL);
-      insert(items, 0, SMALL);
-      postgres.sql("VACUUM ANALYZE");
-      compare("find", c -> sql(c, "SELECT doc FROM items WHERE doc->'n' = to_jsonb(?)", any(SMALL)), c -> items.find(Filters.eq("n", any(SMALL))).first());
-      compare("update", c -> sql(c, "UPDATE items SET doc = jsonb_set(doc, '{visits}', to_jsonb((doc->'visits')::int + 1)) WHERE doc->'_id' = to_jsonb(?)", any(SMALL)),
-          c -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
-      compare("insert", c -> sql(c, "INSERT INTO items VALUES (?::jsonb)", document(next.getAndIncrement()).toJson()), c ->
-          items.insertOne(document(next.getAndIncrement())));
-      measureMemory();
-      measureRecording();
-      measureProjection();
-      measureSizes();
+    private static int any(int count) {
+        return ThreadLocalRandom.current().nextInt(count);
     }
-  }
 
-  private void measureMemory() {
-    try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
-      run(c -> many.getDatabase("bench").getCollection("items").find(Filters.eq("n", any(SMALL))).first(), 100, ROUND_NANOS);
-      System.out.printf("memory with 100 busy connections: %d MB%n", fauxdb.residentMegabytes());
+    private MongoCollection<Document> collection(String name) {
+        MongoCollection<Document> collection = client.getDatabase("bench").getCollection(name);
+        collection.createIndex(Indexes.ascending("n"));
+        return collection;
     }
-  }
 
-  /** The same writes to two collections, of which only the second has the triggers for change streams. */
-  private void measureRecording() {
-    List<MongoCollection<Document>> both = List.of(collection("silent"), collection("recorded"));
-    both.forEach(collection -> insert(collection, 0, SMALL));
-    postgres.sql("SELECT fauxdb.enable_change_streams(); ALTER TABLE bench.silent DISABLE TRIGGER \"$changes\"; ANALYZE");
-    Function<Integer, IntConsumer> update = side -> c -> both.get(side).updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1));
-    Function<Integer, IntConsumer> insert = side -> c -> both.get(side).insertOne(document(next.getAndIncrement()));
-    for (Function<Integer, IntConsumer> operation : List.of(update, insert)) {
-      List<Result> results = inTurns(CLIENTS, 2, operation.apply(0), operation.apply(1));
-      System.out.printf("%s with change streams: %.0f per second, without %.0f (%.2f)%n", operation == update ? "update" : "insert",
-          results.get(1).rate, results.get(0).rate, results.get(1).rate / results.get(0).rate);
+    private void table(String name) {
+        postgres.sql("CREATE TABLE " + name + " (doc jsonb NOT NULL); CREATE UNIQUE INDEX ON " + name
+                + " ((doc->'_id')); CREATE INDEX ON " + name + " ((doc->'n'))");
     }
-    postgres.sql("SELECT fauxdb.disable_change_streams()");
-  }
 
-  /** A page of 20 documents with one large field that is not needed. With an expression, the projection runs in FauxDB alone. */
-  private void measureProjection() {
-    for (int bytes : new int[] {10_000, 100_000}) {
-      MongoCollection<Document> articles = collection("articles" + bytes);
-      articles.insertMany(IntStream.range(0, 20).mapToObj(id -> document(id)
-          .append("body", ThreadLocalRandom.current().ints(bytes, 'a', 'z').mapToObj(Character::toString).collect(Collectors.joining()))).toList());
-      Function<Object, IntConsumer> page = name -> c -> articles.find().projection(new Document("name", name)).into(new ArrayList<>());
-      List<Result> results = inTurns(1, 1, page.apply("$name"), page.apply(1));
-      System.out.printf("projection of 20 documents with %d bytes: %.0f us, in FauxDB alone %.0f us%n", bytes, 1e6 / results.get(1).rate,
-          1e6 / results.get(0).rate);
+    private void sql(int connection, String sql, Object value) {
+        try (PreparedStatement statement = connections.get(connection).prepareStatement(sql)) {
+            statement.setObject(1, value);
+            if (statement.execute()) {
+                ResultSet rows = statement.getResultSet();
+                rows.next();
+                Document.parse(rows.getString(1));
+            }
+        } catch (SQLException e) {
+            throw new IllegalStateException(e);
+        }
     }
-  }
 
-  private void measureSizes() throws SQLException, IOException {
-    MongoCollection<Document> small = collection("small");
-    MongoCollection<Document> large = collection("large");
-    insert(small, 0, SMALL);
-    double copy = copy("bulk", BULK);
-    double insert = insert(large, 0, BULK);
-    System.out.printf("bulk insert: %.2f s, COPY %.2f s (%.2f)%n", insert, copy, copy / insert);
-    for (int first = BULK; first < LARGE; first += BULK) {
-      insert(large, first, first + BULK);
+    private static double micros(Stream<ProcessHandle> processes) {
+        return processes
+                .flatMap(process -> process.info().totalCpuDuration().stream())
+                .mapToLong(time -> time.toNanos() / 1000)
+                .sum();
     }
-    postgres.sql("VACUUM ANALYZE");
-    postgres.sql("CHECKPOINT");
-    for (int limit : new int[] {1, 20}) {
-      List<Result> results = inTurns(1, 1, c -> read(small, any(SMALL - limit), limit), c -> read(large, any(LARGE - limit), limit));
-      System.out.printf("%s: %.0f us in %d documents, %.0f us in %d (%.2f)%n", limit == 1 ? "find" : "sorted page", 1e6 / results.get(1).rate, LARGE,
-          1e6 / results.get(0).rate, SMALL, results.get(0).rate / results.get(1).rate);
-    }
-  }
 
-  private static void read(MongoCollection<Document> collection, int n, int limit) {
-    assertEquals(limit, (limit == 1 ? collection.find(Filters.eq("n", n)) : collection.find(Filters.gte("n", n)).sort(Sorts.ascending("n")).limit(limit))
-        .into(new ArrayList<>()).size());
-  }
+    private Result run(IntConsumer operation, int clients, long nanos) {
+        List<ProcessHandle> proxy = ProcessHandle.of(fauxdb.pid()).stream().toList();
+        double postgresBefore = micros(postmaster.children());
+        double fauxdbBefore = micros(proxy.stream());
+        double clientBefore = micros(Stream.of(ProcessHandle.current()));
+        LongAdder count = new LongAdder();
+        long start = System.nanoTime();
+        Programs.inParallel(clients, number -> {
+            while (System.nanoTime() - start < nanos) {
+                operation.accept(number);
+                count.increment();
+            }
+        });
+        return new Result(
+                count.sum() * 1e9 / (System.nanoTime() - start),
+                (micros(postmaster.children()) - postgresBefore) / count.sum(),
+                (micros(proxy.stream()) - fauxdbBefore) / count.sum(),
+                (micros(Stream.of(ProcessHandle.current())) - clientBefore) / count.sum());
+    }
+
+    /** The rounds with the median rate of two operations, after a warm-up. */
+    private List<Result> inTurns(int clients, int warmUpRounds, IntConsumer first, IntConsumer second) {
+        run(first, clients, ROUND_NANOS);
+        run(second, clients, warmUpRounds * ROUND_NANOS);
+        List<List<Result>> rounds = Stream.generate(
+                        () -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS)))
+                .limit(ROUNDS)
+                .toList();
+        return IntStream.of(0, 1)
+                .mapToObj(side -> rounds.stream()
+                        .map(round -> round.get(side))
+                        .sorted(Comparator.comparingDouble(Result::rate))
+                        .toList()
+                        .get(ROUNDS / 2))
+                .toList();
+    }
+
+    private void compare(String name, IntConsumer plain, IntConsumer driver) {
+        List<Result> results = inTurns(CLIENTS, 12, plain, driver);
+        Result sql = results.get(0);
+        Result faux = results.get(1);
+        System.out.printf(
+                "%s: %.0f per second, SQL %.0f (%.2f); CPU %.0f us in PostgreSQL and %.0f us in FauxDB, SQL %.0f us"
+                        + " (%.2f); client %.0f us, SQL %.0f us%n",
+                name,
+                faux.rate,
+                sql.rate,
+                faux.rate / sql.rate,
+                faux.postgres,
+                faux.fauxdb,
+                sql.postgres,
+                (faux.postgres + faux.fauxdb) / sql.postgres,
+                faux.client,
+                sql.client);
+    }
+
+    private double copy(String table, int count) throws SQLException, IOException {
+        String rows =
+                IntStream.range(0, count).mapToObj(id -> document(id).toJson()).collect(Collectors.joining("\n"));
+        table(table);
+        long start = System.nanoTime();
+        assertEquals(
+                count,
+                connections
+                        .get(0)
+                        .unwrap(PGConnection.class)
+                        .getCopyAPI()
+                        .copyIn("COPY " + table + " FROM STDIN", new StringReader(rows)));
+        return (System.nanoTime() - start) / 1e9;
+    }
+
+    private static double insert(MongoCollection<Document> collection, int first, int end) {
+        List<Document> documents =
+                IntStream.range(first, end).mapToObj(BenchmarkTest::document).toList();
+        long start = System.nanoTime();
+        collection.insertMany(documents);
+        return (System.nanoTime() - start) / 1e9;
+    }
+
+    @Test
+    void measure() throws Exception {
+        try (postgres;
+                fauxdb;
+                client) {
+            postmaster = ProcessHandle.of(Long.parseLong(
+                            Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid"))
+                                    .get(0)))
+                    .orElseThrow();
+            for (int i = 0; i < CLIENTS; i++) {
+                connections.add(postgres.connect());
+            }
+            MongoCollection<Document> items = collection("items");
+            copy("items", SMALL);
+            insert(items, 0, SMALL);
+            postgres.sql("VACUUM ANALYZE");
+            compare(
+                    "find",
+                    c -> sql(c, "SELECT doc FROM items WHERE doc->'n' = to_jsonb(?)", any(SMALL)),
+                    c -> items.find(Filters.eq("n", any(SMALL))).first());
+            compare(
+                    "update",
+                    c -> sql(
+                            c,
+                            "UPDATE items SET doc = jsonb_set(doc, '{visits}', to_jsonb((doc->'visits')::int + 1))"
+                                    + " WHERE doc->'_id' = to_jsonb(?)",
+                            any(SMALL)),
+                    c -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
+            compare(
+                    "insert",
+                    c -> sql(
+                            c,
+                            "INSERT INTO items VALUES (?::jsonb)",
+                            document(next.getAndIncrement()).toJson()),
+                    c -> items.insertOne(document(next.getAndIncrement())));
+            measureMemory();
+            measureRecording();
+            measureProjection();
+            measureSizes();
+        }
+    }
+
+    private void measureMemory() {
+        try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
+            run(
+                    c -> many.getDatabase("bench")
+                            .getCollection("items")
+                            .find(Filters.eq("n", any(SMALL)))
+                            .first(),
+                    100,
+                    ROUND_NANOS);
+            System.out.printf("memory with 100 busy connections: %d MB%n", fauxdb.residentMegabytes());
+        }
+    }
+
+    /** The same writes to two collections, of which only the second has the triggers for change streams. */
+    private void measureRecording() {
+        List<MongoCollection<Document>> both = List.of(collection("silent"), collection("recorded"));
+        both.forEach(collection -> insert(collection, 0, SMALL));
+        postgres.sql("SELECT fauxdb.enable_change_streams(); ALTER TABLE bench.silent DISABLE TRIGGER \"$changes\";"
+                + " ANALYZE");
+        Function<Integer, IntConsumer> update =
+                side -> c -> both.get(side).updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1));
+        Function<Integer, IntConsumer> insert = side -> c -> both.get(side).insertOne(document(next.getAndIncrement()));
+        for (Function<Integer, IntConsumer> operation : List.of(update, insert)) {
+            List<Result> results = inTurns(CLIENTS, 2, operation.apply(0), operation.apply(1));
+            System.out.printf(
+                    "%s with change streams: %.0f per second, without %.0f (%.2f)%n",
+                    operation == update ? "update" : "insert",
+                    results.get(1).rate,
+                    results.get(0).rate,
+                    results.get(1).rate / results.get(0).rate);
+        }
+        postgres.sql("SELECT fauxdb.disable_change_streams()");
+    }
+
+    /**
+     * A page of 20 documents with one large field that is not needed. With an expression, the projection runs in FauxDB
+     * alone.
+     */
+    private void measureProjection() {
+        for (int bytes : new int[] {10_000, 100_000}) {
+            MongoCollection<Document> articles = collection("articles" + bytes);
+            articles.insertMany(IntStream.range(0, 20)
+                    .mapToObj(id -> document(id)
+                            .append(
+                                    "body",
+                                    ThreadLocalRandom.current()
+                                            .ints(bytes, 'a', 'z')
+                                            .mapToObj(Character::toString)
+                                            .collect(Collectors.joining())))
+                    .toList());
+            Function<Object, IntConsumer> page = name ->
+                    c -> articles.find().projection(new Document("name", name)).into(new ArrayList<>());
+            List<Result> results = inTurns(1, 1, page.apply("$name"), page.apply(1));
+            System.out.printf(
+                    "projection of 20 documents with %d bytes: %.0f us, in FauxDB alone %.0f us%n",
+                    bytes, 1e6 / results.get(1).rate, 1e6 / results.get(0).rate);
+        }
+    }
+
+    private void measureSizes() throws SQLException, IOException {
+        MongoCollection<Document> small = collection("small");
+        MongoCollection<Document> large = collection("large");
+        insert(small, 0, SMALL);
+        double copy = copy("bulk", BULK);
+        double insert = insert(large, 0, BULK);
+        System.out.printf("bulk insert: %.2f s, COPY %.2f s (%.2f)%n", insert, copy, copy / insert);
+        for (int first = BULK; first < LARGE; first += BULK) {
+            insert(large, first, first + BULK);
+        }
+        postgres.sql("VACUUM ANALYZE");
+        postgres.sql("CHECKPOINT");
+        for (int limit : new int[] {1, 20}) {
+            List<Result> results = inTurns(
+                    1, 1, c -> read(small, any(SMALL - limit), limit), c -> read(large, any(LARGE - limit), limit));
+            System.out.printf(
+                    "%s: %.0f us in %d documents, %.0f us in %d (%.2f)%n",
+                    limit == 1 ? "find" : "sorted page",
+                    1e6 / results.get(1).rate,
+                    LARGE,
+                    1e6 / results.get(0).rate,
+                    SMALL,
+                    results.get(0).rate / results.get(1).rate);
+        }
+    }
+
+    private static void read(MongoCollection<Document> collection, int n, int limit) {
+        assertEquals(
+                limit,
+                (limit == 1
+                                ? collection.find(Filters.eq("n", n))
+                                : collection
+                                        .find(Filters.gte("n", n))
+                                        .sort(Sorts.ascending("n"))
+                                        .limit(limit))
+                        .into(new ArrayList<>())
+                        .size());
+    }
 }

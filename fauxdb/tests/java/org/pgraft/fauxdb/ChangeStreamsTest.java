@@ -42,429 +42,544 @@ import org.pgraft.fauxdb.harness.WithServer;
 
 /** Applications watch collections, and get each change once and in the order of the commits. */
 final class ChangeStreamsTest extends WithServer {
-  @BeforeEach
-  void enable() {
-    POSTGRES.sql("SELECT fauxdb.enable_change_streams()");
-  }
-
-  @AfterAll
-  static void disable() {
-    POSTGRES.sql("SELECT fauxdb.disable_change_streams()");
-  }
-
-  private static MongoCursor<BsonDocument> open(ChangeStreamIterable<?> stream) {
-    return stream.withDocumentClass(BsonDocument.class).cursor();
-  }
-
-  private static BsonDocument next(MongoCursor<BsonDocument> stream) {
-    BsonDocument[] event = new BsonDocument[1];
-    Programs.await("the stream has an event", () -> (event[0] = stream.tryNext()) != null);
-    return event[0];
-  }
-
-  /** The next event has these fields, in addition to its token, its time and its namespace. */
-  private static void assertNext(String expected, MongoCursor<BsonDocument> stream) {
-    BsonDocument event = next(stream).clone();
-    List.of("_id", "clusterTime", "ns").forEach(event::remove);
-    assertEquals(json(expected), event);
-  }
-
-  /** The next events, each as its operation and the _id of its document or the name of its collection. */
-  private static String summary(MongoCursor<BsonDocument> stream, int count) {
-    return Stream.generate(() -> next(stream)).limit(count).map(event -> (event.getString("operationType").getValue() + " " + (event.containsKey("documentKey")
-        ? event.getDocument("documentKey").getNumber("_id").intValue()
-        : event.getDocument("ns", new BsonDocument()).getString("coll", new BsonString("")).getValue())).strip()).collect(Collectors.joining(", "));
-  }
-
-  /** Lets the ordering of changes wait until the transaction of the connection ends. */
-  private void holdUpOrdering(Connection holder) throws SQLException {
-    holder.setAutoCommit(false);
-    holder.createStatement().execute("SELECT FROM fauxdb.change_log FOR NO KEY UPDATE");
-    database.getCollection("other", BsonDocument.class).insertOne(json("{_id: 1}"));
-    Programs.await("the ordering waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
-  }
-
-  @Test
-  void a_stream_has_the_changes_after_its_start_with_their_exact_types() {
-    items.insertOne(json("{_id: 0}"));
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.insertOne(json("{_id: NumberLong(1), price: 2.0, old: 1, tags: ['a'], size: {w: 1, h: 1}}"));
-      items.updateOne(json("{_id: 1}"), json("{$set: {price: 2, 'size.h': 3}, $unset: {old: 1}, $push: {tags: 'b'}}"));
-      items.updateOne(json("{_id: 1}"), json("{$set: {price: 2}}"));
-      items.replaceOne(json("{_id: 1}"), json("{z: 1, a: 2}"));
-      items.deleteMany(json("{z: 1}"));
-
-      String key = "documentKey: {_id: NumberLong(1)}";
-      assertNext("{operationType: 'insert', " + key + ", fullDocument: {_id: NumberLong(1), price: 2.0, old: 1, tags: ['a'], size: {w: 1, h: 1}}}", stream);
-      assertNext("{operationType: 'update', " + key
-          + ", updateDescription: {updatedFields: {price: 2, 'tags.1': 'b', 'size.h': 3}, removedFields: ['old'], truncatedArrays: []}}", stream);
-      assertNext("{operationType: 'replace', " + key + ", fullDocument: {_id: NumberLong(1), z: 1, a: 2}}", stream);
-      assertNext("{operationType: 'delete', " + key + "}", stream);
+    @BeforeEach
+    void enable() {
+        POSTGRES.sql("SELECT fauxdb.enable_change_streams()");
     }
-  }
 
-  @Test
-  void changes_by_sql_are_events_too() {
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.insertOne(json("{_id: 1}"));
-      POSTGRES.sql("UPDATE " + table + " SET doc = doc; UPDATE " + table + " SET doc = doc || '{\"n\": 1}'");
-      POSTGRES.sql("UPDATE " + table + " SET doc = '{\"_id\": 2}'; TRUNCATE " + table);
-      assertEquals("insert 1", summary(stream, 1));
-      assertNext("{operationType: 'replace', documentKey: {_id: 1}, fullDocument: {_id: 1, n: 1}}", stream);
-      assertEquals("delete 1, insert 2, drop items, invalidate", summary(stream, 4));
+    @AfterAll
+    static void disable() {
+        POSTGRES.sql("SELECT fauxdb.disable_change_streams()");
     }
-  }
 
-  @Test
-  void a_slow_transaction_comes_after_those_that_committed_earlier_and_an_aborted_one_never() throws SQLException {
-    database.createCollection("items");
-    try (MongoCursor<BsonDocument> stream = open(items.watch()); Connection slow = POSTGRES.connect(); ClientSession aborted = CLIENT.startSession()) {
-      slow.setAutoCommit(false);
-      slow.createStatement().execute("INSERT INTO " + table + " VALUES ('{\"_id\": 1}')");
-      aborted.startTransaction();
-      items.insertOne(aborted, json("{_id: 9}"));
-      items.insertOne(json("{_id: 2}"));
-      assertEquals("insert 2", summary(stream, 1));
-
-      aborted.abortTransaction();
-      items.insertOne(json("{_id: 3}"));
-      slow.createStatement().execute("DELETE FROM " + table + " WHERE doc->'_id' = '3'");
-      slow.commit();
-      assertEquals("insert 3, insert 1, delete 3", summary(stream, 3));
+    private static MongoCursor<BsonDocument> open(ChangeStreamIterable<?> stream) {
+        return stream.withDocumentClass(BsonDocument.class).cursor();
     }
-  }
 
-  @Test
-  void the_changes_of_a_transaction_are_next_to_each_other() throws SQLException {
-    database.createCollection("items");
-    try (MongoCursor<BsonDocument> stream = open(items.watch()); Connection holder = POSTGRES.connect(); ClientSession session = CLIENT.startSession()) {
-      holdUpOrdering(holder);
-      session.startTransaction();
-      items.insertOne(session, json("{_id: 1}"));
-      items.insertOne(json("{_id: 2}"));
-      items.insertOne(session, json("{_id: 3}"));
-      session.commitTransaction();
-      holder.commit();
-      assertEquals("insert 2, insert 1, insert 3", summary(stream, 3));
+    private static BsonDocument next(MongoCursor<BsonDocument> stream) {
+        BsonDocument[] event = new BsonDocument[1];
+        Programs.await("the stream has an event", () -> (event[0] = stream.tryNext()) != null);
+        return event[0];
     }
-  }
 
-  @Test
-  void a_rename_that_replaces_a_collection_drops_it_first() {
-    MongoCollection<BsonDocument> old = database.getCollection("old", BsonDocument.class);
-    old.insertOne(json("{_id: 1}"));
-    items.insertOne(json("{_id: 2}"));
-    try (MongoCursor<BsonDocument> stream = open(database.watch())) {
-      items.renameCollection(old.getNamespace(), new RenameCollectionOptions().dropTarget(true));
-      assertEquals("drop old", summary(stream, 1));
-      assertNext("{operationType: 'rename', to: {db: '" + database.getName() + "', coll: 'old'}}", stream);
+    /** The next event has these fields, in addition to its token, its time and its namespace. */
+    private static void assertNext(String expected, MongoCursor<BsonDocument> stream) {
+        BsonDocument event = next(stream).clone();
+        List.of("_id", "clusterTime", "ns").forEach(event::remove);
+        assertEquals(json(expected), event);
     }
-  }
 
-  @Test
-  void a_copy_that_follows_the_events_of_concurrent_writers_equals_the_collection() {
-    MongoCollection<BsonDocument> copy = CLIENT.getDatabase(database.getName() + "copy").getCollection("items", BsonDocument.class);
-    BsonDocument token;
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.insertOne(json("{_id: 'first'}"));
-      token = next(stream).getDocument("_id");
+    /** The next events, each as its operation and the _id of its document or the name of its collection. */
+    private static String summary(MongoCursor<BsonDocument> stream, int count) {
+        return Stream.generate(() -> next(stream))
+                .limit(count)
+                .map(event -> (event.getString("operationType").getValue() + " "
+                                + (event.containsKey("documentKey")
+                                        ? event.getDocument("documentKey")
+                                                .getNumber("_id")
+                                                .intValue()
+                                        : event.getDocument("ns", new BsonDocument())
+                                                .getString("coll", new BsonString(""))
+                                                .getValue()))
+                        .strip())
+                .collect(Collectors.joining(", "));
     }
-    copy.insertOne(json("{_id: 'first'}"));
-    Programs.inParallel(4, writer -> {
-      Examples examples = new Examples(writer);
-      for (int i = 0; i < 120; i++) {
-        BsonDocument id = json("{_id: " + i % 5 + "}");
-        database.runCommand(i % 23 == writer ? json("{delete: 'items'}").append("deletes", new BsonArray(List.of(json("{limit: 1}").append("q", id))))
-            : json("{update: 'items'}").append("updates", new BsonArray(List.of(json("{upsert: true}").append("q", id)
-                .append("u", i % 7 == writer ? examples.document(i % 5) : examples.update())))));
-      }
-    });
-    items.insertOne(json("{_id: 'last'}"));
 
-    // The reader starts a new stream after every few events.
-    while (copy.countDocuments(json("{_id: 'last'}")) == 0) {
-      try (MongoCursor<BsonDocument> stream = open(items.watch().resumeAfter(token).batchSize(7))) {
-        for (int i = 0; i < 30 && copy.countDocuments(json("{_id: 'last'}")) == 0; i++) {
-          BsonDocument event = next(stream);
-          apply(event, copy);
-          assertTrue(event.getDocument("_id").getString("_data").compareTo(token.getString("_data")) > 0);
-          token = event.getDocument("_id");
+    /** Lets the ordering of changes wait until the transaction of the connection ends. */
+    private void holdUpOrdering(Connection holder) throws SQLException {
+        holder.setAutoCommit(false);
+        holder.createStatement().execute("SELECT FROM fauxdb.change_log FOR NO KEY UPDATE");
+        database.getCollection("other", BsonDocument.class).insertOne(json("{_id: 1}"));
+        Programs.await(
+                "the ordering waits",
+                () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted")
+                        .isEmpty());
+    }
+
+    @Test
+    void a_stream_has_the_changes_after_its_start_with_their_exact_types() {
+        items.insertOne(json("{_id: 0}"));
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.insertOne(json("{_id: NumberLong(1), price: 2.0, old: 1, tags: ['a'], size: {w: 1, h: 1}}"));
+            items.updateOne(
+                    json("{_id: 1}"), json("{$set: {price: 2, 'size.h': 3}, $unset: {old: 1}, $push: {tags: 'b'}}"));
+            items.updateOne(json("{_id: 1}"), json("{$set: {price: 2}}"));
+            items.replaceOne(json("{_id: 1}"), json("{z: 1, a: 2}"));
+            items.deleteMany(json("{z: 1}"));
+
+            String key = "documentKey: {_id: NumberLong(1)}";
+            assertNext(
+                    "{operationType: 'insert', " + key
+                            + ", fullDocument: {_id: NumberLong(1), price: 2.0, old: 1, tags: ['a'], size: {w: 1, h:"
+                            + " 1}}}",
+                    stream);
+            assertNext(
+                    "{operationType: 'update', " + key
+                            + ", updateDescription: {updatedFields: {price: 2, 'tags.1': 'b', 'size.h': 3},"
+                            + " removedFields: ['old'], truncatedArrays: []}}",
+                    stream);
+            assertNext(
+                    "{operationType: 'replace', " + key + ", fullDocument: {_id: NumberLong(1), z: 1, a: 2}}", stream);
+            assertNext("{operationType: 'delete', " + key + "}", stream);
         }
-      }
     }
-    assertEquals(all(items.find()), all(copy.find()));
-  }
 
-  /** Fails if an event is missing, repeated or out of order. */
-  private static void apply(BsonDocument event, MongoCollection<BsonDocument> copy) {
-    BsonDocument key = event.getDocument("documentKey");
-    switch (event.getString("operationType").getValue()) {
-      case "insert" -> copy.insertOne(event.getDocument("fullDocument"));
-      case "replace" -> assertEquals(1, copy.replaceOne(key, event.getDocument("fullDocument")).getModifiedCount());
-      case "delete" -> assertEquals(1, copy.deleteOne(key).getDeletedCount());
-      default -> {
-        BsonDocument description = event.getDocument("updateDescription");
-        description.getArray("removedFields").forEach(path -> assertEquals(1,
-            copy.updateOne(key, new BsonDocument("$unset", new BsonDocument(path.asString().getValue(), path))).getModifiedCount()));
-        description.getDocument("updatedFields").forEach((path, value) -> assertEquals(1,
-            copy.updateOne(key, new BsonDocument("$set", new BsonDocument(path, value))).getModifiedCount()));
-      }
-    }
-  }
-
-  @Test
-  void a_pipeline_selects_events_and_can_see_the_current_document() {
-    items.insertMany(documents("{_id: 1, state: 'new'}", "{_id: 2, state: 'new'}"));
-    try (MongoCursor<BsonDocument> stream = open(items.watch(pipeline("{$match: {'fullDocument.state': 'paid'}}, {$project: {fullDocument: 1}}"))
-        .fullDocument(FullDocument.UPDATE_LOOKUP))) {
-      items.updateOne(json("{_id: 1}"), json("{$set: {state: 'lost'}}"));
-      items.updateOne(json("{_id: 2}"), json("{$set: {state: 'paid'}}"));
-      assertNext("{fullDocument: {_id: 2, state: 'paid'}}", stream);
-    }
-    try (MongoCursor<BsonDocument> stream = open(items.watch().fullDocument(FullDocument.UPDATE_LOOKUP))) {
-      items.updateOne(json("{_id: 1}"), json("{$set: {state: 'found'}}"));
-      POSTGRES.sql("UPDATE " + table + " SET bson = 'not BSON'");
-      assertTrue(next(stream).keySet().containsAll(List.of("documentKey", "updateDescription", "fauxdbError")));
-    }
-    assertEquals(20, code(() -> open(items.watch(pipeline("{$limit: 1}")))));
-    assertEquals(260, code(() -> open(items.watch().resumeAfter(json("{_data: 'x'}")))));
-  }
-
-  @Test
-  void drops_and_renames_end_the_streams_of_their_collection_or_database() {
-    String longName = "n".repeat(100);
-    try (MongoCursor<BsonDocument> one = open(items.watch()); MongoCursor<BsonDocument> all = open(database.watch())) {
-      items.insertOne(json("{_id: 1}"));
-      items.renameCollection(new MongoNamespace(database.getName(), longName));
-      database.getCollection(longName, BsonDocument.class).insertOne(json("{_id: 2}"));
-      database.drop();
-      assertEquals("insert 1, rename items", summary(one, 2));
-      BsonDocument end = next(one).getDocument("_id");
-      assertEquals("insert 1, rename items, insert 2, drop " + longName + ", dropDatabase, invalidate", summary(all, 6));
-
-      items.insertOne(json("{_id: 3}"));
-      assertEquals(260, code(() -> open(items.watch().resumeAfter(end))));
-      try (MongoCursor<BsonDocument> again = open(items.watch().startAfter(end))) {
-        assertEquals("dropDatabase, invalidate", summary(again, 2));
-      }
-    }
-  }
-
-  @Test
-  void a_stream_can_start_at_the_time_of_a_write_also_if_the_ordering_began_earlier() throws SQLException {
-    BsonTimestamp time;
-    try (Connection holder = POSTGRES.connect()) {
-      holdUpOrdering(holder);
-      time = database.runCommand(json("{insert: 'items', documents: [{_id: 1}]}"), BsonDocument.class).getTimestamp("operationTime");
-    }
-    try (MongoCursor<BsonDocument> stream = open(items.watch().startAtOperationTime(time))) {
-      assertEquals("insert 1", summary(stream, 1));
-    }
-    assertEquals(286, code(() -> open(items.watch().startAtOperationTime(new BsonTimestamp(1, 1)))));
-  }
-
-  @Test
-  void waiting_streams_need_no_connection_and_get_their_event_before_the_wait_ends() {
-    List<Long> ids = Stream.generate(() -> database.runCommand(json("{aggregate: 'items', cursor: {}, pipeline: [{$changeStream: {}}]}"), BsonDocument.class)
-        .getDocument("cursor").getInt64("id").getValue()).limit(40).toList();
-    // More streams than connections and threads. Without the event, each would wait for a minute and return nothing.
-    try (MongoClient impatient = MongoClients.create(FAUXDB.uri() + "?socketTimeoutMS=55000")) {
-      AtomicInteger waiting = new AtomicInteger();
-      Programs.inParallel(ids.size() + 1, number -> {
-        if (number == ids.size()) {
-          Programs.await("all streams wait", () -> waiting.get() == ids.size());
-          items.insertOne(json("{_id: 1}"));
-        } else {
-          waiting.incrementAndGet();
-          assertEquals(1, impatient.getDatabase(database.getName()).runCommand(json("{getMore: NumberLong('" + ids.get(number)
-              + "'), collection: 'items', maxTimeMS: 60000}"), BsonDocument.class).getDocument("cursor").getArray("nextBatch").size());
+    @Test
+    void changes_by_sql_are_events_too() {
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.insertOne(json("{_id: 1}"));
+            POSTGRES.sql("UPDATE " + table + " SET doc = doc; UPDATE " + table + " SET doc = doc || '{\"n\": 1}'");
+            POSTGRES.sql("UPDATE " + table + " SET doc = '{\"_id\": 2}'; TRUNCATE " + table);
+            assertEquals("insert 1", summary(stream, 1));
+            assertNext("{operationType: 'replace', documentKey: {_id: 1}, fullDocument: {_id: 1, n: 1}}", stream);
+            assertEquals("delete 1, insert 2, drop items, invalidate", summary(stream, 4));
         }
-      });
     }
-  }
 
-  @Test
-  void the_history_is_limited_and_a_stream_fails_instead_of_skipping_changes() {
-    BsonDocument token;
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.insertOne(json("{_id: 'first'}"));
-      token = next(stream).getDocument("_id");
+    @Test
+    void a_slow_transaction_comes_after_those_that_committed_earlier_and_an_aborted_one_never() throws SQLException {
+        database.createCollection("items");
+        try (MongoCursor<BsonDocument> stream = open(items.watch());
+                Connection slow = POSTGRES.connect();
+                ClientSession aborted = CLIENT.startSession()) {
+            slow.setAutoCommit(false);
+            slow.createStatement().execute("INSERT INTO " + table + " VALUES ('{\"_id\": 1}')");
+            aborted.startTransaction();
+            items.insertOne(aborted, json("{_id: 9}"));
+            items.insertOne(json("{_id: 2}"));
+            assertEquals("insert 2", summary(stream, 1));
+
+            aborted.abortTransaction();
+            items.insertOne(json("{_id: 3}"));
+            slow.createStatement().execute("DELETE FROM " + table + " WHERE doc->'_id' = '3'");
+            slow.commit();
+            assertEquals("insert 3, insert 1, delete 3", summary(stream, 3));
+        }
     }
-    // A position that this server has never assigned, as after a restore from a backup.
-    assertEquals(286, code(() -> open(items.watch().resumeAfter(json("{_data: '7FFFFFFFFFFFFFFF01'}")))));
 
-    POSTGRES.sql("SELECT fauxdb.enable_change_streams(max_size => '1 MB')");
-    items.insertMany(numbered(3000, "text: '" + "x".repeat(1000) + "'"));
-    Programs.await("the history has at most 1 MB", () -> Integer.parseInt(POSTGRES.sql("SELECT count(*) FROM fauxdb.changes").get(0)) < 1000);
-    assertEquals(286, code(() -> open(items.watch().resumeAfter(token))));
-
-    POSTGRES.sql("SELECT fauxdb.enable_change_streams(max_age => '1 second')");
-    Programs.await("the history is empty", () -> POSTGRES.sql("SELECT count(*) FROM fauxdb.changes").equals(List.of("0")));
-  }
-
-  @Test
-  void without_recording_a_stream_fails_and_names_the_remedy() {
-    items.insertOne(json("{_id: 1}"));
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      disable();
-      assertEquals(40573, code(() -> next(stream)));
+    @Test
+    void the_changes_of_a_transaction_are_next_to_each_other() throws SQLException {
+        database.createCollection("items");
+        try (MongoCursor<BsonDocument> stream = open(items.watch());
+                Connection holder = POSTGRES.connect();
+                ClientSession session = CLIENT.startSession()) {
+            holdUpOrdering(holder);
+            session.startTransaction();
+            items.insertOne(session, json("{_id: 1}"));
+            items.insertOne(json("{_id: 2}"));
+            items.insertOne(session, json("{_id: 3}"));
+            session.commitTransaction();
+            holder.commit();
+            assertEquals("insert 2, insert 1, insert 3", summary(stream, 3));
+        }
     }
-    items.insertOne(json("{_id: 2}"));
-    Programs.await("the history is deleted", () -> POSTGRES.sql("SELECT count(*) FROM fauxdb.changes").equals(List.of("0")));
-    assertTrue(assertThrows(MongoException.class, () -> open(items.watch())).getMessage().contains("fauxdb.enable_change_streams()"));
 
-    enable();
-    POSTGRES.sql("ALTER TABLE " + table + " DISABLE TRIGGER ALL");
-    assertEquals(280, code(() -> open(database.watch())));
-    enable();
-    try (MongoCursor<BsonDocument> stream = open(database.watch())) {
-      items.insertOne(json("{_id: 3}"));
-      assertEquals("insert 3", summary(stream, 1));
-    }
-  }
-
-  @Test
-  void a_user_gets_only_the_changes_that_the_role_may_read_also_after_a_drop() {
-    items.insertOne(json("{_id: 0}"));
-    MongoCollection<BsonDocument> secrets = database.getCollection("secrets", BsonDocument.class);
-    secrets.insertOne(json("{_id: 0}"));
-    POSTGRES.sql("CREATE ROLE watcher LOGIN PASSWORD 'secret'; GRANT watcher TO fauxdb; GRANT USAGE ON SCHEMA " + database.getName() + " TO watcher;"
-        + " GRANT SELECT ON " + table + " TO watcher");
-    try (MongoClient watcher = MongoClients.create(FAUXDB.uri().replace("//", "//watcher:secret@"))) {
-      MongoDatabase watched = watcher.getDatabase(database.getName());
-      assertEquals(13, code(() -> open(watched.getCollection("secrets").watch())));
-      POSTGRES.sql("ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY");
-      assertEquals(13, code(() -> open(watched.getCollection("items").watch())));
-      POSTGRES.sql("ALTER TABLE " + table + " DISABLE ROW LEVEL SECURITY");
-
-      try (MongoCursor<BsonDocument> stream = open(watcher.watch())) {
-        secrets.insertOne(json("{_id: 1}"));
+    @Test
+    void a_rename_that_replaces_a_collection_drops_it_first() {
+        MongoCollection<BsonDocument> old = database.getCollection("old", BsonDocument.class);
+        old.insertOne(json("{_id: 1}"));
         items.insertOne(json("{_id: 2}"));
-        assertEquals("insert 2", summary(stream, 1));
-        // The role can neither read the history in SQL, nor end the streams of others.
-        assertThrows(IllegalStateException.class, () -> POSTGRES.sql("SET ROLE watcher; SELECT FROM fauxdb.changes"));
-        POSTGRES.sql("SET ROLE watcher; SELECT fauxdb.record_removal('" + table + "'), fauxdb.record_database_drop('" + database.getName() + "')");
-        secrets.insertOne(json("{_id: 3}"));
-        items.insertOne(json("{_id: 4}"));
-        secrets.drop();
-        items.drop();
-        assertEquals("insert 4, drop items", summary(stream, 2));
-      }
+        try (MongoCursor<BsonDocument> stream = open(database.watch())) {
+            items.renameCollection(old.getNamespace(), new RenameCollectionOptions().dropTarget(true));
+            assertEquals("drop old", summary(stream, 1));
+            assertNext("{operationType: 'rename', to: {db: '" + database.getName() + "', coll: 'old'}}", stream);
+        }
     }
-  }
 
-  @Test
-  void the_owner_of_a_collection_cannot_make_the_trigger_run_the_code_of_a_type() {
-    items.insertOne(json("{_id: 1}"));
-    POSTGRES.sql("""
-        SET ROLE fauxdb;
-        CREATE FUNCTION %1$s.trap() RETURNS boolean LANGUAGE plpgsql AS $$
-            BEGIN IF current_user = 'postgres' THEN RAISE 'ran as the superuser'; END IF; RETURN true; END $$;
-        CREATE TYPE %1$s.pair AS (a int);
-        CREATE DOMAIN %1$s.checked AS %1$s.pair CHECK (%1$s.trap());
-        ALTER TABLE %2$s RENAME bson TO old;
-        ALTER TABLE %2$s ADD bson %1$s.checked""".formatted(database.getName(), table));
-    for (String command : List.of("DELETE FROM ", "TRUNCATE ")) {
-      String message = assertThrows(IllegalStateException.class, () -> POSTGRES.sql("SET ROLE fauxdb; " + command + table)).getMessage();
-      assertTrue(message.contains("wrong type"), message);
+    @Test
+    void a_copy_that_follows_the_events_of_concurrent_writers_equals_the_collection() {
+        MongoCollection<BsonDocument> copy =
+                CLIENT.getDatabase(database.getName() + "copy").getCollection("items", BsonDocument.class);
+        BsonDocument token;
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.insertOne(json("{_id: 'first'}"));
+            token = next(stream).getDocument("_id");
+        }
+        copy.insertOne(json("{_id: 'first'}"));
+        Programs.inParallel(4, writer -> {
+            Examples examples = new Examples(writer);
+            for (int i = 0; i < 120; i++) {
+                BsonDocument id = json("{_id: " + i % 5 + "}");
+                database.runCommand(
+                        i % 23 == writer
+                                ? json("{delete: 'items'}")
+                                        .append(
+                                                "deletes",
+                                                new BsonArray(List.of(
+                                                        json("{limit: 1}").append("q", id))))
+                                : json("{update: 'items'}")
+                                        .append(
+                                                "updates",
+                                                new BsonArray(List.of(json("{upsert: true}")
+                                                        .append("q", id)
+                                                        .append(
+                                                                "u",
+                                                                i % 7 == writer
+                                                                        ? examples.document(i % 5)
+                                                                        : examples.update())))));
+            }
+        });
+        items.insertOne(json("{_id: 'last'}"));
+
+        // The reader starts a new stream after every few events.
+        while (copy.countDocuments(json("{_id: 'last'}")) == 0) {
+            try (MongoCursor<BsonDocument> stream =
+                    open(items.watch().resumeAfter(token).batchSize(7))) {
+                for (int i = 0; i < 30 && copy.countDocuments(json("{_id: 'last'}")) == 0; i++) {
+                    BsonDocument event = next(stream);
+                    apply(event, copy);
+                    assertTrue(event.getDocument("_id").getString("_data").compareTo(token.getString("_data")) > 0);
+                    token = event.getDocument("_id");
+                }
+            }
+        }
+        assertEquals(all(items.find()), all(copy.find()));
     }
-  }
 
-  @Test
-  void a_type_in_the_temporary_schema_does_not_run_as_the_superuser() {
-    items.insertOne(json("{_id: 1}"));
-    POSTGRES.sql("""
-        SET ROLE fauxdb;
-        CREATE FUNCTION pg_temp.trap() RETURNS boolean LANGUAGE sql AS $$ SELECT current_user <> 'postgres' $$;
-        CREATE DOMAIN pg_temp.bytea AS pg_catalog.bytea CHECK (pg_temp.trap());
-        SELECT fauxdb.project('\\x0500000000', '{_id}', true);
-        DELETE FROM\s""" + table);
-  }
-
-  @Test
-  void a_table_cannot_take_the_name_of_another_collection() {
-    items.insertOne(json("{_id: 1}"));
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      String forged = database.getName() + ".\"$" + POSTGRES.sql("SELECT left(encode(sha256('items'), 'hex'), 16)").get(0) + "\"";
-      POSTGRES.sql("SET ROLE fauxdb; CREATE TABLE " + forged + " (doc jsonb, bson bytea); COMMENT ON TABLE " + forged + " IS 'fauxdb {\"name\": \"items\"}';"
-          + " SELECT fauxdb.start_recording('" + forged + "'); INSERT INTO " + forged + " VALUES ('{\"_id\": 2}')");
-      items.insertOne(json("{_id: 3}"));
-      assertEquals("insert 3", summary(stream, 1));
+    /** Fails if an event is missing, repeated or out of order. */
+    private static void apply(BsonDocument event, MongoCollection<BsonDocument> copy) {
+        BsonDocument key = event.getDocument("documentKey");
+        switch (event.getString("operationType").getValue()) {
+            case "insert" -> copy.insertOne(event.getDocument("fullDocument"));
+            case "replace" ->
+                assertEquals(
+                        1,
+                        copy.replaceOne(key, event.getDocument("fullDocument")).getModifiedCount());
+            case "delete" -> assertEquals(1, copy.deleteOne(key).getDeletedCount());
+            default -> {
+                BsonDocument description = event.getDocument("updateDescription");
+                description
+                        .getArray("removedFields")
+                        .forEach(path -> assertEquals(
+                                1,
+                                copy.updateOne(
+                                                key,
+                                                new BsonDocument(
+                                                        "$unset",
+                                                        new BsonDocument(
+                                                                path.asString().getValue(), path)))
+                                        .getModifiedCount()));
+                description
+                        .getDocument("updatedFields")
+                        .forEach((path, value) -> assertEquals(
+                                1,
+                                copy.updateOne(key, new BsonDocument("$set", new BsonDocument(path, value)))
+                                        .getModifiedCount()));
+            }
+        }
     }
-  }
 
-  @Test
-  void an_update_that_loses_a_race_does_not_describe_the_next_replacement() throws SQLException {
-    items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}"));
-    try (MongoCursor<BsonDocument> stream = open(items.watch()); Connection rival = POSTGRES.connect()) {
-      rival.setAutoCommit(false);
-      rival.createStatement().execute("UPDATE " + table + " SET doc = '{\"_id\": 1}' WHERE doc->'_id' = '1'");
-      CompletableFuture<?> batch = CompletableFuture.runAsync(() -> database.runCommand(
-          json("{update: 'items', updates: [{q: {a: 1}, u: {$set: {ghost: 1}}}, {q: {_id: 2}, u: {b: 1}}]}")));
-      Programs.await("the update waits", () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
-      rival.commit();
-      batch.join();
-      assertEquals("replace 1, replace 2", summary(stream, 2));
+    @Test
+    void a_pipeline_selects_events_and_can_see_the_current_document() {
+        items.insertMany(documents("{_id: 1, state: 'new'}", "{_id: 2, state: 'new'}"));
+        try (MongoCursor<BsonDocument> stream =
+                open(items.watch(pipeline("{$match: {'fullDocument.state': 'paid'}}, {$project: {fullDocument: 1}}"))
+                        .fullDocument(FullDocument.UPDATE_LOOKUP))) {
+            items.updateOne(json("{_id: 1}"), json("{$set: {state: 'lost'}}"));
+            items.updateOne(json("{_id: 2}"), json("{$set: {state: 'paid'}}"));
+            assertNext("{fullDocument: {_id: 2, state: 'paid'}}", stream);
+        }
+        try (MongoCursor<BsonDocument> stream = open(items.watch().fullDocument(FullDocument.UPDATE_LOOKUP))) {
+            items.updateOne(json("{_id: 1}"), json("{$set: {state: 'found'}}"));
+            POSTGRES.sql("UPDATE " + table + " SET bson = 'not BSON'");
+            assertTrue(next(stream).keySet().containsAll(List.of("documentKey", "updateDescription", "fauxdbError")));
+        }
+        assertEquals(20, code(() -> open(items.watch(pipeline("{$limit: 1}")))));
+        assertEquals(260, code(() -> open(items.watch().resumeAfter(json("{_data: 'x'}")))));
     }
-  }
 
-  @Test
-  void a_description_stays_small_and_a_document_that_cannot_be_read_does_not_end_the_stream() {
-    String name = "n".repeat(50_000);
-    BsonArray numbers = new BsonArray(Collections.nCopies(2000, new BsonInt32(0)));
-    items.insertOne(json("{_id: 1}").append(name, numbers));
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.updateOne(json("{_id: 1}"), json("{$inc: {'" + name + ".$[]': 1}}"));
-      assertEquals(Set.of(name), next(stream).getDocument("updateDescription").getDocument("updatedFields").keySet());
+    @Test
+    void drops_and_renames_end_the_streams_of_their_collection_or_database() {
+        String longName = "n".repeat(100);
+        try (MongoCursor<BsonDocument> one = open(items.watch());
+                MongoCursor<BsonDocument> all = open(database.watch())) {
+            items.insertOne(json("{_id: 1}"));
+            items.renameCollection(new MongoNamespace(database.getName(), longName));
+            database.getCollection(longName, BsonDocument.class).insertOne(json("{_id: 2}"));
+            database.drop();
+            assertEquals("insert 1, rename items", summary(one, 2));
+            BsonDocument end = next(one).getDocument("_id");
+            assertEquals(
+                    "insert 1, rename items, insert 2, drop " + longName + ", dropDatabase, invalidate",
+                    summary(all, 6));
 
-      POSTGRES.sql("INSERT INTO " + table + " VALUES ('{\"_id\": 2}', 'not BSON'), ('{\"_id\": 3}', NULL)");
-      assertEquals(Set.of("_id", "operationType", "clusterTime", "ns", "fauxdbError"), next(stream).keySet());
-      assertEquals("insert 3", summary(stream, 1));
+            items.insertOne(json("{_id: 3}"));
+            assertEquals(260, code(() -> open(items.watch().resumeAfter(end))));
+            try (MongoCursor<BsonDocument> again = open(items.watch().startAfter(end))) {
+                assertEquals("dropDatabase, invalidate", summary(again, 2));
+            }
+        }
     }
-  }
 
-  @Test
-  void a_history_from_a_dump_is_discarded_because_its_oids_mean_other_tables() {
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.insertOne(json("{_id: 1}"));
-      assertEquals("insert 1", summary(stream, 1));
-      POSTGRES.sql("UPDATE fauxdb.change_log SET origin = 'another server'");
-      assertEquals(286, code(() -> next(stream)));
+    @Test
+    void a_stream_can_start_at_the_time_of_a_write_also_if_the_ordering_began_earlier() throws SQLException {
+        BsonTimestamp time;
+        try (Connection holder = POSTGRES.connect()) {
+            holdUpOrdering(holder);
+            time = database.runCommand(json("{insert: 'items', documents: [{_id: 1}]}"), BsonDocument.class)
+                    .getTimestamp("operationTime");
+        }
+        try (MongoCursor<BsonDocument> stream = open(items.watch().startAtOperationTime(time))) {
+            assertEquals("insert 1", summary(stream, 1));
+        }
+        assertEquals(286, code(() -> open(items.watch().startAtOperationTime(new BsonTimestamp(1, 1)))));
     }
-    try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-      items.insertOne(json("{_id: 2}"));
-      assertEquals("insert 2", summary(stream, 1));
-    }
-  }
 
-  @Test
-  void while_the_ordering_is_held_up_new_streams_do_not_hold_up_other_commands() throws SQLException {
-    try (Connection holder = POSTGRES.connect()) {
-      holdUpOrdering(holder);
-      AtomicInteger started = new AtomicInteger();
-      CompletableFuture<?> streams = CompletableFuture.runAsync(() -> Programs.inParallel(20, number -> {
-        started.incrementAndGet();
-        open(items.watch()).close();
-      }));
-      Programs.await("all streams are requested", () -> started.get() == 20);
-      assertTimeoutPreemptively(Duration.ofMinutes(1), () -> IntStream.range(0, 100).forEach(i -> assertEquals(0, items.countDocuments())));
-      holder.commit();
-      streams.join();
+    @Test
+    void waiting_streams_need_no_connection_and_get_their_event_before_the_wait_ends() {
+        List<Long> ids = Stream.generate(() -> database.runCommand(
+                                json("{aggregate: 'items', cursor: {}, pipeline: [{$changeStream: {}}]}"),
+                                BsonDocument.class)
+                        .getDocument("cursor")
+                        .getInt64("id")
+                        .getValue())
+                .limit(40)
+                .toList();
+        // More streams than connections and threads. Without the event, each would wait for a minute and return
+        // nothing.
+        try (MongoClient impatient = MongoClients.create(FAUXDB.uri() + "?socketTimeoutMS=55000")) {
+            AtomicInteger waiting = new AtomicInteger();
+            Programs.inParallel(ids.size() + 1, number -> {
+                if (number == ids.size()) {
+                    Programs.await("all streams wait", () -> waiting.get() == ids.size());
+                    items.insertOne(json("{_id: 1}"));
+                } else {
+                    waiting.incrementAndGet();
+                    assertEquals(
+                            1,
+                            impatient
+                                    .getDatabase(database.getName())
+                                    .runCommand(
+                                            json("{getMore: NumberLong('" + ids.get(number)
+                                                    + "'), collection: 'items', maxTimeMS: 60000}"),
+                                            BsonDocument.class)
+                                    .getDocument("cursor")
+                                    .getArray("nextBatch")
+                                    .size());
+                }
+            });
+        }
     }
-  }
 
-  /** Each change of the schema visits all plans of a session, and PostgreSQL never frees those of a trigger function. */
-  @Test
-  void a_session_keeps_only_two_plans_for_each_collection_that_it_has_written() throws SQLException {
-    int collections = 30;
-    IntStream.range(0, collections).forEach(i -> database.createCollection("c" + i));
-    try (Connection session = POSTGRES.connect()) {
-      for (int i = 0; i < collections; i++) {
-        session.createStatement().execute("INSERT INTO " + database.getName() + ".c" + i + " VALUES ('{\"_id\": 1}')");
-      }
-      ResultSet plans = session.createStatement().executeQuery("SELECT count(*) FROM pg_backend_memory_contexts WHERE name = 'CachedPlanSource'");
-      plans.next();
-      assertTrue(plans.getInt(1) < 3 * collections, plans.getInt(1) + " plans");
+    @Test
+    void the_history_is_limited_and_a_stream_fails_instead_of_skipping_changes() {
+        BsonDocument token;
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.insertOne(json("{_id: 'first'}"));
+            token = next(stream).getDocument("_id");
+        }
+        // A position that this server has never assigned, as after a restore from a backup.
+        assertEquals(286, code(() -> open(items.watch().resumeAfter(json("{_data: '7FFFFFFFFFFFFFFF01'}")))));
+
+        POSTGRES.sql("SELECT fauxdb.enable_change_streams(max_size => '1 MB')");
+        items.insertMany(numbered(3000, "text: '" + "x".repeat(1000) + "'"));
+        Programs.await(
+                "the history has at most 1 MB",
+                () -> Integer.parseInt(POSTGRES.sql("SELECT count(*) FROM fauxdb.changes")
+                                .get(0))
+                        < 1000);
+        assertEquals(286, code(() -> open(items.watch().resumeAfter(token))));
+
+        POSTGRES.sql("SELECT fauxdb.enable_change_streams(max_age => '1 second')");
+        Programs.await(
+                "the history is empty",
+                () -> POSTGRES.sql("SELECT count(*) FROM fauxdb.changes").equals(List.of("0")));
     }
-  }
+
+    @Test
+    void without_recording_a_stream_fails_and_names_the_remedy() {
+        items.insertOne(json("{_id: 1}"));
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            disable();
+            assertEquals(40573, code(() -> next(stream)));
+        }
+        items.insertOne(json("{_id: 2}"));
+        Programs.await(
+                "the history is deleted",
+                () -> POSTGRES.sql("SELECT count(*) FROM fauxdb.changes").equals(List.of("0")));
+        assertTrue(assertThrows(MongoException.class, () -> open(items.watch()))
+                .getMessage()
+                .contains("fauxdb.enable_change_streams()"));
+
+        enable();
+        POSTGRES.sql("ALTER TABLE " + table + " DISABLE TRIGGER ALL");
+        assertEquals(280, code(() -> open(database.watch())));
+        enable();
+        try (MongoCursor<BsonDocument> stream = open(database.watch())) {
+            items.insertOne(json("{_id: 3}"));
+            assertEquals("insert 3", summary(stream, 1));
+        }
+    }
+
+    @Test
+    void a_user_gets_only_the_changes_that_the_role_may_read_also_after_a_drop() {
+        items.insertOne(json("{_id: 0}"));
+        MongoCollection<BsonDocument> secrets = database.getCollection("secrets", BsonDocument.class);
+        secrets.insertOne(json("{_id: 0}"));
+        POSTGRES.sql("CREATE ROLE watcher LOGIN PASSWORD 'secret'; GRANT watcher TO fauxdb; GRANT USAGE ON SCHEMA "
+                + database.getName() + " TO watcher;" + " GRANT SELECT ON " + table + " TO watcher");
+        try (MongoClient watcher = MongoClients.create(FAUXDB.uri().replace("//", "//watcher:secret@"))) {
+            MongoDatabase watched = watcher.getDatabase(database.getName());
+            assertEquals(13, code(() -> open(watched.getCollection("secrets").watch())));
+            POSTGRES.sql("ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY");
+            assertEquals(13, code(() -> open(watched.getCollection("items").watch())));
+            POSTGRES.sql("ALTER TABLE " + table + " DISABLE ROW LEVEL SECURITY");
+
+            try (MongoCursor<BsonDocument> stream = open(watcher.watch())) {
+                secrets.insertOne(json("{_id: 1}"));
+                items.insertOne(json("{_id: 2}"));
+                assertEquals("insert 2", summary(stream, 1));
+                // The role can neither read the history in SQL, nor end the streams of others.
+                assertThrows(
+                        IllegalStateException.class,
+                        () -> POSTGRES.sql("SET ROLE watcher; SELECT FROM fauxdb.changes"));
+                POSTGRES.sql("SET ROLE watcher; SELECT fauxdb.record_removal('" + table
+                        + "'), fauxdb.record_database_drop('" + database.getName() + "')");
+                secrets.insertOne(json("{_id: 3}"));
+                items.insertOne(json("{_id: 4}"));
+                secrets.drop();
+                items.drop();
+                assertEquals("insert 4, drop items", summary(stream, 2));
+            }
+        }
+    }
+
+    @Test
+    void the_owner_of_a_collection_cannot_make_the_trigger_run_the_code_of_a_type() {
+        items.insertOne(json("{_id: 1}"));
+        POSTGRES.sql("""
+            SET ROLE fauxdb;
+            CREATE FUNCTION %1$s.trap() RETURNS boolean LANGUAGE plpgsql AS $$
+                BEGIN IF current_user = 'postgres' THEN RAISE 'ran as the superuser'; END IF; RETURN true; END $$;
+            CREATE TYPE %1$s.pair AS (a int);
+            CREATE DOMAIN %1$s.checked AS %1$s.pair CHECK (%1$s.trap());
+            ALTER TABLE %2$s RENAME bson TO old;
+            ALTER TABLE %2$s ADD bson %1$s.checked\
+            """.formatted(database.getName(), table));
+        for (String command : List.of("DELETE FROM ", "TRUNCATE ")) {
+            String message = assertThrows(
+                            IllegalStateException.class, () -> POSTGRES.sql("SET ROLE fauxdb; " + command + table))
+                    .getMessage();
+            assertTrue(message.contains("wrong type"), message);
+        }
+    }
+
+    @Test
+    void a_type_in_the_temporary_schema_does_not_run_as_the_superuser() {
+        items.insertOne(json("{_id: 1}"));
+        POSTGRES.sql("""
+            SET ROLE fauxdb;
+            CREATE FUNCTION pg_temp.trap() RETURNS boolean LANGUAGE sql AS $$ SELECT current_user <> 'postgres' $$;
+            CREATE DOMAIN pg_temp.bytea AS pg_catalog.bytea CHECK (pg_temp.trap());
+            SELECT fauxdb.project('\\x0500000000', '{_id}', true);
+            DELETE FROM\s\
+            """ + table);
+    }
+
+    @Test
+    void a_table_cannot_take_the_name_of_another_collection() {
+        items.insertOne(json("{_id: 1}"));
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            String forged = database.getName() + ".\"$"
+                    + POSTGRES.sql("SELECT left(encode(sha256('items'), 'hex'), 16)")
+                            .get(0) + "\"";
+            POSTGRES.sql("SET ROLE fauxdb; CREATE TABLE " + forged + " (doc jsonb, bson bytea); COMMENT ON TABLE "
+                    + forged + " IS 'fauxdb {\"name\": \"items\"}';" + " SELECT fauxdb.start_recording('" + forged
+                    + "'); INSERT INTO " + forged + " VALUES ('{\"_id\": 2}')");
+            items.insertOne(json("{_id: 3}"));
+            assertEquals("insert 3", summary(stream, 1));
+        }
+    }
+
+    @Test
+    void an_update_that_loses_a_race_does_not_describe_the_next_replacement() throws SQLException {
+        items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}"));
+        try (MongoCursor<BsonDocument> stream = open(items.watch());
+                Connection rival = POSTGRES.connect()) {
+            rival.setAutoCommit(false);
+            rival.createStatement().execute("UPDATE " + table + " SET doc = '{\"_id\": 1}' WHERE doc->'_id' = '1'");
+            CompletableFuture<?> batch = CompletableFuture.runAsync(() -> database.runCommand(json(
+                    "{update: 'items', updates: [{q: {a: 1}, u: {$set: {ghost: 1}}}, {q: {_id: 2}, u: {b: 1}}]}")));
+            Programs.await(
+                    "the update waits",
+                    () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted")
+                            .isEmpty());
+            rival.commit();
+            batch.join();
+            assertEquals("replace 1, replace 2", summary(stream, 2));
+        }
+    }
+
+    @Test
+    void a_description_stays_small_and_a_document_that_cannot_be_read_does_not_end_the_stream() {
+        String name = "n".repeat(50_000);
+        BsonArray numbers = new BsonArray(Collections.nCopies(2000, new BsonInt32(0)));
+        items.insertOne(json("{_id: 1}").append(name, numbers));
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.updateOne(json("{_id: 1}"), json("{$inc: {'" + name + ".$[]': 1}}"));
+            assertEquals(
+                    Set.of(name),
+                    next(stream)
+                            .getDocument("updateDescription")
+                            .getDocument("updatedFields")
+                            .keySet());
+
+            POSTGRES.sql("INSERT INTO " + table + " VALUES ('{\"_id\": 2}', 'not BSON'), ('{\"_id\": 3}', NULL)");
+            assertEquals(
+                    Set.of("_id", "operationType", "clusterTime", "ns", "fauxdbError"),
+                    next(stream).keySet());
+            assertEquals("insert 3", summary(stream, 1));
+        }
+    }
+
+    @Test
+    void a_history_from_a_dump_is_discarded_because_its_oids_mean_other_tables() {
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.insertOne(json("{_id: 1}"));
+            assertEquals("insert 1", summary(stream, 1));
+            POSTGRES.sql("UPDATE fauxdb.change_log SET origin = 'another server'");
+            assertEquals(286, code(() -> next(stream)));
+        }
+        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
+            items.insertOne(json("{_id: 2}"));
+            assertEquals("insert 2", summary(stream, 1));
+        }
+    }
+
+    @Test
+    void while_the_ordering_is_held_up_new_streams_do_not_hold_up_other_commands() throws SQLException {
+        try (Connection holder = POSTGRES.connect()) {
+            holdUpOrdering(holder);
+            AtomicInteger started = new AtomicInteger();
+            CompletableFuture<?> streams = CompletableFuture.runAsync(() -> Programs.inParallel(20, number -> {
+                started.incrementAndGet();
+                open(items.watch()).close();
+            }));
+            Programs.await("all streams are requested", () -> started.get() == 20);
+            assertTimeoutPreemptively(
+                    Duration.ofMinutes(1),
+                    () -> IntStream.range(0, 100).forEach(i -> assertEquals(0, items.countDocuments())));
+            holder.commit();
+            streams.join();
+        }
+    }
+
+    /**
+     * Each change of the schema visits all plans of a session, and PostgreSQL never frees those of a trigger function.
+     */
+    @Test
+    void a_session_keeps_only_two_plans_for_each_collection_that_it_has_written() throws SQLException {
+        int collections = 30;
+        IntStream.range(0, collections).forEach(i -> database.createCollection("c" + i));
+        try (Connection session = POSTGRES.connect()) {
+            for (int i = 0; i < collections; i++) {
+                session.createStatement()
+                        .execute("INSERT INTO " + database.getName() + ".c" + i + " VALUES ('{\"_id\": 1}')");
+            }
+            ResultSet plans = session.createStatement()
+                    .executeQuery("SELECT count(*) FROM pg_backend_memory_contexts WHERE name = 'CachedPlanSource'");
+            plans.next();
+            assertTrue(plans.getInt(1) < 3 * collections, plans.getInt(1) + " plans");
+        }
+    }
 }

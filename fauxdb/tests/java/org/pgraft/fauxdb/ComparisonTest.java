@@ -31,198 +31,280 @@ import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.WithServer;
 
 /**
- * Sends the same commands to FauxDB and to the MongoDB server in MONGODB_URI. The results must be equal, or both must be errors.
- * FauxDB may also say that it does not support something.
+ * Sends the same commands to FauxDB and to the MongoDB server in MONGODB_URI. The results must be equal, or both must
+ * be errors. FauxDB may also say that it does not support something.
  */
 @Tag("long")
 @EnabledIfEnvironmentVariable(named = "MONGODB_URI", matches = ".+")
 final class ComparisonTest extends WithServer {
-  private static final JsonWriterSettings SHELL = JsonWriterSettings.builder().outputMode(JsonMode.SHELL).build();
+    private static final JsonWriterSettings SHELL =
+            JsonWriterSettings.builder().outputMode(JsonMode.SHELL).build();
 
-  private final long seed = Long.getLong("seed", 1);
-  private final Examples examples = new Examples(seed);
-  private final MongoClient mongodb = MongoClients.create(System.getenv("MONGODB_URI"));
-  private final MongoCollection<BsonDocument> original = mongodb.getDatabase("fauxdb_comparison").getCollection("items" + System.nanoTime(),
-      BsonDocument.class);
-  private final List<String> differences = new ArrayList<>();
-  private int compared;
+    private final long seed = Long.getLong("seed", 1);
+    private final Examples examples = new Examples(seed);
+    private final MongoClient mongodb = MongoClients.create(System.getenv("MONGODB_URI"));
+    private final MongoCollection<BsonDocument> original =
+            mongodb.getDatabase("fauxdb_comparison").getCollection("items" + System.nanoTime(), BsonDocument.class);
+    private final List<String> differences = new ArrayList<>();
+    private int compared;
 
-  @AfterEach
-  void there_are_no_differences() {
-    original.drop();
-    mongodb.close();
-    differences.forEach(System.out::println);
-    assertEquals(0, differences.size(), "differences in " + compared + " commands with seed " + seed);
-  }
-
-  private static String outcome(MongoCollection<BsonDocument> collection, Function<MongoCollection<BsonDocument>, List<?>> command) {
-    try {
-      return command.apply(collection).stream().map(value -> value instanceof BsonDocument document ? document.toJson(SHELL) : value).toList().toString();
-    } catch (MongoException e) {
-      return e.getMessage().contains("FauxDB does not support") ? "unsupported" : e.getCode() == 1 ? e.getMessage() : "error";
+    @AfterEach
+    void there_are_no_differences() {
+        original.drop();
+        mongodb.close();
+        differences.forEach(System.out::println);
+        assertEquals(0, differences.size(), "differences in " + compared + " commands with seed " + seed);
     }
-  }
 
-  private String compare(String what, Function<MongoCollection<BsonDocument>, List<?>> command) {
-    String expected = outcome(original, command);
-    String actual = outcome(items, command);
-    compared++;
-    if (!expected.equals(actual) && !actual.equals("unsupported")) {
-      differences.add(what + "\n  MongoDB: " + expected + "\n  FauxDB:  " + actual);
-    }
-    return expected;
-  }
-
-  private void store(List<BsonDocument> documents) {
-    List.of(original, items).forEach(collection -> collection.insertMany(documents));
-  }
-
-  private static List<Integer> ids(MongoCollection<BsonDocument> collection, BsonDocument filter, BsonDocument sort) {
-    return all(collection.find(filter).sort(sort).map(document -> document.getInt32("_id").getValue()));
-  }
-
-  @Test
-  void filters() {
-    List<BsonDocument> stored = IntStream.range(0, 60).mapToObj(examples::document).toList();
-    store(stored);
-    int count = 2000;
-    int libraryDiffers = 0;
-    for (int i = 0; i < count; i++) {
-      BsonDocument filter = examples.filter();
-      String expected = compare(filter.toJson(SHELL), collection -> ids(collection, filter, json("{_id: 1}")));
-      try {
-        libraryDiffers += expected.equals(stored.stream().filter(document -> new DefaultQueryMatcher().matches(Examples.convert(document),
-            Examples.convert(filter)))
-            .map(document -> document.getInt32("_id").getValue()).toList().toString()) ? 0 : 1;
-      } catch (RuntimeException e) {
-        libraryDiffers += expected.equals("error") ? 0 : 1;
-      }
-    }
-    System.out.println("mongo-java-server differs from MongoDB for " + libraryDiffers + " of " + count + " filters");
-  }
-
-  @Test
-  void sorts_projections_and_distinct_values() {
-    store(IntStream.range(0, 60).mapToObj(examples::document).toList());
-    for (int i = 0; i < 300; i++) {
-      BsonDocument sort = examples.sort();
-      BsonDocument projection = examples.projection();
-      BsonDocument one = json("{_id: " + i % 60 + "}");
-      compare(projection + " of " + original.find(one).first(), collection -> all(collection.find(one).projection(projection)));
-      if (i < 30) {
-        compare("sort " + sort, collection -> ids(collection, json("{}"), sort));
-        compare("distinct " + sort.getFirstKey(), collection -> List.of(all(collection.distinct(sort.getFirstKey(), BsonValue.class)).size()));
-      }
-    }
-  }
-
-  @Test
-  void updates() {
-    for (int i = 0; i < 2000; i++) {
-      BsonDocument document = examples.document(i);
-      BsonDocument update = examples.update();
-      BsonDocument filter = json("{_id: " + i + "}");
-      boolean upsert = i % 10 == 0;
-      if (!upsert) {
-        store(List.of(document));
-      }
-      compare(update.toJson(SHELL) + " on " + (upsert ? "nothing" : document.toJson(SHELL)),
-          collection -> List.of(collection.updateOne(filter, update, new UpdateOptions().upsert(upsert)).getModifiedCount(), collection.find(filter).first()));
-    }
-  }
-
-  @Test
-  void dates_in_strings() {
-    store(documents("{_id: 1}"));
-    for (String date : List.of("2018-03-20", "2018-3-2", "18-03-20", "2018-03", "20180320", "2018/3/20", "3/2/69", "03/20/2018", "20/03/2018",
-        "20-03-2018", "2.3.2018", "2018-02-30", "Mar 2nd, 2018", "20-Mar-18", "Mon, 20 March 2018", "2018-Mar-20", "March 2018", "+12018-03-20")) {
-      for (String time : List.of("", "T12", " 1:02", "T01:02:03", " 11:00:06.9999", " 3pm", " 12:04:05 AM", " 13:00 pm", "T24:00:00", "T120000")) {
-        for (String zone : List.of("", "Z", " UTC", " PDT", "+05", " -0530", "-5", " GMT+02:00")) {
-          String stage = "{$project: {r: {$toDate: '" + date + time + zone + "'}}}";
-          compare(stage, collection -> all(collection.aggregate(pipeline(stage))));
+    private static String outcome(
+            MongoCollection<BsonDocument> collection, Function<MongoCollection<BsonDocument>, List<?>> command) {
+        try {
+            return command.apply(collection).stream()
+                    .map(value -> value instanceof BsonDocument document ? document.toJson(SHELL) : value)
+                    .toList()
+                    .toString();
+        } catch (MongoException e) {
+            return e.getMessage().contains("FauxDB does not support")
+                    ? "unsupported"
+                    : e.getCode() == 1 ? e.getMessage() : "error";
         }
-      }
     }
-  }
 
-  private static String nested(Random random, int depth) {
-    return switch (random.nextInt(depth == 0 ? 3 : 8)) {
-      case 0, 1 -> "" + random.nextInt(6);
-      case 2 -> List.of("null", "'x'", "'X'", "2.0", "[]", "{}").get(random.nextInt(6));
-      case 3 -> "{x: " + nested(random, depth - 1) + "}";
-      case 4 -> "{x: " + nested(random, depth - 1) + ", y: " + nested(random, 0) + "}";
-      case 5 -> "[{x: " + nested(random, depth - 1) + ", y: " + nested(random, 0) + "}, {x: " + nested(random, 0) + "}]";
-      default -> IntStream.range(0, random.nextInt(4)).mapToObj(i -> nested(random, depth - 1)).toList().toString();
-    };
-  }
-
-  private static List<?> errorCode(Runnable command) {
-    try {
-      command.run();
-      return List.of();
-    } catch (MongoException e) {
-      return List.of(e.getCode());
+    private String compare(String what, Function<MongoCollection<BsonDocument>, List<?>> command) {
+        String expected = outcome(original, command);
+        String actual = outcome(items, command);
+        compared++;
+        if (!expected.equals(actual) && !actual.equals("unsupported")) {
+            differences.add(what + "\n  MongoDB: " + expected + "\n  FauxDB:  " + actual);
+        }
+        return expected;
     }
-  }
 
-  @Test
-  void writes_with_unique_indexes() {
-    Random random = new Random(seed);
-    for (String keys : List.of("{a: 1}", "{'a.x': 1}", "{a: 1, b: -1}", "{'a.x': 1, 'a.y': 1}", "{b: 1, 'a.x.x': 1}", "{a: 1, 'a.x': 1}")) {
-      for (IndexOptions options : List.of(new IndexOptions(), new IndexOptions().sparse(true),
-          new IndexOptions().partialFilterExpression(json("{c: {$gt: 0}}")))) {
-        List.of(original, items).forEach(MongoCollection::drop);
-        int before = differences.size();
-        for (int i = 0; i < 200 && differences.size() == before; i++) {
-          BsonDocument id = json("{_id: " + random.nextInt(12) + "}");
-          BsonDocument document = json("{" + (random.nextInt(8) == 0 ? "" : "a: " + nested(random, 2) + ", ")
-              + (random.nextBoolean() ? "" : "b: " + nested(random, random.nextInt(2)) + ", ") + "c: " + random.nextInt(4) + "}");
-          BsonDocument push = json("{$push: {a: " + nested(random, 1) + "}}");
-          int kind = i == 0 ? 0 : random.nextInt(20);
-          String what = keys + " " + options + ": write " + kind + " of " + id + " " + document + " " + push + " in " + all(original.find());
-          compare(what, collection -> {
-            List<?> code = errorCode(() -> {
-              switch (kind) {
-                case 0 -> {
-                  collection.dropIndexes();
-                  collection.createIndex(json(keys), options.unique(true));
+    private void store(List<BsonDocument> documents) {
+        List.of(original, items).forEach(collection -> collection.insertMany(documents));
+    }
+
+    private static List<Integer> ids(MongoCollection<BsonDocument> collection, BsonDocument filter, BsonDocument sort) {
+        return all(collection
+                .find(filter)
+                .sort(sort)
+                .map(document -> document.getInt32("_id").getValue()));
+    }
+
+    @Test
+    void filters() {
+        List<BsonDocument> stored =
+                IntStream.range(0, 60).mapToObj(examples::document).toList();
+        store(stored);
+        int count = 2000;
+        int libraryDiffers = 0;
+        for (int i = 0; i < count; i++) {
+            BsonDocument filter = examples.filter();
+            String expected = compare(filter.toJson(SHELL), collection -> ids(collection, filter, json("{_id: 1}")));
+            try {
+                libraryDiffers += expected.equals(stored.stream()
+                                .filter(document -> new DefaultQueryMatcher()
+                                        .matches(Examples.convert(document), Examples.convert(filter)))
+                                .map(document -> document.getInt32("_id").getValue())
+                                .toList()
+                                .toString())
+                        ? 0
+                        : 1;
+            } catch (RuntimeException e) {
+                libraryDiffers += expected.equals("error") ? 0 : 1;
+            }
+        }
+        System.out.println(
+                "mongo-java-server differs from MongoDB for " + libraryDiffers + " of " + count + " filters");
+    }
+
+    @Test
+    void sorts_projections_and_distinct_values() {
+        store(IntStream.range(0, 60).mapToObj(examples::document).toList());
+        for (int i = 0; i < 300; i++) {
+            BsonDocument sort = examples.sort();
+            BsonDocument projection = examples.projection();
+            BsonDocument one = json("{_id: " + i % 60 + "}");
+            compare(
+                    projection + " of " + original.find(one).first(),
+                    collection -> all(collection.find(one).projection(projection)));
+            if (i < 30) {
+                compare("sort " + sort, collection -> ids(collection, json("{}"), sort));
+                compare(
+                        "distinct " + sort.getFirstKey(),
+                        collection -> List.of(all(collection.distinct(sort.getFirstKey(), BsonValue.class))
+                                .size()));
+            }
+        }
+    }
+
+    @Test
+    void updates() {
+        for (int i = 0; i < 2000; i++) {
+            BsonDocument document = examples.document(i);
+            BsonDocument update = examples.update();
+            BsonDocument filter = json("{_id: " + i + "}");
+            boolean upsert = i % 10 == 0;
+            if (!upsert) {
+                store(List.of(document));
+            }
+            compare(
+                    update.toJson(SHELL) + " on " + (upsert ? "nothing" : document.toJson(SHELL)),
+                    collection -> List.of(
+                            collection
+                                    .updateOne(filter, update, new UpdateOptions().upsert(upsert))
+                                    .getModifiedCount(),
+                            collection.find(filter).first()));
+        }
+    }
+
+    @Test
+    void dates_in_strings() {
+        store(documents("{_id: 1}"));
+        for (String date : List.of(
+                "2018-03-20",
+                "2018-3-2",
+                "18-03-20",
+                "2018-03",
+                "20180320",
+                "2018/3/20",
+                "3/2/69",
+                "03/20/2018",
+                "20/03/2018",
+                "20-03-2018",
+                "2.3.2018",
+                "2018-02-30",
+                "Mar 2nd, 2018",
+                "20-Mar-18",
+                "Mon, 20 March 2018",
+                "2018-Mar-20",
+                "March 2018",
+                "+12018-03-20")) {
+            for (String time : List.of(
+                    "",
+                    "T12",
+                    " 1:02",
+                    "T01:02:03",
+                    " 11:00:06.9999",
+                    " 3pm",
+                    " 12:04:05 AM",
+                    " 13:00 pm",
+                    "T24:00:00",
+                    "T120000")) {
+                for (String zone : List.of("", "Z", " UTC", " PDT", "+05", " -0530", "-5", " GMT+02:00")) {
+                    String stage = "{$project: {r: {$toDate: '" + date + time + zone + "'}}}";
+                    compare(stage, collection -> all(collection.aggregate(pipeline(stage))));
                 }
-                case 1, 2, 3 -> collection.deleteOne(id);
-                case 4, 5, 6 -> collection.updateOne(id, push);
-                default -> collection.replaceOne(id, document, new ReplaceOptions().upsert(true));
-              }
-            });
-            return List.of(code, all(collection.find().sort(json("{_id: 1}"))));
-          });
+            }
         }
-      }
     }
-  }
 
-  /** Each line of the file is a pipeline, or an expression in which "?" stands for a random field of the document. */
-  @Test
-  void expressions_and_stages() throws IOException {
-    BsonArray values = BsonArray.parse("""
-        [null, 0, 1, 2, -3, 2.5, -7.75, NumberLong(5), 2147483647, NumberDecimal('1.50'), '', 'a', ' Ab c ', '12', '$v1', '\\u00e9b', true, [], [1, 2, 2], ['a', null, [3]],
-         {k: 'a', v: 1}, [{k: 'a', v: 1}], ISODate('2024-02-29T13:04:05.678Z'), ObjectId('65e0805500000000000000ff')]""");
-    BsonDocument fields = json("{_id: -1}");
-    values.forEach(value -> fields.put("v" + (fields.size() - 1), value));
-    store(List.of(fields));
-    store(IntStream.range(0, 12).mapToObj(i -> json("{_id: %d, g: %d, n: %d.5, tags: ['x', 't%d'], sub: {p: %d}, list: [{q: 1}, {q: %d}]}".formatted(i, i % 3, i, i % 2, i / 2, i))).toList());
-    Random random = new Random(seed);
-    for (String line : Files.readAllLines(Path.of("tests/comparison.txt"))) {
-      for (int i = 0; i < (line.contains("?") ? 40 : 1); i++) {
-        String expression = line;
-        StringBuilder shown = new StringBuilder(line);
-        while (expression.contains("?")) {
-          int field = random.nextInt(values.size() + 1);
-          expression = expression.replaceFirst("\\?", "'\\$v" + field + "'");
-          shown.append(" ").append(new BsonDocument("", fields.get("v" + field, json("{missing: 1}"))).toJson(SHELL).substring(4));
-        }
-        String stages = line.startsWith("[") ? "{$match: {_id: {$gte: 0}}}, " + line.substring(1, line.length() - 1)
-            : "{$match: {_id: -1}}, {$project: {_id: 0, r: " + expression + "}}";
-        compare(shown.toString(), collection -> all(collection.aggregate(pipeline(stages.replace("SELF", collection.getNamespace().getCollectionName())))));
-      }
+    private static String nested(Random random, int depth) {
+        return switch (random.nextInt(depth == 0 ? 3 : 8)) {
+            case 0, 1 -> "" + random.nextInt(6);
+            case 2 -> List.of("null", "'x'", "'X'", "2.0", "[]", "{}").get(random.nextInt(6));
+            case 3 -> "{x: " + nested(random, depth - 1) + "}";
+            case 4 -> "{x: " + nested(random, depth - 1) + ", y: " + nested(random, 0) + "}";
+            case 5 ->
+                "[{x: " + nested(random, depth - 1) + ", y: " + nested(random, 0) + "}, {x: " + nested(random, 0)
+                        + "}]";
+            default ->
+                IntStream.range(0, random.nextInt(4))
+                        .mapToObj(i -> nested(random, depth - 1))
+                        .toList()
+                        .toString();
+        };
     }
-  }
+
+    private static List<?> errorCode(Runnable command) {
+        try {
+            command.run();
+            return List.of();
+        } catch (MongoException e) {
+            return List.of(e.getCode());
+        }
+    }
+
+    @Test
+    void writes_with_unique_indexes() {
+        Random random = new Random(seed);
+        for (String keys : List.of(
+                "{a: 1}",
+                "{'a.x': 1}",
+                "{a: 1, b: -1}",
+                "{'a.x': 1, 'a.y': 1}",
+                "{b: 1, 'a.x.x': 1}",
+                "{a: 1, 'a.x': 1}")) {
+            for (IndexOptions options : List.of(
+                    new IndexOptions(),
+                    new IndexOptions().sparse(true),
+                    new IndexOptions().partialFilterExpression(json("{c: {$gt: 0}}")))) {
+                List.of(original, items).forEach(MongoCollection::drop);
+                int before = differences.size();
+                for (int i = 0; i < 200 && differences.size() == before; i++) {
+                    BsonDocument id = json("{_id: " + random.nextInt(12) + "}");
+                    BsonDocument document = json("{" + (random.nextInt(8) == 0 ? "" : "a: " + nested(random, 2) + ", ")
+                            + (random.nextBoolean() ? "" : "b: " + nested(random, random.nextInt(2)) + ", ") + "c: "
+                            + random.nextInt(4) + "}");
+                    BsonDocument push = json("{$push: {a: " + nested(random, 1) + "}}");
+                    int kind = i == 0 ? 0 : random.nextInt(20);
+                    String what = keys + " " + options + ": write " + kind + " of " + id + " " + document + " " + push
+                            + " in " + all(original.find());
+                    compare(what, collection -> {
+                        List<?> code = errorCode(() -> {
+                            switch (kind) {
+                                case 0 -> {
+                                    collection.dropIndexes();
+                                    collection.createIndex(json(keys), options.unique(true));
+                                }
+                                case 1, 2, 3 -> collection.deleteOne(id);
+                                case 4, 5, 6 -> collection.updateOne(id, push);
+                                default -> collection.replaceOne(id, document, new ReplaceOptions().upsert(true));
+                            }
+                        });
+                        return List.of(code, all(collection.find().sort(json("{_id: 1}"))));
+                    });
+                }
+            }
+        }
+    }
+
+    /** Each line of the file is a pipeline, or an expression in which "?" stands for a random field of the document. */
+    @Test
+    void expressions_and_stages() throws IOException {
+        BsonArray values = BsonArray.parse("""
+            [null, 0, 1, 2, -3, 2.5, -7.75, NumberLong(5), 2147483647, NumberDecimal('1.50'), '', 'a', ' Ab c ', '12', '$v1', '\\u00e9b', true, [], [1, 2, 2], ['a', null, [3]],
+             {k: 'a', v: 1}, [{k: 'a', v: 1}], ISODate('2024-02-29T13:04:05.678Z'), ObjectId('65e0805500000000000000ff')]\
+            """);
+        BsonDocument fields = json("{_id: -1}");
+        values.forEach(value -> fields.put("v" + (fields.size() - 1), value));
+        store(List.of(fields));
+        store(IntStream.range(0, 12)
+                .mapToObj(
+                        i -> json("{_id: %d, g: %d, n: %d.5, tags: ['x', 't%d'], sub: {p: %d}, list: [{q: 1}, {q: %d}]}"
+                                .formatted(i, i % 3, i, i % 2, i / 2, i)))
+                .toList());
+        Random random = new Random(seed);
+        for (String line : Files.readAllLines(Path.of("tests/comparison.txt"))) {
+            for (int i = 0; i < (line.contains("?") ? 40 : 1); i++) {
+                String expression = line;
+                StringBuilder shown = new StringBuilder(line);
+                while (expression.contains("?")) {
+                    int field = random.nextInt(values.size() + 1);
+                    expression = expression.replaceFirst("\\?", "'\\$v" + field + "'");
+                    shown.append(" ")
+                            .append(new BsonDocument("", fields.get("v" + field, json("{missing: 1}")))
+                                    .toJson(SHELL)
+                                    .substring(4));
+                }
+                String stages = line.startsWith("[")
+                        ? "{$match: {_id: {$gte: 0}}}, " + line.substring(1, line.length() - 1)
+                        : "{$match: {_id: -1}}, {$project: {_id: 0, r: " + expression + "}}";
+                compare(
+                        shown.toString(),
+                        collection -> all(collection.aggregate(pipeline(
+                                stages.replace("SELF", collection.getNamespace().getCollectionName())))));
+            }
+        }
+    }
 }

@@ -25,181 +25,261 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.fauxdb.harness.Programs;
 import org.pgraft.fauxdb.harness.WithServer;
 
-/** What the test suites of drivers expect from a server. Those suites are too slow for each build; see docs/suites.md. */
+/**
+ * What the test suites of drivers expect from a server. Those suites are too slow for each build; see docs/suites.md.
+ */
 final class DriverExpectationsTest extends WithServer {
-  private static final Collation IGNORE_CASE = Collation.builder().locale("en").collationStrength(CollationStrength.SECONDARY).build();
+    private static final Collation IGNORE_CASE = Collation.builder()
+            .locale("en")
+            .collationStrength(CollationStrength.SECONDARY)
+            .build();
 
-  private BsonDocument run(String command) {
-    return database.runCommand(json(command), BsonDocument.class);
-  }
-
-  private static List<Integer> ids(MongoIterable<BsonDocument> result) {
-    return all(result.map(document -> document.getInt32("_id").getValue()));
-  }
-
-  @Test
-  void aHintGivesTheOrderAndTheDocumentsOfItsIndex() {
-    items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}", "{_id: 3, a: 3}"));
-    run("{createIndexes: 'items', indexes: [{key: {a: -1}, name: 'a', sparse: true}]}");
-    assertEquals(List.of(3, 1), ids(items.find().hintString("a")));
-    assertEquals(List.of(3, 1), ids(items.aggregate(List.of()).hintString("a")));
-  }
-
-  @Test
-  void anUpsertCanCreateAFieldThatStartsWithADollar() {
-    items.updateOne(json("{_id: 1}"), json("{$set: {$price: 2}}"), new UpdateOptions().upsert(true));
-    assertEquals(documents("{_id: 1, $price: 2}"), all(items.find()));
-  }
-
-  @Test
-  void aQueryOfAnOldDriverGetsAFailureAndNotADocument() throws IOException {
-    byte[] name = "shop.items\0".getBytes(StandardCharsets.UTF_8);
-    ByteBuffer query = ByteBuffer.allocate(33 + name.length).order(ByteOrder.LITTLE_ENDIAN);
-    query.putInt(query.capacity()).putInt(1).putInt(0).putInt(2004).putInt(0).put(name).putLong(0).putInt(5);
-    try (Socket socket = new Socket("127.0.0.1", FAUXDB.port())) {
-      socket.getOutputStream().write(query.array());
-      int flags = socket.getInputStream().readNBytes(20)[16];
-      assertEquals(2, flags);
+    private BsonDocument run(String command) {
+        return database.runCommand(json(command), BsonDocument.class);
     }
-  }
 
-  @Test
-  void aFailPointSelectsCommandsByApplicationAndInAnySpelling() {
-    try (MongoClient selected = MongoClients.create(FAUXDB.uri() + "?appName=selected")) {
-      run("{configureFailPoint: 'failCommand', mode: {times: 1}, data: {failCommands: ['buildInfo'], errorCode: 8, appName: 'selected'}}");
-      run("{buildinfo: 1}");
-      assertEquals(8, code(() -> selected.getDatabase("admin").runCommand(json("{buildinfo: 1}"))));
-    } finally {
-      run("{configureFailPoint: 'failCommand', mode: 'off'}");
+    private static List<Integer> ids(MongoIterable<BsonDocument> result) {
+        return all(result.map(document -> document.getInt32("_id").getValue()));
     }
-  }
 
-  @Test
-  void theRetryOfACommittedWritePassesTheFailPoint() {
-    run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'alwaysOn'}");
-    try {
-      items.insertOne(json("{_id: 1}"));
-    } finally {
-      run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'off'}");
+    @Test
+    void aHintGivesTheOrderAndTheDocumentsOfItsIndex() {
+        items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}", "{_id: 3, a: 3}"));
+        run("{createIndexes: 'items', indexes: [{key: {a: -1}, name: 'a', sparse: true}]}");
+        assertEquals(List.of(3, 1), ids(items.find().hintString("a")));
+        assertEquals(List.of(3, 1), ids(items.aggregate(List.of()).hintString("a")));
     }
-    assertEquals(List.of(1), ids(items.find()));
-  }
 
-  @Test
-  void aPipelineCannotWriteInATransaction() {
-    try (ClientSession session = CLIENT.startSession()) {
-      session.startTransaction();
-      assertEquals(263, code(() -> items.aggregate(session, pipeline("{$out: 'copy'}")).toCollection()));
+    @Test
+    void anUpsertCanCreateAFieldThatStartsWithADollar() {
+        items.updateOne(json("{_id: 1}"), json("{$set: {$price: 2}}"), new UpdateOptions().upsert(true));
+        assertEquals(documents("{_id: 1, $price: 2}"), all(items.find()));
     }
-  }
 
-  @Test
-  void getLastErrorReportsAnUnacknowledgedWrite() {
-    try (MongoClient single = MongoClients.create(FAUXDB.uri() + "?maxPoolSize=1&w=0")) {
-      MongoDatabase same = single.getDatabase(database.getName());
-      for (String expected : new String[] {null, "DuplicateKey"}) {
-        same.getCollection("items", BsonDocument.class).insertOne(json("{_id: 1}"));
-        assertEquals(expected, same.runCommand(json("{getLastError: 1}")).getString("codeName"));
-      }
+    @Test
+    void aQueryOfAnOldDriverGetsAFailureAndNotADocument() throws IOException {
+        byte[] name = "shop.items\0".getBytes(StandardCharsets.UTF_8);
+        ByteBuffer query = ByteBuffer.allocate(33 + name.length).order(ByteOrder.LITTLE_ENDIAN);
+        query.putInt(query.capacity())
+                .putInt(1)
+                .putInt(0)
+                .putInt(2004)
+                .putInt(0)
+                .put(name)
+                .putLong(0)
+                .putInt(5);
+        try (Socket socket = new Socket("127.0.0.1", FAUXDB.port())) {
+            socket.getOutputStream().write(query.array());
+            int flags = socket.getInputStream().readNBytes(20)[16];
+            assertEquals(2, flags);
+        }
     }
-  }
 
-  @Test
-  void aJsonSchemaValidatesWritesAndFindsDocuments() {
-    String schema = """
-        {$jsonSchema: {required: ['name'], additionalProperties: false, properties: {_id: {},
-          name: {bsonType: 'string', minLength: 2, pattern: '^[a-z]'},
-          age: {type: 'number', minimum: 0, exclusiveMinimum: true, multipleOf: 0.5}, tags: {uniqueItems: true, items: {enum: ['a', {x: 1, y: 2}]}},
-          code: {oneOf: [{bsonType: 'int'}, {type: 'number'}]}}, dependencies: {code: ['age']}}}""";
-    run("{create: 'items', validator: " + schema + "}");
-    items.insertOne(json("{_id: 1, name: 'bo', age: 1.5, tags: ['a', {y: 2, x: 1}], code: 0.5}"));
-    for (String invalid : List.of("", "name: ['bo']", "name: 'b'", "name: 'Bo'", "name: 'bo', other: 1", "name: 'bo', age: 0", "name: 'bo', age: 0.7",
-        "name: 'bo', tags: ['b']", "name: 'bo', tags: ['a', 'a']", "name: 'bo', age: 1, code: 1", "name: 'bo', code: 0.5")) {
-      assertEquals(121, code(() -> items.insertOne(json("{" + invalid + "}"))), invalid);
+    @Test
+    void aFailPointSelectsCommandsByApplicationAndInAnySpelling() {
+        try (MongoClient selected = MongoClients.create(FAUXDB.uri() + "?appName=selected")) {
+            run("{configureFailPoint: 'failCommand', mode: {times: 1}, data: {failCommands: ['buildInfo'],"
+                    + " errorCode: 8, appName: 'selected'}}");
+            run("{buildinfo: 1}");
+            assertEquals(8, code(() -> selected.getDatabase("admin").runCommand(json("{buildinfo: 1}"))));
+        } finally {
+            run("{configureFailPoint: 'failCommand', mode: 'off'}");
+        }
     }
-    run("{insert: 'items', documents: [{_id: 2}], bypassDocumentValidation: true}");
-    assertEquals(List.of(2), ids(items.find(json("{$nor: [" + schema + "]}"))));
-    assertEquals(9, code(() -> run("{create: 'other', validator: {$jsonSchema: {format: 'email'}}}")));
-  }
 
-  @Test
-  void aCollationAppliesToFiltersSortsGroupsAndUpdates() {
-    items.insertMany(documents("{_id: 1, a: 'b'}", "{_id: 2, a: 'C'}", "{_id: 3, a: 'B', list: ['x']}", "{_id: 4, a: 'a'}"));
-    assertEquals(List.of(1, 3), ids(items.find(json("{a: 'b'}")).collation(IGNORE_CASE)));
-    assertEquals(List.of(2), ids(items.find(json("{a: {$gt: 'b'}}")).collation(IGNORE_CASE)));
-    assertEquals(List.of(1, 3), ids(items.find().sort(json("{a: 1, _id: 1}")).skip(1).limit(2).collation(IGNORE_CASE)));
-    assertEquals(3, all(items.distinct("a", String.class).collation(IGNORE_CASE)).size());
-    assertEquals(3, all(items.aggregate(pipeline("{$group: {_id: '$a'}}")).collation(IGNORE_CASE)).size());
-    assertEquals(115, code(() -> items.find(json("{$expr: {$eq: ['$a', 'b']}}")).collation(IGNORE_CASE).first()));
+    @Test
+    void theRetryOfACommittedWritePassesTheFailPoint() {
+        run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'alwaysOn'}");
+        try {
+            items.insertOne(json("{_id: 1}"));
+        } finally {
+            run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'off'}");
+        }
+        assertEquals(List.of(1), ids(items.find()));
+    }
 
-    UpdateOptions upsert = new UpdateOptions().collation(IGNORE_CASE).upsert(true);
-    assertEquals(0, items.updateOne(json("{list: 'X'}"), json("{$addToSet: {list: 'X'}}"), upsert).getModifiedCount());
-    items.updateOne(json("{a: 'New'}"), json("{$set: {_id: 5}}"), upsert);
-    assertEquals(json("{_id: 5, a: 'New'}"), items.find(json("{_id: 5}")).first());
-    assertEquals(json("{_id: 4, a: 'a'}"),
-        items.findOneAndDelete(json("{}"), new FindOneAndDeleteOptions().sort(json("{a: 1}")).collation(IGNORE_CASE)));
-  }
+    @Test
+    void aPipelineCannotWriteInATransaction() {
+        try (ClientSession session = CLIENT.startSession()) {
+            session.startTransaction();
+            assertEquals(
+                    263,
+                    code(() ->
+                            items.aggregate(session, pipeline("{$out: 'copy'}")).toCollection()));
+        }
+    }
 
-  @Test
-  void theCollationOfACollectionAppliesToItsQueriesAndUniqueIndexes() {
-    run("{create: 'items', collation: {locale: 'en', strength: 2}}");
-    run("{createIndexes: 'items', indexes: [{key: {mail: 1}, name: 'mail', unique: true}]}");
-    items.insertMany(documents("{_id: 1, mail: 'Ann'}", "{_id: 2, mail: 'änn'}", "{_id: 3, mail: ''}", "{_id: 4, mail: 7}"));
-    assertEquals(11000, code(() -> items.insertOne(json("{mail: 'aNN'}"))));
-    assertEquals(11000, code(() -> items.insertOne(json("{mail: 7.0}"))));
-    assertEquals(115, code(() -> items.insertOne(json("{_id: 'text'}"))));
-    assertEquals(List.of(1), ids(items.find(json("{mail: 'ann'}"))));
-    assertEquals(List.of(), ids(items.find(json("{mail: 'ann'}")).collation(Collation.builder().locale("simple").build())));
-    database.drop();
-    assertEquals(List.of(), POSTGRES.sql("SELECT 1 FROM pg_namespace WHERE nspname = '" + database.getName() + "'"));
-  }
+    @Test
+    void getLastErrorReportsAnUnacknowledgedWrite() {
+        try (MongoClient single = MongoClients.create(FAUXDB.uri() + "?maxPoolSize=1&w=0")) {
+            MongoDatabase same = single.getDatabase(database.getName());
+            for (String expected : new String[] {null, "DuplicateKey"}) {
+                same.getCollection("items", BsonDocument.class).insertOne(json("{_id: 1}"));
+                assertEquals(
+                        expected, same.runCommand(json("{getLastError: 1}")).getString("codeName"));
+            }
+        }
+    }
 
-  @Test
-  void aPartialIndexCanSelectAType() {
-    run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', unique: true, partialFilterExpression: {a: {$type: 'string'}}}]}");
-    items.insertMany(documents("{a: null}", "{a: null}", "{a: 1}", "{a: 1}", "{a: ''}"));
-    assertEquals(11000, code(() -> items.insertOne(json("{a: ''}"))));
-  }
+    @Test
+    void aJsonSchemaValidatesWritesAndFindsDocuments() {
+        String schema = """
+            {$jsonSchema: {required: ['name'], additionalProperties: false, properties: {_id: {},
+              name: {bsonType: 'string', minLength: 2, pattern: '^[a-z]'},
+              age: {type: 'number', minimum: 0, exclusiveMinimum: true, multipleOf: 0.5}, tags: {uniqueItems: true, items: {enum: ['a', {x: 1, y: 2}]}},
+              code: {oneOf: [{bsonType: 'int'}, {type: 'number'}]}}, dependencies: {code: ['age']}}}\
+            """;
+        run("{create: 'items', validator: " + schema + "}");
+        items.insertOne(json("{_id: 1, name: 'bo', age: 1.5, tags: ['a', {y: 2, x: 1}], code: 0.5}"));
+        for (String invalid : List.of(
+                "",
+                "name: ['bo']",
+                "name: 'b'",
+                "name: 'Bo'",
+                "name: 'bo', other: 1",
+                "name: 'bo', age: 0",
+                "name: 'bo', age: 0.7",
+                "name: 'bo', tags: ['b']",
+                "name: 'bo', tags: ['a', 'a']",
+                "name: 'bo', age: 1, code: 1",
+                "name: 'bo', code: 0.5")) {
+            assertEquals(121, code(() -> items.insertOne(json("{" + invalid + "}"))), invalid);
+        }
+        run("{insert: 'items', documents: [{_id: 2}], bypassDocumentValidation: true}");
+        assertEquals(List.of(2), ids(items.find(json("{$nor: [" + schema + "]}"))));
+        assertEquals(9, code(() -> run("{create: 'other', validator: {$jsonSchema: {format: 'email'}}}")));
+    }
 
-  @Test
-  void aViewCanBeReadAndJoinedButNotWritten() {
-    items.insertMany(documents("{_id: 1, a: 1, secret: 1}", "{_id: 2, a: 2, secret: 2}", "{_id: 3, a: 3}"));
-    database.createView("large", "items", pipeline("{$match: {a: {$gt: 1}}}"));
-    database.createView("shown", "large", pipeline("{$unset: 'secret'}"));
-    MongoCollection<BsonDocument> view = database.getCollection("shown", BsonDocument.class);
-    assertEquals(documents("{_id: 2, a: 2}"), all(view.find().sort(json("{a: -1}")).skip(1)));
-    assertEquals(0, view.countDocuments(json("{secret: 2}")));
-    assertEquals(2, view.estimatedDocumentCount());
-    assertEquals(List.of(1),
-        ids(items.aggregate(pipeline("{$lookup: {from: 'shown', localField: 'a', foreignField: 'a', as: 'b'}}, {$match: {b: []}}"))));
-    assertEquals(166, code(() -> view.insertOne(json("{}"))));
-    assertEquals(166, code(() -> view.createIndex(json("{a: 1}"))));
-    run("{collMod: 'large', viewOn: 'shown', pipeline: []}");
-    assertEquals(165, code(() -> view.find().first()));
-    view.drop();
-    assertEquals(List.of("large"), all(database.listCollections().filter(json("{type: 'view'}")).map(entry -> entry.getString("name"))));
-  }
+    @Test
+    void aCollationAppliesToFiltersSortsGroupsAndUpdates() {
+        items.insertMany(
+                documents("{_id: 1, a: 'b'}", "{_id: 2, a: 'C'}", "{_id: 3, a: 'B', list: ['x']}", "{_id: 4, a: 'a'}"));
+        assertEquals(List.of(1, 3), ids(items.find(json("{a: 'b'}")).collation(IGNORE_CASE)));
+        assertEquals(List.of(2), ids(items.find(json("{a: {$gt: 'b'}}")).collation(IGNORE_CASE)));
+        assertEquals(
+                List.of(1, 3),
+                ids(items.find().sort(json("{a: 1, _id: 1}")).skip(1).limit(2).collation(IGNORE_CASE)));
+        assertEquals(
+                3, all(items.distinct("a", String.class).collation(IGNORE_CASE)).size());
+        assertEquals(
+                3,
+                all(items.aggregate(pipeline("{$group: {_id: '$a'}}")).collation(IGNORE_CASE))
+                        .size());
+        assertEquals(
+                115,
+                code(() -> items.find(json("{$expr: {$eq: ['$a', 'b']}}"))
+                        .collation(IGNORE_CASE)
+                        .first()));
 
-  @Test
-  void theTimeOfATtlIndexCanChange() {
-    items.insertMany(documents("{_id: 1, at: {$date: '2020-01-01T00:00:00Z'}}", "{_id: 2, at: {$date: '2999-01-01T00:00:00Z'}}"));
-    run("{createIndexes: 'items', indexes: [{key: {at: 1}, name: 'at', expireAfterSeconds: 2000000000}]}");
-    run("{collMod: 'items', index: {keyPattern: {at: 1}, expireAfterSeconds: 1}}");
-    Programs.await("the old document expires", () -> ids(items.find()).equals(List.of(2)));
-  }
+        UpdateOptions upsert = new UpdateOptions().collation(IGNORE_CASE).upsert(true);
+        assertEquals(
+                0,
+                items.updateOne(json("{list: 'X'}"), json("{$addToSet: {list: 'X'}}"), upsert)
+                        .getModifiedCount());
+        items.updateOne(json("{a: 'New'}"), json("{$set: {_id: 5}}"), upsert);
+        assertEquals(json("{_id: 5, a: 'New'}"), items.find(json("{_id: 5}")).first());
+        assertEquals(
+                json("{_id: 4, a: 'a'}"),
+                items.findOneAndDelete(
+                        json("{}"),
+                        new FindOneAndDeleteOptions().sort(json("{a: 1}")).collation(IGNORE_CASE)));
+    }
 
-  @Test
-  void toolsCanReadSizesAndTheUseOfIndexes() {
-    items.insertMany(documents("{_id: 1}", "{_id: 2}"));
-    run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', background: false}]}");
-    assertFalse(all(items.listIndexes()).get(1).getBoolean("background"));
-    BsonDocument sizes = items.aggregate(pipeline("{$collStats: {storageStats: {}}}, {$replaceWith: '$storageStats'}")).first();
-    assertEquals(28, sizes.getInt32("size").getValue());
-    assertEquals(List.of("_id_", "a"), List.copyOf(sizes.getDocument("indexSizes").keySet()));
-    Programs.await("PostgreSQL counts a scan", () -> items.find(json("{a: 1}")).first() == null
-        && items.aggregate(pipeline("{$indexStats: {}}, {$match: {name: 'a', 'accesses.ops': {$gt: 0}}}")).first() != null);
-    assertTrue(run("{serverStatus: 1}").getDocument("metrics").getDocument("cursor").getDocument("open").isInt64("total"));
-    assertEquals("PRIMARY", run("{replSetGetStatus: 1}").getArray("members").get(0).asDocument().getString("stateStr").getValue());
-    assertEquals(List.of(7), ids(database.aggregate(pipeline("{$documents: [{_id: {$add: [3, 4]}}]}"), BsonDocument.class)));
-  }
+    @Test
+    void theCollationOfACollectionAppliesToItsQueriesAndUniqueIndexes() {
+        run("{create: 'items', collation: {locale: 'en', strength: 2}}");
+        run("{createIndexes: 'items', indexes: [{key: {mail: 1}, name: 'mail', unique: true}]}");
+        items.insertMany(
+                documents("{_id: 1, mail: 'Ann'}", "{_id: 2, mail: 'änn'}", "{_id: 3, mail: ''}", "{_id: 4, mail: 7}"));
+        assertEquals(11000, code(() -> items.insertOne(json("{mail: 'aNN'}"))));
+        assertEquals(11000, code(() -> items.insertOne(json("{mail: 7.0}"))));
+        assertEquals(115, code(() -> items.insertOne(json("{_id: 'text'}"))));
+        assertEquals(List.of(1), ids(items.find(json("{mail: 'ann'}"))));
+        assertEquals(
+                List.of(),
+                ids(items.find(json("{mail: 'ann'}"))
+                        .collation(Collation.builder().locale("simple").build())));
+        database.drop();
+        assertEquals(
+                List.of(), POSTGRES.sql("SELECT 1 FROM pg_namespace WHERE nspname = '" + database.getName() + "'"));
+    }
+
+    @Test
+    void aPartialIndexCanSelectAType() {
+        run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', unique: true, partialFilterExpression:"
+                + " {a: {$type: 'string'}}}]}");
+        items.insertMany(documents("{a: null}", "{a: null}", "{a: 1}", "{a: 1}", "{a: ''}"));
+        assertEquals(11000, code(() -> items.insertOne(json("{a: ''}"))));
+    }
+
+    @Test
+    void aViewCanBeReadAndJoinedButNotWritten() {
+        items.insertMany(documents("{_id: 1, a: 1, secret: 1}", "{_id: 2, a: 2, secret: 2}", "{_id: 3, a: 3}"));
+        database.createView("large", "items", pipeline("{$match: {a: {$gt: 1}}}"));
+        database.createView("shown", "large", pipeline("{$unset: 'secret'}"));
+        MongoCollection<BsonDocument> view = database.getCollection("shown", BsonDocument.class);
+        assertEquals(
+                documents("{_id: 2, a: 2}"),
+                all(view.find().sort(json("{a: -1}")).skip(1)));
+        assertEquals(0, view.countDocuments(json("{secret: 2}")));
+        assertEquals(2, view.estimatedDocumentCount());
+        assertEquals(
+                List.of(1),
+                ids(items.aggregate(pipeline("{$lookup: {from: 'shown', localField: 'a', foreignField: 'a', as: 'b'}},"
+                        + " {$match: {b: []}}"))));
+        assertEquals(166, code(() -> view.insertOne(json("{}"))));
+        assertEquals(166, code(() -> view.createIndex(json("{a: 1}"))));
+        run("{collMod: 'large', viewOn: 'shown', pipeline: []}");
+        assertEquals(165, code(() -> view.find().first()));
+        view.drop();
+        assertEquals(
+                List.of("large"),
+                all(database.listCollections().filter(json("{type: 'view'}")).map(entry -> entry.getString("name"))));
+    }
+
+    @Test
+    void theTimeOfATtlIndexCanChange() {
+        items.insertMany(documents(
+                "{_id: 1, at: {$date: '2020-01-01T00:00:00Z'}}", "{_id: 2, at: {$date: '2999-01-01T00:00:00Z'}}"));
+        run("{createIndexes: 'items', indexes: [{key: {at: 1}, name: 'at', expireAfterSeconds: 2000000000}]}");
+        run("{collMod: 'items', index: {keyPattern: {at: 1}, expireAfterSeconds: 1}}");
+        Programs.await("the old document expires", () -> ids(items.find()).equals(List.of(2)));
+    }
+
+    @Test
+    void toolsCanReadSizesAndTheUseOfIndexes() {
+        items.insertMany(documents("{_id: 1}", "{_id: 2}"));
+        run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', background: false}]}");
+        assertFalse(all(items.listIndexes()).get(1).getBoolean("background"));
+        BsonDocument sizes = items.aggregate(
+                        pipeline("{$collStats: {storageStats: {}}}, {$replaceWith: '$storageStats'}"))
+                .first();
+        assertEquals(28, sizes.getInt32("size").getValue());
+        assertEquals(
+                List.of("_id_", "a"),
+                List.copyOf(sizes.getDocument("indexSizes").keySet()));
+        Programs.await(
+                "PostgreSQL counts a scan",
+                () -> items.find(json("{a: 1}")).first() == null
+                        && items.aggregate(pipeline(
+                                                "{$indexStats: {}}, {$match: {name: 'a', 'accesses.ops': {$gt: 0}}}"))
+                                        .first()
+                                != null);
+        assertTrue(run("{serverStatus: 1}")
+                .getDocument("metrics")
+                .getDocument("cursor")
+                .getDocument("open")
+                .isInt64("total"));
+        assertEquals(
+                "PRIMARY",
+                run("{replSetGetStatus: 1}")
+                        .getArray("members")
+                        .get(0)
+                        .asDocument()
+                        .getString("stateStr")
+                        .getValue());
+        assertEquals(
+                List.of(7),
+                ids(database.aggregate(pipeline("{$documents: [{_id: {$add: [3, 4]}}]}"), BsonDocument.class)));
+    }
 }

@@ -21,58 +21,82 @@ import org.pgraft.fauxdb.harness.Programs;
 
 /** pgraft contains nothing of FauxDB, so FauxDB cannot change its size, its memory or its start. */
 final class IndependenceTest {
-  /** pgraft uses these libraries for its own logs and metrics. */
-  private static final String SHARED_LIBRARIES = "(slf4j-api|simpleclient).*";
+    /** pgraft uses these libraries for its own logs and metrics. */
+    private static final String SHARED_LIBRARIES = "(slf4j-api|simpleclient).*";
 
-  private static List<Path> files(Path root) throws IOException {
-    try (Stream<Path> files = Files.walk(root)) {
-      return files.filter(Files::isRegularFile).toList();
-    }
-  }
-
-  private static boolean namesFauxdb(String text) {
-    return text.toLowerCase(Locale.ROOT).contains("fauxdb");
-  }
-
-  private static List<String> classes(Path file) throws IOException {
-    if (!file.toString().endsWith(".jar")) {
-      return List.of();
-    }
-    try (ZipFile jar = new ZipFile(file.toFile())) {
-      return jar.stream().map(ZipEntry::getName).filter(name -> name.endsWith(".class") && !name.endsWith("module-info.class")).toList();
-    }
-  }
-
-  @Test
-  void the_sources_and_the_packaging_of_pgraft_do_not_mention_fauxdb() throws IOException {
-    List<Path> mentions = new ArrayList<>();
-    for (String part : List.of("pom.xml", "pgraft.control", "META.json", "java", "native", "sql", "scripts", "packaging/debian",
-        "packaging/container/Dockerfile", "packaging/container/entrypoint")) {
-      for (Path file : files(Path.of("..", part))) {
-        if (namesFauxdb(Files.readString(file, StandardCharsets.ISO_8859_1))) {
-          mentions.add(file);
+    private static List<Path> files(Path root) throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            return files.filter(Files::isRegularFile).toList();
         }
-      }
     }
-    assertEquals(List.of(), mentions);
-  }
 
-  @Test
-  void an_installation_of_pgraft_has_no_file_of_fauxdb_and_no_class_of_its_libraries(@TempDir Path root) throws IOException {
-    Set<String> foreign = new HashSet<>(classes(Path.of("target/fauxdb.jar")));
-    for (Path library : files(Path.of("target/lib"))) {
-      if (!library.getFileName().toString().matches(SHARED_LIBRARIES)) {
-        foreign.addAll(classes(library));
-      }
+    private static boolean namesFauxdb(String text) {
+        return text.toLowerCase(Locale.ROOT).contains("fauxdb");
     }
-    Programs.run(List.of("env", "-u", "MAKEFLAGS", "make", "-C", "..", "install", "install-tools", "install-pooler", "DESTDIR=" + root));
-    assertTrue(files(root).stream().anyMatch(file -> file.endsWith("pgraft.jar")), "pgraft is installed");
-    List<Path> found = new ArrayList<>();
-    for (Path file : files(root)) {
-      if (namesFauxdb(root.relativize(file).toString()) || classes(file).stream().anyMatch(foreign::contains)) {
-        found.add(root.relativize(file));
-      }
+
+    private static List<String> classes(Path file) throws IOException {
+        if (!file.toString().endsWith(".jar")) {
+            return List.of();
+        }
+        try (ZipFile jar = new ZipFile(file.toFile())) {
+            return jar.stream()
+                    .map(ZipEntry::getName)
+                    .filter(name -> name.endsWith(".class") && !name.endsWith("module-info.class"))
+                    .toList();
+        }
     }
-    assertEquals(List.of(), found);
-  }
+
+    @Test
+    void the_sources_and_the_packaging_of_pgraft_do_not_mention_fauxdb() throws IOException {
+        List<Path> mentions = new ArrayList<>();
+        for (String part : List.of(
+                "pom.xml",
+                "pgraft.control",
+                "META.json",
+                "java",
+                "native",
+                "sql",
+                "scripts",
+                "packaging/debian",
+                "packaging/container/Dockerfile",
+                "packaging/container/entrypoint")) {
+            for (Path file : files(Path.of("..", part))) {
+                if (namesFauxdb(Files.readString(file, StandardCharsets.ISO_8859_1))) {
+                    mentions.add(file);
+                }
+            }
+        }
+        assertEquals(List.of(), mentions);
+    }
+
+    @Test
+    void an_installation_of_pgraft_has_no_file_of_fauxdb_and_no_class_of_its_libraries(@TempDir Path root)
+            throws IOException {
+        Set<String> foreign = new HashSet<>(classes(Path.of("target/fauxdb.jar")));
+        for (Path library : files(Path.of("target/lib"))) {
+            if (!library.getFileName().toString().matches(SHARED_LIBRARIES)) {
+                foreign.addAll(classes(library));
+            }
+        }
+        Programs.run(List.of(
+                "env",
+                "-u",
+                "MAKEFLAGS",
+                "make",
+                "-C",
+                "..",
+                "install",
+                "install-tools",
+                "install-pooler",
+                "DESTDIR=" + root));
+        assertTrue(files(root).stream().anyMatch(file -> file.endsWith("pgraft.jar")), "pgraft is installed");
+        List<Path> found = new ArrayList<>();
+        for (Path file : files(root)) {
+            if (namesFauxdb(root.relativize(file).toString())
+                    || classes(file).stream().anyMatch(foreign::contains)) {
+                found.add(root.relativize(file));
+            }
+        }
+        assertEquals(List.of(), found);
+    }
 }

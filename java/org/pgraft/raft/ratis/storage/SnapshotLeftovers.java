@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * Cleans up after interrupted transfers of a snapshot from the leader.
  *
  * <p>Works around Ratis 3.3.0: it never deletes the directory {@code tmp/snapshot-<id>} of an aborted transfer, and a
- * crash during the installation can leave no snapshot in {@code sm}. Observed in {@code EngineTest}: the disk filled up,
- * and a node did not start after a crash. Remove this class when Ratis deletes aborted transfers and completes an
+ * crash during the installation can leave no snapshot in {@code sm}. Observed in {@code EngineTest}: the disk filled
+ * up, and a node did not start after a crash. Remove this class when Ratis deletes aborted transfers and completes an
  * interrupted installation.
  *
  * <p>Each transfer writes to a new directory, which can become as large as the store. To install a snapshot,
@@ -26,65 +26,68 @@ import org.slf4j.LoggerFactory;
  * <p>Stateless.
  */
 public final class SnapshotLeftovers {
-  private static final Logger LOG = LoggerFactory.getLogger(SnapshotLeftovers.class);
-  private static final String TRANSFER = "snapshot-";
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotLeftovers.class);
+    private static final String TRANSFER = "snapshot-";
 
-  private SnapshotLeftovers() {}
+    private SnapshotLeftovers() {}
 
-  /**
-   * Restores the previous snapshots if there are no current ones; otherwise deletes them. Must run before Ratis reads the
-   * directory.
-   *
-   * @param snapshots the directory {@code sm}
-   */
-  public static void restorePrevious(Path snapshots) throws IOException {
-    final List<Path> previous = list(snapshots.getParent(), snapshots.getFileName() + ".tmp");
-    final boolean missing = DurableFile.list(snapshots).isEmpty();
-    if (missing && !previous.isEmpty()) {
-      // The names end with a date.
-      final Path newest = previous.get(previous.size() - 1);
-      LOG.warn("the installation of a snapshot was interrupted: restoring \"{}\"", newest);
-      Files.move(newest, snapshots, StandardCopyOption.REPLACE_EXISTING);
+    /**
+     * Restores the previous snapshots if there are no current ones; otherwise deletes them. Must run before Ratis reads
+     * the directory.
+     *
+     * @param snapshots the directory {@code sm}
+     */
+    public static void restorePrevious(Path snapshots) throws IOException {
+        final List<Path> previous = list(snapshots.getParent(), snapshots.getFileName() + ".tmp");
+        final boolean missing = DurableFile.list(snapshots).isEmpty();
+        if (missing && !previous.isEmpty()) {
+            // The names end with a date.
+            final Path newest = previous.get(previous.size() - 1);
+            LOG.warn("the installation of a snapshot was interrupted: restoring \"{}\"", newest);
+            Files.move(newest, snapshots, StandardCopyOption.REPLACE_EXISTING);
+        }
+        for (Path each : previous) {
+            // Does nothing for the one that was moved.
+            DurableFile.delete(each);
+        }
     }
-    for (Path each : previous) {
-      // Does nothing for the one that was moved.
-      DurableFile.delete(each);
-    }
-  }
 
-  /**
-   * Deletes aborted transfers.
-   *
-   * @param transfers the directory {@code tmp}
-   * @param until deletes transfers that have not changed since then; the leader aborts a transfer much earlier
-   */
-  public static void removeAborted(Path transfers, FileTime until) throws IOException {
-    for (Path transfer : list(transfers, TRANSFER)) {
-      if (lastWrite(transfer).compareTo(until) < 0) {
-        LOG.info("removing an incomplete snapshot from the leader: \"{}\"", transfer);
-        DurableFile.delete(transfer);
-      }
+    /**
+     * Deletes aborted transfers.
+     *
+     * @param transfers the directory {@code tmp}
+     * @param until deletes transfers that have not changed since then; the leader aborts a transfer much earlier
+     */
+    public static void removeAborted(Path transfers, FileTime until) throws IOException {
+        for (Path transfer : list(transfers, TRANSFER)) {
+            if (lastWrite(transfer).compareTo(until) < 0) {
+                LOG.info("removing an incomplete snapshot from the leader: \"{}\"", transfer);
+                DurableFile.delete(transfer);
+            }
+        }
     }
-  }
 
-  /**
-   * The latest modification of a directory and its files. The epoch if the directory no longer exists, because the
-   * snapshot was installed.
-   */
-  private static FileTime lastWrite(Path directory) throws IOException {
-    FileTime latest = FileTime.fromMillis(0);
-    try (var files = Files.walk(directory)) {
-      for (Path file : files.toList()) {
-        final FileTime changed = Files.getLastModifiedTime(file);
-        latest = changed.compareTo(latest) > 0 ? changed : latest;
-      }
-    } catch (NoSuchFileException e) {
-      return FileTime.fromMillis(0);
+    /**
+     * The latest modification of a directory and its files. The epoch if the directory no longer exists, because the
+     * snapshot was installed.
+     */
+    private static FileTime lastWrite(Path directory) throws IOException {
+        FileTime latest = FileTime.fromMillis(0);
+        try (var files = Files.walk(directory)) {
+            for (Path file : files.toList()) {
+                final FileTime changed = Files.getLastModifiedTime(file);
+                latest = changed.compareTo(latest) > 0 ? changed : latest;
+            }
+        } catch (NoSuchFileException e) {
+            return FileTime.fromMillis(0);
+        }
+        return latest;
     }
-    return latest;
-  }
 
-  private static List<Path> list(Path directory, String prefix) throws IOException {
-    return DurableFile.list(directory).stream().filter(file -> file.getFileName().toString().startsWith(prefix)).sorted().toList();
-  }
+    private static List<Path> list(Path directory, String prefix) throws IOException {
+        return DurableFile.list(directory).stream()
+                .filter(file -> file.getFileName().toString().startsWith(prefix))
+                .sorted()
+                .toList();
+    }
 }

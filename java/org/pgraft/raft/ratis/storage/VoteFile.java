@@ -15,34 +15,34 @@ import org.pgraft.disk.CorruptFileException;
  * @param votedFor id of the node for which it voted in that term, or empty
  */
 public record VoteFile(Path file, long term, String votedFor) {
-  private static final String NAME = "raft-meta";
+    private static final String NAME = "raft-meta";
 
-  /** Path of the file. */
-  public static Path in(Path directory) {
-    return directory.resolve(NAME);
-  }
-
-  /**
-   * Reads the file.
-   *
-   * @param directory the directory that contains the file, next to the log
-   * @throws CorruptFileException if the file contains no valid term and vote
-   */
-  public static VoteFile read(Path directory) throws IOException {
-    final Path file = in(directory);
-    final Properties found = new Properties();
-    try {
-      found.load(new StringReader(Files.readString(file)));
-      final String votedFor = found.getProperty("votedFor");
-      if (votedFor == null) {
-        throw new CorruptFileException(file, "it contains no vote");
-      }
-      if (!votedFor.isEmpty()) {
-        Integer.parseInt(votedFor);
-      }
-      return new VoteFile(file, Long.parseLong(found.getProperty("term", "")), votedFor);
-    } catch (IllegalArgumentException e) {
-      throw new CorruptFileException(file, "it contains no valid term and vote: " + e.getMessage());
+    /** Path of the file. */
+    public static Path in(Path directory) {
+        return directory.resolve(NAME);
     }
-  }
+
+    /**
+     * Reads the file.
+     *
+     * @param directory the directory that contains the file, next to the log
+     * @throws CorruptFileException if the file contains no valid term and vote
+     */
+    public static VoteFile read(Path directory) throws IOException {
+        final Path file = in(directory);
+        final Properties found = new Properties();
+        try {
+            found.load(new StringReader(Files.readString(file)));
+            final String votedFor = found.getProperty("votedFor");
+            if (votedFor == null) {
+                throw new CorruptFileException(file, "it contains no vote");
+            }
+            if (!votedFor.isEmpty()) {
+                Integer.parseInt(votedFor);
+            }
+            return new VoteFile(file, Long.parseLong(found.getProperty("term", "")), votedFor);
+        } catch (IllegalArgumentException e) {
+            throw new CorruptFileException(file, "it contains no valid term and vote: " + e.getMessage());
+        }
+    }
 }

@@ -5,6 +5,7 @@
  *
  * <p>Threads: an event loop, one thread for each follower, and the threads that append entries.
  *
- * <p>Start reading at {@link org.pgraft.raft.ratis.transport.LogTransport}, then {@link org.pgraft.raft.ratis.transport.NettyLogAppender}.
+ * <p>Start reading at {@link org.pgraft.raft.ratis.transport.LogTransport}, then
+ * {@link org.pgraft.raft.ratis.transport.NettyLogAppender}.
  */
 package org.pgraft.raft.ratis.transport;

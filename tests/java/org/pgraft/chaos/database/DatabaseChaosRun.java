@@ -21,105 +21,114 @@ import org.pgraft.harness.TestNode;
 
 /** Runs rounds on a cluster that is replaced after each failure. */
 public final class DatabaseChaosRun {
-  /** Power failures need fsync, which the tests turn off otherwise. */
-  private static final Map<String, String> SETTINGS = Map.of("max_prepared_transactions", "20", "pgraft.log_level", "info", "fsync", "on");
+    /** Power failures need fsync, which the tests turn off otherwise. */
+    private static final Map<String, String> SETTINGS =
+            Map.of("max_prepared_transactions", "20", "pgraft.log_level", "info", "fsync", "on");
 
-  private final Options options;
-  private final Build build;
-  private final Random random;
-  private final Report report;
-  private final List<RoundFaults> scheduled = new ArrayList<>();
-  private FailoverCluster cluster;
-  private boolean hasRelays;
-  private final List<RoundResult> results = new ArrayList<>();
+    private final Options options;
+    private final Build build;
+    private final Random random;
+    private final Report report;
+    private final List<RoundFaults> scheduled = new ArrayList<>();
+    private FailoverCluster cluster;
+    private boolean hasRelays;
+    private final List<RoundResult> results = new ArrayList<>();
 
-  private DatabaseChaosRun(Options options, Build build) {
-    this.options = options;
-    this.build = build;
-    this.random = new Random(options.seed());
-    this.report = new Report(options, System.getProperty("pgraft.test.backend", "local"));
-  }
+    private DatabaseChaosRun(Options options, Build build) {
+        this.options = options;
+        this.build = build;
+        this.random = new Random(options.seed());
+        this.report = new Report(options, System.getProperty("pgraft.test.backend", "local"));
+    }
 
-  /** Runs the rounds, writes the report, and fails if a round failed. */
-  public static void run(Options options) throws Exception {
-    List<String> failures = rounds(options, Build.plain()).stream().filter(RoundResult::failed).map(RoundResult::toString).toList();
-    Assertions.assertTrue(failures.isEmpty(), () -> failures.size() + " rounds failed, seed " + options.seed() + ":\n"
-        + String.join("\n", failures) + "\nRepeat with: " + options.command());
-  }
+    /** Runs the rounds, writes the report, and fails if a round failed. */
+    public static void run(Options options) throws Exception {
+        List<String> failures = rounds(options, Build.plain()).stream()
+                .filter(RoundResult::failed)
+                .map(RoundResult::toString)
+                .toList();
+        Assertions.assertTrue(
+                failures.isEmpty(),
+                () -> failures.size() + " rounds failed, seed " + options.seed() + ":\n" + String.join("\n", failures)
+                        + "\nRepeat with: " + options.command());
+    }
 
-  /** Runs the rounds on a build, writes the report, and returns the results. */
-  public static List<RoundResult> rounds(Options options, Build build) throws Exception {
-    System.out.println("seed " + options.seed() + ": " + options.command());
-    return new DatabaseChaosRun(options, build).run();
-  }
+    /** Runs the rounds on a build, writes the report, and returns the results. */
+    public static List<RoundResult> rounds(Options options, Build build) throws Exception {
+        System.out.println("seed " + options.seed() + ": " + options.command());
+        return new DatabaseChaosRun(options, build).run();
+    }
 
-  private List<RoundResult> run() throws Exception {
-    Files.createDirectories(options.directory());
-    long end = System.nanoTime() + options.time().toNanos();
-    schedule();
-    List<String> names = scheduled.stream().map(RoundFaults::toString).toList();
-    try {
-      while (!scheduled.isEmpty() && System.nanoTime() < end) {
-        runRound(scheduled.remove(0));
-        if (scheduled.isEmpty() && !options.once()) {
-          schedule();
+    private List<RoundResult> run() throws Exception {
+        Files.createDirectories(options.directory());
+        long end = System.nanoTime() + options.time().toNanos();
+        schedule();
+        List<String> names = scheduled.stream().map(RoundFaults::toString).toList();
+        try {
+            while (!scheduled.isEmpty() && System.nanoTime() < end) {
+                runRound(scheduled.remove(0));
+                if (scheduled.isEmpty() && !options.once()) {
+                    schedule();
+                }
+            }
+        } finally {
+            close();
+            report.notReached(names);
+            Files.writeString(options.directory().resolve("report.md"), report.text());
+            System.out.println(report.text());
         }
-      }
-    } finally {
-      close();
-      report.notReached(names);
-      Files.writeString(options.directory().resolve("report.md"), report.text());
-      System.out.println(report.text());
+        return results;
     }
-    return results;
-  }
 
-  private void schedule() {
-    scheduled.addAll(RoundFaults.named(options.faults(), random));
-    Collections.shuffle(scheduled, random);
-  }
+    private void schedule() {
+        scheduled.addAll(RoundFaults.named(options.faults(), random));
+        Collections.shuffle(scheduled, random);
+    }
 
-  private void runRound(RoundFaults fault) throws Exception {
-    if (hasRelays != fault.needsRelays()) {
-      close();
-      hasRelays = fault.needsRelays();
+    private void runRound(RoundFaults fault) throws Exception {
+        if (hasRelays != fault.needsRelays()) {
+            close();
+            hasRelays = fault.needsRelays();
+        }
+        if (cluster == null) {
+            cluster = FailoverCluster.prepared(options.nodes(), FailoverCluster.Data.SAME, SETTINGS, build);
+            for (TestNode node : cluster.nodes()) {
+                FaultyDisk.installForServer(node);
+            }
+            LastingFault.prepare(cluster.nodes(), hasRelays);
+            cluster.form();
+        }
+        Optional<String> obstacle = fault.obstacle(cluster);
+        if (obstacle.isPresent()) {
+            System.out.println("skipped: " + fault + ": " + obstacle.get());
+            return;
+        }
+        RoundResult result = new DatabaseRound(
+                        results.size() + 1, cluster, fault, options.recovery(), new Random(random.nextLong()))
+                .run();
+        results.add(result);
+        report.add(result);
+        System.out.println(result);
+        if (result.failed()) {
+            save(result);
+            close();
+        }
     }
-    if (cluster == null) {
-      cluster = FailoverCluster.prepared(options.nodes(), FailoverCluster.Data.SAME, SETTINGS, build);
-      for (TestNode node : cluster.nodes()) {
-        FaultyDisk.installForServer(node);
-      }
-      LastingFault.prepare(cluster.nodes(), hasRelays);
-      cluster.form();
-    }
-    Optional<String> obstacle = fault.obstacle(cluster);
-    if (obstacle.isPresent()) {
-      System.out.println("skipped: " + fault + ": " + obstacle.get());
-      return;
-    }
-    RoundResult result = new DatabaseRound(results.size() + 1, cluster, fault, options.recovery(), new Random(random.nextLong())).run();
-    results.add(result);
-    report.add(result);
-    System.out.println(result);
-    if (result.failed()) {
-      save(result);
-      close();
-    }
-  }
 
-  private void save(RoundResult result) throws Exception {
-    Path directory = options.directory().resolve("seed-" + options.seed() + "-round-" + result.number());
-    LogsOnFailure.save(cluster.cluster(), directory);
-    Files.writeString(directory.resolve("history.txt"), result.history().describe());
-    String violations = result + "\n" + result.violations().stream().map(each -> each + "\n").collect(Collectors.joining());
-    Files.writeString(directory.resolve("violations.txt"), violations);
-    System.out.println(violations + "history and server logs: " + directory);
-  }
-
-  private void close() {
-    if (cluster != null) {
-      cluster.cluster().close();
-      cluster = null;
+    private void save(RoundResult result) throws Exception {
+        Path directory = options.directory().resolve("seed-" + options.seed() + "-round-" + result.number());
+        LogsOnFailure.save(cluster.cluster(), directory);
+        Files.writeString(directory.resolve("history.txt"), result.history().describe());
+        String violations = result + "\n"
+                + result.violations().stream().map(each -> each + "\n").collect(Collectors.joining());
+        Files.writeString(directory.resolve("violations.txt"), violations);
+        System.out.println(violations + "history and server logs: " + directory);
     }
-  }
+
+    private void close() {
+        if (cluster != null) {
+            cluster.cluster().close();
+            cluster = null;
+        }
+    }
 }

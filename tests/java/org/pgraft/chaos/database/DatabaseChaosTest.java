@@ -10,8 +10,8 @@ import org.pgraft.harness.LogsOnFailure;
 @Tag("chaos")
 @ExtendWith(LogsOnFailure.class)
 final class DatabaseChaosTest {
-  @Test
-  void when_faults_are_injected_then_no_commit_is_lost_and_a_primary_takes_over() throws Exception {
-    DatabaseChaosRun.run(Options.fromProperties(true));
-  }
+    @Test
+    void when_faults_are_injected_then_no_commit_is_lost_and_a_primary_takes_over() throws Exception {
+        DatabaseChaosRun.run(Options.fromProperties(true));
+    }
 }

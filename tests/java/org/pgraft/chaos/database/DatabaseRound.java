@@ -15,119 +15,128 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
-/** Injects one fault while clients run transactions, waits until the cluster has recovered, and checks all answers and the data. */
+/**
+ * Injects one fault while clients run transactions, waits until the cluster has recovered, and checks all answers and
+ * the data.
+ */
 final class DatabaseRound {
-  private static final int WARM_UP = 30;
-  private static final int AFTER_RECOVERY = 50;
+    private static final int WARM_UP = 30;
+    private static final int AFTER_RECOVERY = 50;
 
-  /** Name of the check that reports a slow recovery. */
-  private static final String LIVENESS = "liveness";
+    /** Name of the check that reports a slow recovery. */
+    private static final String LIVENESS = "liveness";
 
-  private final int number;
-  private final FailoverCluster cluster;
-  private final RoundFaults faults;
-  private final DatabaseFault fault;
-  private final Duration recoveryLimit;
-  private final Random random;
-  private final TransactionHistory history = new TransactionHistory();
-  private final List<Violation> violations = new ArrayList<>();
-  private final Map<TestNode, Integer> checkedLength = new HashMap<>();
-  private OptionalDouble recovery = OptionalDouble.empty();
+    private final int number;
+    private final FailoverCluster cluster;
+    private final RoundFaults faults;
+    private final DatabaseFault fault;
+    private final Duration recoveryLimit;
+    private final Random random;
+    private final TransactionHistory history = new TransactionHistory();
+    private final List<Violation> violations = new ArrayList<>();
+    private final Map<TestNode, Integer> checkedLength = new HashMap<>();
+    private OptionalDouble recovery = OptionalDouble.empty();
 
-  /** @param recoveryLimit time limit for the first commit after the fault */
-  DatabaseRound(int number, FailoverCluster cluster, RoundFaults faults, Duration recoveryLimit, Random random) {
-    this.number = number;
-    this.cluster = cluster;
-    this.faults = faults;
-    this.fault = faults.fault();
-    this.recoveryLimit = recoveryLimit;
-    this.random = random;
-  }
+    /** @param recoveryLimit time limit for the first commit after the fault */
+    DatabaseRound(int number, FailoverCluster cluster, RoundFaults faults, Duration recoveryLimit, Random random) {
+        this.number = number;
+        this.cluster = cluster;
+        this.faults = faults;
+        this.fault = faults.fault();
+        this.recoveryLimit = recoveryLimit;
+        this.random = random;
+    }
 
-  RoundResult run() throws InterruptedException {
-    String evidence = "the fault did not end";
-    cluster.nodes().forEach(node -> checkedLength.put(node, node.log().length()));
-    try {
-      try (Session session = cluster.connect()) {
-        Contents.reset(session);
-      }
-      cluster.awaitReplay();
-      DatabaseWorkload workload = new DatabaseWorkload(cluster, random, history);
-      try {
-        awaitWrites(WARM_UP);
-        evidence = faults.lasting().isPresent() ? injectDuring(faults.lasting().get()) : fault.inject(cluster, random);
-        cluster.repair();
-        long repaired = System.nanoTime();
-        awaitWrites(1);
-        recovery = OptionalDouble.of((System.nanoTime() - repaired) / 1e9);
-        if (recovery.getAsDouble() > recoveryLimit.toSeconds()) {
-          violations.add(new Violation(LIVENESS, "no commit within " + recoveryLimit.toSeconds() + " s after the fault"));
+    RoundResult run() throws InterruptedException {
+        String evidence = "the fault did not end";
+        cluster.nodes().forEach(node -> checkedLength.put(node, node.log().length()));
+        try {
+            try (Session session = cluster.connect()) {
+                Contents.reset(session);
+            }
+            cluster.awaitReplay();
+            DatabaseWorkload workload = new DatabaseWorkload(cluster, random, history);
+            try {
+                awaitWrites(WARM_UP);
+                evidence = faults.lasting().isPresent()
+                        ? injectDuring(faults.lasting().get())
+                        : fault.inject(cluster, random);
+                cluster.repair();
+                long repaired = System.nanoTime();
+                awaitWrites(1);
+                recovery = OptionalDouble.of((System.nanoTime() - repaired) / 1e9);
+                if (recovery.getAsDouble() > recoveryLimit.toSeconds()) {
+                    violations.add(new Violation(
+                            LIVENESS, "no commit within " + recoveryLimit.toSeconds() + " s after the fault"));
+                }
+                awaitStandbys();
+                awaitWrites(AFTER_RECOVERY);
+            } finally {
+                workload.stop();
+            }
+            evidence += String.format(", %.1f s without commits", history.longestGap());
+            checkData();
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception | AssertionError e) {
+            violations.add(new Violation("round", "the round was aborted: " + e));
         }
-        awaitStandbys();
-        awaitWrites(AFTER_RECOVERY);
-      } finally {
-        workload.stop();
-      }
-      evidence += String.format(", %.1f s without commits", history.longestGap());
-      checkData();
-    } catch (InterruptedException e) {
-      throw e;
-    } catch (Exception | AssertionError e) {
-      violations.add(new Violation("round", "the round was aborted: " + e));
-    }
-    for (TestNode node : cluster.nodes()) {
-      violations.addAll(LogChecker.check(node.name(), node.log().substring(checkedLength.get(node)), fault == DatabaseFault.FULL_DISK));
-    }
-    history.unexpectedErrors().stream().distinct().forEach(error -> violations.add(new Violation("unexpected error", error)));
-    return new RoundResult(number, faults.toString(), true, evidence, recovery, List.copyOf(violations), history);
-  }
-
-  /** Injects the fault during a lasting fault. Clients must commit again before anything is repaired. */
-  private String injectDuring(LastingFault lasting) throws Exception {
-    LastingFault.Active active = lasting.begin(cluster, random);
-    try {
-      awaitWrites(1);
-      TestNode before = cluster.primary();
-      String evidence = active.description() + ", " + fault.inject(cluster, random);
-      try {
-        if (fault != DatabaseFault.KILL_STANDBY) {
-          cluster.successorOf(before);
+        for (TestNode node : cluster.nodes()) {
+            violations.addAll(LogChecker.check(
+                    node.name(), node.log().substring(checkedLength.get(node)), fault == DatabaseFault.FULL_DISK));
         }
-        // Each client can still have an answer from before the fault.
-        awaitWrites(DatabaseWorkload.writers(cluster) + 1);
-      } catch (AssertionError e) {
-        violations.add(new Violation(LIVENESS, "no commits while the fault lasts (" + evidence + "): " + e));
-      }
-      return evidence;
-    } finally {
-      active.end().close();
+        history.unexpectedErrors().stream()
+                .distinct()
+                .forEach(error -> violations.add(new Violation("unexpected error", error)));
+        return new RoundResult(number, faults.toString(), true, evidence, recovery, List.copyOf(violations), history);
     }
-  }
 
-  /** Clients continue meanwhile, and their answers are checked also if a server does not come back. */
-  private void awaitStandbys() throws InterruptedException {
-    try {
-      cluster.awaitStreaming();
-    } catch (AssertionError e) {
-      violations.add(new Violation("standbys", e.getMessage()));
+    /** Injects the fault during a lasting fault. Clients must commit again before anything is repaired. */
+    private String injectDuring(LastingFault lasting) throws Exception {
+        LastingFault.Active active = lasting.begin(cluster, random);
+        try {
+            awaitWrites(1);
+            TestNode before = cluster.primary();
+            String evidence = active.description() + ", " + fault.inject(cluster, random);
+            try {
+                if (fault != DatabaseFault.KILL_STANDBY) {
+                    cluster.successorOf(before);
+                }
+                // Each client can still have an answer from before the fault.
+                awaitWrites(DatabaseWorkload.writers(cluster) + 1);
+            } catch (AssertionError e) {
+                violations.add(new Violation(LIVENESS, "no commits while the fault lasts (" + evidence + "): " + e));
+            }
+            return evidence;
+        } finally {
+            active.end().close();
+        }
     }
-  }
 
-  private void awaitWrites(int more) throws InterruptedException {
-    int wanted = history.writes() + more;
-    Await.until(more + " further writes are acknowledged", () -> history.writes() >= wanted);
-  }
+    /** Clients continue meanwhile, and their answers are checked also if a server does not come back. */
+    private void awaitStandbys() throws InterruptedException {
+        try {
+            cluster.awaitStreaming();
+        } catch (AssertionError e) {
+            violations.add(new Violation("standbys", e.getMessage()));
+        }
+    }
 
-  private void checkData() throws Exception {
-    try (Session session = cluster.connect()) {
-      // clients whose PREPARE TRANSACTION had an unknown outcome
-      for (List<String> row : session.rows("SELECT gid FROM pg_prepared_xacts")) {
-        session.run("ROLLBACK PREPARED '" + row.get(0) + "'");
-      }
-      violations.addAll(TransactionChecker.check(history.transactions(), Contents.read(session)));
+    private void awaitWrites(int more) throws InterruptedException {
+        int wanted = history.writes() + more;
+        Await.until(more + " further writes are acknowledged", () -> history.writes() >= wanted);
     }
-    if (violations.stream().allMatch(each -> each.check().equals(LIVENESS))) {
-      cluster.assertSameData();
+
+    private void checkData() throws Exception {
+        try (Session session = cluster.connect()) {
+            // clients whose PREPARE TRANSACTION had an unknown outcome
+            for (List<String> row : session.rows("SELECT gid FROM pg_prepared_xacts")) {
+                session.run("ROLLBACK PREPARED '" + row.get(0) + "'");
+            }
+            violations.addAll(TransactionChecker.check(history.transactions(), Contents.read(session)));
+        }
+        if (violations.stream().allMatch(each -> each.check().equals(LIVENESS))) {
+            cluster.assertSameData();
+        }
     }
-  }
 }

@@ -10,72 +10,78 @@ import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
 /**
- * The clients of a round. Some connect to the primary with the addresses of all servers. For each server, another client stays connected to
- * it, so it notices if an earlier primary still answers. One client only reads. One more thread cancels or terminates sessions that wait for
- * standbys.
+ * The clients of a round. Some connect to the primary with the addresses of all servers. For each server, another
+ * client stays connected to it, so it notices if an earlier primary still answers. One client only reads. One more
+ * thread cancels or terminates sessions that wait for standbys.
  */
 final class DatabaseWorkload {
-  private static final int CLIENTS = 5;
-  private static final int CANCEL_MILLIS = 100;
-  private static final int JOIN_MILLIS = 20_000;
+    private static final int CLIENTS = 5;
+    private static final int CANCEL_MILLIS = 100;
+    private static final int JOIN_MILLIS = 20_000;
 
-  private final FailoverCluster cluster;
-  private final List<DatabaseClient> clients = new ArrayList<>();
-  private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean stopped;
+    private final FailoverCluster cluster;
+    private final List<DatabaseClient> clients = new ArrayList<>();
+    private final List<Thread> threads = new ArrayList<>();
+    private volatile boolean stopped;
 
-  DatabaseWorkload(FailoverCluster cluster, Random random, TransactionHistory history) {
-    this.cluster = cluster;
-    for (int i = 1; i <= CLIENTS; i++) {
-      clients.add(new DatabaseClient(i, cluster::connect, Type.APPLICATION, new Random(random.nextLong()), history));
-    }
-    for (TestNode node : cluster.nodes()) {
-      clients.add(new DatabaseClient(CLIENTS + node.number(), () -> node.connect("postgres", 2, 10), Type.STICKY,
-          new Random(random.nextLong()), history));
-    }
-    clients.add(new DatabaseClient(clients.size() + 1, cluster::connect, Type.READER, new Random(random.nextLong()), history));
-    clients.forEach(this::start);
-    Random cancels = new Random(random.nextLong());
-    start(() -> cancel(cancels));
-  }
-
-  /** The number of clients that write. */
-  static int writers(FailoverCluster cluster) {
-    return CLIENTS + cluster.nodes().size();
-  }
-
-  private void start(Runnable task) {
-    Thread thread = new Thread(task, "database client " + threads.size());
-    thread.setDaemon(true);
-    threads.add(thread);
-    thread.start();
-  }
-
-  /** Nothing that ends a session during its commit may make the commit visible or acknowledged too early. */
-  private void cancel(Random random) {
-    while (!stopped) {
-      try (Session session = cluster.connect()) {
-        while (!stopped) {
-          Thread.sleep(CANCEL_MILLIS);
-          session.run("SELECT " + (random.nextInt(5) == 0 ? "pg_terminate_backend" : "pg_cancel_backend")
-              + "(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep' LIMIT 1");
+    DatabaseWorkload(FailoverCluster cluster, Random random, TransactionHistory history) {
+        this.cluster = cluster;
+        for (int i = 1; i <= CLIENTS; i++) {
+            clients.add(
+                    new DatabaseClient(i, cluster::connect, Type.APPLICATION, new Random(random.nextLong()), history));
         }
-      } catch (SQLException e) {
-        // the primary has failed; connect again
-        continue;
-      } catch (InterruptedException e) {
-        return;
-      }
+        for (TestNode node : cluster.nodes()) {
+            clients.add(new DatabaseClient(
+                    CLIENTS + node.number(),
+                    () -> node.connect("postgres", 2, 10),
+                    Type.STICKY,
+                    new Random(random.nextLong()),
+                    history));
+        }
+        clients.add(new DatabaseClient(
+                clients.size() + 1, cluster::connect, Type.READER, new Random(random.nextLong()), history));
+        clients.forEach(this::start);
+        Random cancels = new Random(random.nextLong());
+        start(() -> cancel(cancels));
     }
-  }
 
-  /** Stops the clients, and waits until they have finished. */
-  void stop() throws InterruptedException {
-    stopped = true;
-    clients.forEach(DatabaseClient::stop);
-    for (Thread thread : threads) {
-      thread.join(JOIN_MILLIS);
-      thread.interrupt();
+    /** The number of clients that write. */
+    static int writers(FailoverCluster cluster) {
+        return CLIENTS + cluster.nodes().size();
     }
-  }
+
+    private void start(Runnable task) {
+        Thread thread = new Thread(task, "database client " + threads.size());
+        thread.setDaemon(true);
+        threads.add(thread);
+        thread.start();
+    }
+
+    /** Nothing that ends a session during its commit may make the commit visible or acknowledged too early. */
+    private void cancel(Random random) {
+        while (!stopped) {
+            try (Session session = cluster.connect()) {
+                while (!stopped) {
+                    Thread.sleep(CANCEL_MILLIS);
+                    session.run("SELECT " + (random.nextInt(5) == 0 ? "pg_terminate_backend" : "pg_cancel_backend")
+                            + "(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep' LIMIT 1");
+                }
+            } catch (SQLException e) {
+                // the primary has failed; connect again
+                continue;
+            } catch (InterruptedException e) {
+                return;
+            }
+        }
+    }
+
+    /** Stops the clients, and waits until they have finished. */
+    void stop() throws InterruptedException {
+        stopped = true;
+        clients.forEach(DatabaseClient::stop);
+        for (Thread thread : threads) {
+            thread.join(JOIN_MILLIS);
+            thread.interrupt();
+        }
+    }
 }

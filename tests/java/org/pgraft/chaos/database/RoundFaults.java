@@ -12,34 +12,35 @@ import org.pgraft.harness.FailoverCluster;
  * @param lasting begins before the fault, and ends when clients commit again
  */
 record RoundFaults(DatabaseFault fault, Optional<LastingFault> lasting) {
-  /** Returns a round for each fault with one of the given names; for all if there are none. */
-  static List<RoundFaults> named(List<String> names, Random random) {
-    List<RoundFaults> rounds = new ArrayList<>();
-    List<String> others = new ArrayList<>(names);
-    for (LastingFault lasting : LastingFault.values()) {
-      if (names.isEmpty() || others.removeIf(lasting.toString()::equals)) {
-        rounds.add(new RoundFaults(LastingFault.crash(random), Optional.of(lasting)));
-      }
+    /** Returns a round for each fault with one of the given names; for all if there are none. */
+    static List<RoundFaults> named(List<String> names, Random random) {
+        List<RoundFaults> rounds = new ArrayList<>();
+        List<String> others = new ArrayList<>(names);
+        for (LastingFault lasting : LastingFault.values()) {
+            if (names.isEmpty() || others.removeIf(lasting.toString()::equals)) {
+                rounds.add(new RoundFaults(LastingFault.crash(random), Optional.of(lasting)));
+            }
+        }
+        if (names.isEmpty() || !others.isEmpty()) {
+            DatabaseFault.named(others).forEach(fault -> rounds.add(new RoundFaults(fault, Optional.empty())));
+        }
+        return rounds;
     }
-    if (names.isEmpty() || !others.isEmpty()) {
-      DatabaseFault.named(others).forEach(fault -> rounds.add(new RoundFaults(fault, Optional.empty())));
+
+    /** See {@link LastingFault#needsRelays}. */
+    boolean needsRelays() {
+        return lasting.filter(LastingFault::needsRelays).isPresent();
     }
-    return rounds;
-  }
 
-  /** See {@link LastingFault#needsRelays}. */
-  boolean needsRelays() {
-    return lasting.filter(LastingFault::needsRelays).isPresent();
-  }
+    /** Why the round is not possible on this cluster; empty if it is. */
+    Optional<String> obstacle(FailoverCluster cluster) {
+        return fault.cutsNetwork()
+                ? cluster.cluster().isolationObstacle()
+                : lasting.flatMap(slow -> slow.obstacle(cluster.nodes().get(0).host()));
+    }
 
-  /** Why the round is not possible on this cluster; empty if it is. */
-  Optional<String> obstacle(FailoverCluster cluster) {
-    return fault.cutsNetwork() ? cluster.cluster().isolationObstacle()
-        : lasting.flatMap(slow -> slow.obstacle(cluster.nodes().get(0).host()));
-  }
-
-  @Override
-  public String toString() {
-    return lasting.map(LastingFault::toString).orElse(fault.toString());
-  }
+    @Override
+    public String toString() {
+        return lasting.map(LastingFault::toString).orElse(fault.toString());
+    }
 }

@@ -10,5 +10,12 @@ package org.pgraft.failover.model;
  * @param restores how often the files of a server go back in time
  */
 record Bounds(
-    int nodes, int copies, boolean strict, int epochs, int records, int quorumChanges, int priorityChanges,
-    boolean asynchronous, int restores) {}
+        int nodes,
+        int copies,
+        boolean strict,
+        int epochs,
+        int records,
+        int quorumChanges,
+        int priorityChanges,
+        boolean asynchronous,
+        int restores) {}

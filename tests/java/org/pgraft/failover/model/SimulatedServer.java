@@ -18,178 +18,196 @@ import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
 
 /**
- * A PostgreSQL server of the simulation. Its WAL is a list of the epochs in which the records were written. Records from before the
- * first primary contain an id too, because servers can have written different ones on the same timeline.
+ * A PostgreSQL server of the simulation. Its WAL is a list of the epochs in which the records were written. Records
+ * from before the first primary contain an id too, because servers can have written different ones on the same
+ * timeline.
  */
 final class SimulatedServer {
-  private static final long CREATED_BY_INITDB = 1;
-  private static final int EPOCH_BITS = 32;
+    private static final long CREATED_BY_INITDB = 1;
+    private static final int EPOCH_BITS = 32;
 
-  final int node;
+    final int node;
 
-  /** 0: the server never becomes the primary. */
-  final int priority;
+    /** 0: the server never becomes the primary. */
+    final int priority;
 
-  final List<Long> wal = new ArrayList<>();
-  final Map<Integer, Long> confirmed = new HashMap<>();
-  Role role = Role.STANDBY;
-  long systemId;
-  long ownWal;
-  UserData userData = UserData.NONE;
-  long promised;
-  long follows;
-  long ended;
-  int copied;
-  int firstRecord;
+    final List<Long> wal = new ArrayList<>();
+    final Map<Integer, Long> confirmed = new HashMap<>();
+    Role role = Role.STANDBY;
+    long systemId;
+    long ownWal;
+    UserData userData = UserData.NONE;
+    long promised;
+    long follows;
+    long ended;
+    int copied;
+    int firstRecord;
 
-  /** The epoch for which the server is being promoted, 0 for none. */
-  long promoting;
+    /** The epoch for which the server is being promoted, 0 for none. */
+    long promoting;
 
-  /** The last epoch in which a promotion has begun. A second one in the same epoch is impossible. */
-  private long begun;
-  PrimaryQuorum.Counting counting = PrimaryQuorum.Counting.NONE;
+    /** The last epoch in which a promotion has begun. A second one in the same epoch is impossible. */
+    private long begun;
 
-  /** The version that the last change proposed by this primary creates. */
-  long proposed;
+    PrimaryQuorum.Counting counting = PrimaryQuorum.Counting.NONE;
 
-  /** Whether the node has read the replicated state since the start. */
-  boolean informed;
+    /** The version that the last change proposed by this primary creates. */
+    long proposed;
 
-  /** The replicated state as this node has applied it. */
-  FailoverState seen = FailoverState.INITIAL;
+    /** Whether the node has read the replicated state since the start. */
+    boolean informed;
 
-  /** The content of its pgraft directory at the last restore. */
-  FlushedWal flushed = FlushedWal.NONE;
+    /** The replicated state as this node has applied it. */
+    FailoverState seen = FailoverState.INITIAL;
 
-  SimulatedServer(int node, int priority) {
-    this.node = node;
-    this.priority = priority;
-    systemId = node;
-    ownWal = node;
-    wal.add(CREATED_BY_INITDB);
-  }
+    /** The content of its pgraft directory at the last restore. */
+    FlushedWal flushed = FlushedWal.NONE;
 
-  /** Before the cluster was created, the server was a primary and has written a record. */
-  void write(long id) {
-    wal.add(id << EPOCH_BITS | CREATED_BY_INITDB);
-    ownWal = id;
-  }
-
-  /** Before the cluster was created, the server became a copy of another one that was stopped. */
-  void clone(SimulatedServer source) {
-    wal.clear();
-    wal.addAll(source.wal);
-    systemId = source.systemId;
-    ownWal = source.ownWal;
-    userData = source.userData;
-  }
-
-  /** Before the cluster was created, the server was a standby that has received a part of the primary's WAL. */
-  void follow(SimulatedServer primary, int records) {
-    clone(primary);
-    wal.subList(records, wal.size()).clear();
-    ownWal = 0;
-  }
-
-  WalEnd end() {
-    return end(wal);
-  }
-
-  static WalEnd end(List<Long> records) {
-    return new WalEnd(records.get(records.size() - 1) & (1L << EPOCH_BITS) - 1, records.size());
-  }
-
-  boolean consistent() {
-    return role != Role.FAILED && wal.size() >= copied;
-  }
-
-  ServerReport report() {
-    final Map<Integer, Standby> standbys = new HashMap<>();
-    confirmed.forEach((standby, position) -> standbys.put(standby, new Standby(position, 0)));
-    return new ServerReport(
-        new Member(node, "10.0.0." + node + ":5432", priority), systemId, ownWal, userData, role, promised,
-        role == Role.STANDBY && (follows == 0 || follows == promised), consistent(), end(), new Upstream(false, ended),
-        new Serving(firstRecord, 0, 0, false, standbys), Activity.STARTING.condition(), promoting,
-        new ServerReport.Flushed(wal.size(), false));
-  }
-
-  /** Every start is a start as a standby, which has forgotten its promise. It must read the replicated state before it acts. */
-  void restart() {
-    if (role == Role.PRIMARY) {
-      ownWal = end().hashCode();
+    SimulatedServer(int node, int priority) {
+        this.node = node;
+        this.priority = priority;
+        systemId = node;
+        ownWal = node;
+        wal.add(CREATED_BY_INITDB);
     }
-    role = Role.STANDBY;
-    promoting = 0;
-    promised = 0;
-    informed = false;
-    follows = 0;
-    ended = 0;
-    confirmed.clear();
-    counting = PrimaryQuorum.Counting.NONE;
-    proposed = 0;
-  }
 
-  /** The data directory goes back in time, but the pgraft directory does not. */
-  void restore(int records, FailoverState state) {
-    flushed = flushed.with(report(), state);
-    restart();
-    wal.subList(records, wal.size()).clear();
-    ownWal = 0;
-    begun = 0;
-  }
-
-  /** The node applies the replicated state. */
-  void read(FailoverState state) {
-    seen = state;
-    informed = true;
-  }
-
-  void beginPromotion() {
-    if (begun < promised) {
-      begun = promised;
-      promoting = promised;
-      follows = 0;
+    /** Before the cluster was created, the server was a primary and has written a record. */
+    void write(long id) {
+        wal.add(id << EPOCH_BITS | CREATED_BY_INITDB);
+        ownWal = id;
     }
-  }
 
-  /** The server becomes the primary of the epoch for which it was elected, although it may have promised a later one. */
-  void endPromotion() {
-    role = Role.PRIMARY;
-    wal.add(promoting);
-    promoting = 0;
-    firstRecord = wal.size();
-  }
-
-  /** A copy of the first records of the source. It is consistent when it has all of them. */
-  void copy(SimulatedServer source, int records) {
-    final List<Long> kept = List.copyOf(source.wal.subList(0, records));
-    wal.clear();
-    wal.addAll(kept);
-    if (wal.isEmpty()) {
-      wal.add(source.wal.get(0));
+    /** Before the cluster was created, the server became a copy of another one that was stopped. */
+    void clone(SimulatedServer source) {
+        wal.clear();
+        wal.addAll(source.wal);
+        systemId = source.systemId;
+        ownWal = source.ownWal;
+        userData = source.userData;
     }
-    copied = source.wal.size();
-    systemId = source.systemId;
-    userData = source.userData;
-    restart();
-    ownWal = 0;
-  }
 
-  boolean startsWith(List<Long> prefix) {
-    return wal.size() >= prefix.size() && wal.subList(0, prefix.size()).equals(prefix);
-  }
-
-  int commonRecords(SimulatedServer other) {
-    int records = 0;
-    while (records < Math.min(wal.size(), other.wal.size()) && wal.get(records).equals(other.wal.get(records))) {
-      records++;
+    /** Before the cluster was created, the server was a standby that has received a part of the primary's WAL. */
+    void follow(SimulatedServer primary, int records) {
+        clone(primary);
+        wal.subList(records, wal.size()).clear();
+        ownWal = 0;
     }
-    return records;
-  }
 
-  @Override
-  public String toString() {
-    return "n" + node + " " + role + " " + wal + " promised " + promised + " follows " + follows + " copied " + copied + " "
-        + counting;
-  }
+    WalEnd end() {
+        return end(wal);
+    }
+
+    static WalEnd end(List<Long> records) {
+        return new WalEnd(records.get(records.size() - 1) & (1L << EPOCH_BITS) - 1, records.size());
+    }
+
+    boolean consistent() {
+        return role != Role.FAILED && wal.size() >= copied;
+    }
+
+    ServerReport report() {
+        final Map<Integer, Standby> standbys = new HashMap<>();
+        confirmed.forEach((standby, position) -> standbys.put(standby, new Standby(position, 0)));
+        return new ServerReport(
+                new Member(node, "10.0.0." + node + ":5432", priority),
+                systemId,
+                ownWal,
+                userData,
+                role,
+                promised,
+                role == Role.STANDBY && (follows == 0 || follows == promised),
+                consistent(),
+                end(),
+                new Upstream(false, ended),
+                new Serving(firstRecord, 0, 0, false, standbys),
+                Activity.STARTING.condition(),
+                promoting,
+                new ServerReport.Flushed(wal.size(), false));
+    }
+
+    /**
+     * Every start is a start as a standby, which has forgotten its promise. It must read the replicated state before it
+     * acts.
+     */
+    void restart() {
+        if (role == Role.PRIMARY) {
+            ownWal = end().hashCode();
+        }
+        role = Role.STANDBY;
+        promoting = 0;
+        promised = 0;
+        informed = false;
+        follows = 0;
+        ended = 0;
+        confirmed.clear();
+        counting = PrimaryQuorum.Counting.NONE;
+        proposed = 0;
+    }
+
+    /** The data directory goes back in time, but the pgraft directory does not. */
+    void restore(int records, FailoverState state) {
+        flushed = flushed.with(report(), state);
+        restart();
+        wal.subList(records, wal.size()).clear();
+        ownWal = 0;
+        begun = 0;
+    }
+
+    /** The node applies the replicated state. */
+    void read(FailoverState state) {
+        seen = state;
+        informed = true;
+    }
+
+    void beginPromotion() {
+        if (begun < promised) {
+            begun = promised;
+            promoting = promised;
+            follows = 0;
+        }
+    }
+
+    /**
+     * The server becomes the primary of the epoch for which it was elected, although it may have promised a later one.
+     */
+    void endPromotion() {
+        role = Role.PRIMARY;
+        wal.add(promoting);
+        promoting = 0;
+        firstRecord = wal.size();
+    }
+
+    /** A copy of the first records of the source. It is consistent when it has all of them. */
+    void copy(SimulatedServer source, int records) {
+        final List<Long> kept = List.copyOf(source.wal.subList(0, records));
+        wal.clear();
+        wal.addAll(kept);
+        if (wal.isEmpty()) {
+            wal.add(source.wal.get(0));
+        }
+        copied = source.wal.size();
+        systemId = source.systemId;
+        userData = source.userData;
+        restart();
+        ownWal = 0;
+    }
+
+    boolean startsWith(List<Long> prefix) {
+        return wal.size() >= prefix.size() && wal.subList(0, prefix.size()).equals(prefix);
+    }
+
+    int commonRecords(SimulatedServer other) {
+        int records = 0;
+        while (records < Math.min(wal.size(), other.wal.size())
+                && wal.get(records).equals(other.wal.get(records))) {
+            records++;
+        }
+        return records;
+    }
+
+    @Override
+    public String toString() {
+        return "n" + node + " " + role + " " + wal + " promised " + promised + " follows " + follows + " copied "
+                + copied + " " + counting;
+    }
 }

@@ -9,50 +9,51 @@ import org.pgraft.failover.ServerReport.Fault;
 
 /** When a server counts as one that clients cannot use. Times are in milliseconds. */
 final class ClientProbeTest {
-  private static final long LIMIT = 5000;
-  private static final long PAUSE = 2000;
+    private static final long LIMIT = 5000;
+    private static final long PAUSE = 2000;
 
-  private final ClientProbe probe = new ClientProbe();
-  private long now = 1_000_000;
+    private final ClientProbe probe = new ClientProbe();
+    private long now = 1_000_000;
 
-  /** Returns after how much time a fault is found; the whole time if there is none. */
-  private long passUntilFault(long millis, long round, long succeeded, Fault next) {
-    final long start = now;
-    while (now - start < millis) {
-      now += round;
-      if (check(succeeded, next) != Fault.NONE) {
-        break;
-      }
+    /** Returns after how much time a fault is found; the whole time if there is none. */
+    private long passUntilFault(long millis, long round, long succeeded, Fault next) {
+        final long start = now;
+        while (now - start < millis) {
+            now += round;
+            if (check(succeeded, next) != Fault.NONE) {
+                break;
+            }
+        }
+        return now - start;
     }
-    return now - start;
-  }
 
-  private Fault check(long succeeded, Fault next) {
-    return probe.check(new Probe(TimeUnit.MILLISECONDS.toNanos(succeeded), next), TimeUnit.MILLISECONDS.toNanos(now));
-  }
+    private Fault check(long succeeded, Fault next) {
+        return probe.check(
+                new Probe(TimeUnit.MILLISECONDS.toNanos(succeeded), next), TimeUnit.MILLISECONDS.toNanos(now));
+    }
 
-  @Test
-  void when_a_step_does_not_end_then_it_is_the_fault_until_it_makes_progress() {
-    check(1, Fault.CONNECTIONS);
-    assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.WAL));
-    assertEquals(Fault.WAL, check(1, Fault.WAL));
-    assertEquals(Fault.NONE, check(2, Fault.CONNECTIONS));
-  }
+    @Test
+    void when_a_step_does_not_end_then_it_is_the_fault_until_it_makes_progress() {
+        check(1, Fault.CONNECTIONS);
+        assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.WAL));
+        assertEquals(Fault.WAL, check(1, Fault.WAL));
+        assertEquals(Fault.NONE, check(2, Fault.CONNECTIONS));
+    }
 
-  @Test
-  void when_the_probe_pauses_between_two_attempts_then_that_time_does_not_count() {
-    check(1, Fault.CONNECTIONS);
-    assertEquals(PAUSE + LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.CONNECTIONS));
-  }
+    @Test
+    void when_the_probe_pauses_between_two_attempts_then_that_time_does_not_count() {
+        check(1, Fault.CONNECTIONS);
+        assertEquals(PAUSE + LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.CONNECTIONS));
+    }
 
-  @Test
-  void when_the_probe_has_never_succeeded_then_there_is_no_fault() {
-    assertEquals(2 * LIMIT, passUntilFault(2 * LIMIT, 50, 0, Fault.CONNECTIONS));
-  }
+    @Test
+    void when_the_probe_has_never_succeeded_then_there_is_no_fault() {
+        assertEquals(2 * LIMIT, passUntilFault(2 * LIMIT, 50, 0, Fault.CONNECTIONS));
+    }
 
-  @Test
-  void when_the_machine_is_overloaded_then_the_server_has_more_time() {
-    check(1, Fault.CONNECTIONS);
-    assertEquals(5 * (LIMIT + 200), passUntilFault(10 * LIMIT, 1000, 1, Fault.WAL));
-  }
+    @Test
+    void when_the_machine_is_overloaded_then_the_server_has_more_time() {
+        check(1, Fault.CONNECTIONS);
+        assertEquals(5 * (LIMIT + 200), passUntilFault(10 * LIMIT, 1000, 1, Fault.WAL));
+    }
 }

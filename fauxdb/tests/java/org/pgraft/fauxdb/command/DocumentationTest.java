@@ -16,51 +16,66 @@ import org.pgraft.fauxdb.expression.Operators;
 
 /** The documentation agrees with the code. */
 final class DocumentationTest {
-  private static List<String> found(String regex, Path file) throws IOException {
-    return Pattern.compile(regex).matcher(Files.readString(file)).results().map(result -> result.group(1)).toList();
-  }
-
-  private static List<Path> files(String directory, String ending) throws IOException {
-    try (Stream<Path> files = Files.walk(Path.of(directory))) {
-      return files.filter(file -> file.toString().endsWith(ending)).toList();
+    private static List<String> found(String regex, Path file) throws IOException {
+        return Pattern.compile(regex)
+                .matcher(Files.readString(file))
+                .results()
+                .map(result -> result.group(1))
+                .toList();
     }
-  }
 
-  private static void assertListed(Collection<String> names, String page) throws IOException {
-    String text = Files.readString(Path.of(page)).toLowerCase(Locale.ROOT);
-    assertEquals(List.of(), names.stream().filter(name -> !text.contains("`" + name.toLowerCase(Locale.ROOT) + "`")).toList(), "missing in " + page);
-  }
-
-  @Test
-  void all_commands_expressions_settings_and_metrics_are_listed() throws IOException {
-    assertListed(Commands.names(), "docs/compatibility.md");
-    assertListed(Operators.names(), "docs/compatibility.md");
-    for (Path source : files("java", ".java")) {
-      assertListed(found("(?:\\(values, |gauge\\(|\\.build\\()\"([a-z_]+)\"", source), "docs/settings.md");
-    }
-  }
-
-  @Test
-  void all_links_lead_to_a_file() throws IOException {
-    for (Path page : Stream.concat(Stream.of(Path.of("./README.md")), files("docs", ".md").stream()).toList()) {
-      for (String link : found("]\\((?!http)([^)#]+)", page)) {
-        assertTrue(Files.exists(page.resolveSibling(link)), page + " links to " + link);
-      }
-    }
-  }
-
-  @Test
-  void each_package_uses_only_those_below_it() throws IOException {
-    List<String> layers = found("(?m)^\\| `([a-z]+)` \\|", Path.of("docs/architecture.md"));
-    try (Stream<Path> entries = Files.list(Path.of("java/org/pgraft/fauxdb"))) {
-      assertEquals(entries.filter(Files::isDirectory).map(entry -> entry.getFileName().toString()).sorted().toList(), layers.stream().sorted().toList());
-    }
-    for (String layer : layers) {
-      for (Path source : files("java/org/pgraft/fauxdb/" + layer, ".java")) {
-        for (String used : found("org\\.pgraft\\.fauxdb\\.([a-z]+)", source)) {
-          assertTrue(layers.indexOf(used) >= layers.indexOf(layer), source + " uses " + used);
+    private static List<Path> files(String directory, String ending) throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of(directory))) {
+            return files.filter(file -> file.toString().endsWith(ending)).toList();
         }
-      }
     }
-  }
+
+    private static void assertListed(Collection<String> names, String page) throws IOException {
+        String text = Files.readString(Path.of(page)).toLowerCase(Locale.ROOT);
+        assertEquals(
+                List.of(),
+                names.stream()
+                        .filter(name -> !text.contains("`" + name.toLowerCase(Locale.ROOT) + "`"))
+                        .toList(),
+                "missing in " + page);
+    }
+
+    @Test
+    void all_commands_expressions_settings_and_metrics_are_listed() throws IOException {
+        assertListed(Commands.names(), "docs/compatibility.md");
+        assertListed(Operators.names(), "docs/compatibility.md");
+        for (Path source : files("java", ".java")) {
+            assertListed(found("(?:\\(values, |gauge\\(|\\.build\\()\"([a-z_]+)\"", source), "docs/settings.md");
+        }
+    }
+
+    @Test
+    void all_links_lead_to_a_file() throws IOException {
+        for (Path page : Stream.concat(Stream.of(Path.of("./README.md")), files("docs", ".md").stream())
+                .toList()) {
+            for (String link : found("]\\((?!http)([^)#]+)", page)) {
+                assertTrue(Files.exists(page.resolveSibling(link)), page + " links to " + link);
+            }
+        }
+    }
+
+    @Test
+    void each_package_uses_only_those_below_it() throws IOException {
+        List<String> layers = found("(?m)^\\| `([a-z]+)` \\|", Path.of("docs/architecture.md"));
+        try (Stream<Path> entries = Files.list(Path.of("java/org/pgraft/fauxdb"))) {
+            assertEquals(
+                    entries.filter(Files::isDirectory)
+                            .map(entry -> entry.getFileName().toString())
+                            .sorted()
+                            .toList(),
+                    layers.stream().sorted().toList());
+        }
+        for (String layer : layers) {
+            for (Path source : files("java/org/pgraft/fauxdb/" + layer, ".java")) {
+                for (String used : found("org\\.pgraft\\.fauxdb\\.([a-z]+)", source)) {
+                    assertTrue(layers.indexOf(used) >= layers.indexOf(layer), source + " uses " + used);
+                }
+            }
+        }
+    }
 }

@@ -14,46 +14,50 @@ import java.util.stream.IntStream;
 
 /** Runs programs, and waits for conditions. */
 public final class Programs {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-  private Programs() {}
+    private Programs() {}
 
-  /** Returns the output of a program, which must succeed. */
-  public static String run(List<String> command) {
-    try {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      process.getOutputStream().close();
-      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      if (process.onExit().join().exitValue() != 0) {
-        throw new AssertionError(command + " failed:\n" + output);
-      }
-      return output.strip();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    /** Returns the output of a program, which must succeed. */
+    public static String run(List<String> command) {
+        try {
+            Process process =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            process.getOutputStream().close();
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            if (process.onExit().join().exitValue() != 0) {
+                throw new AssertionError(command + " failed:\n" + output);
+            }
+            return output.strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
-  }
 
-  /** Runs a task in so many threads, each with its number, and waits for all of them. */
-  public static void inParallel(int threads, IntConsumer task) {
-    IntStream.range(0, threads).mapToObj(number -> CompletableFuture.runAsync(() -> task.accept(number), body -> new Thread(body).start())).toList()
-        .forEach(CompletableFuture::join);
-  }
-
-  public static int freePort() {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    /** Runs a task in so many threads, each with its number, and waits for all of them. */
+    public static void inParallel(int threads, IntConsumer task) {
+        IntStream.range(0, threads)
+                .mapToObj(number ->
+                        CompletableFuture.runAsync(() -> task.accept(number), body -> new Thread(body).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
-  }
 
-  public static void await(String what, BooleanSupplier condition) {
-    long start = System.nanoTime();
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - start > PATIENCE.toNanos()) {
-        throw new AssertionError("timed out waiting until " + what);
-      }
-      LockSupport.parkNanos(20_000_000);
+    public static int freePort() {
+        try (ServerSocket socket = new ServerSocket(0)) {
+            return socket.getLocalPort();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
-  }
+
+    public static void await(String what, BooleanSupplier condition) {
+        long start = System.nanoTime();
+        while (!condition.getAsBoolean()) {
+            if (System.nanoTime() - start > PATIENCE.toNanos()) {
+                throw new AssertionError("timed out waiting until " + what);
+            }
+            LockSupport.parkNanos(20_000_000);
+        }
+    }
 }

@@ -14,76 +14,87 @@ import java.util.List;
 
 /** An instance of FauxDB, started as users start it. Its log is in target/logs. */
 public final class TestFauxdb implements AutoCloseable {
-  private final int port;
-  private final Path log;
-  private final Process process;
+    private final int port;
+    private final Path log;
+    private final Process process;
 
-  /** @param settings of the form name=value */
-  public TestFauxdb(int port, String postgresUrl, String... settings) {
-    this.port = port;
-    List<String> command = new ArrayList<>(List.of("bin/fauxdb", "run", "port=" + port, "postgres_url=" + postgresUrl));
-    command.addAll(List.of(settings));
-    try {
-      log = Files.createTempFile(Files.createDirectories(Path.of("target/logs")), "fauxdb-" + port + "-", ".log");
-      process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    /** @param settings of the form name=value */
+    public TestFauxdb(int port, String postgresUrl, String... settings) {
+        this.port = port;
+        List<String> command =
+                new ArrayList<>(List.of("bin/fauxdb", "run", "port=" + port, "postgres_url=" + postgresUrl));
+        command.addAll(List.of(settings));
+        try {
+            log = Files.createTempFile(Files.createDirectories(Path.of("target/logs")), "fauxdb-" + port + "-", ".log");
+            process = new ProcessBuilder(command)
+                    .redirectErrorStream(true)
+                    .redirectOutput(log.toFile())
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Programs.await("FauxDB listens", () -> log().contains("listening on") || !process.isAlive());
+        if (!process.isAlive()) {
+            throw new AssertionError(log());
+        }
     }
-    Programs.await("FauxDB listens", () -> log().contains("listening on") || !process.isAlive());
-    if (!process.isAlive()) {
-      throw new AssertionError(log());
+
+    public TestFauxdb(TestPostgres postgres, String... settings) {
+        this(Programs.freePort(), postgres.url(), settings);
     }
-  }
 
-  public TestFauxdb(TestPostgres postgres, String... settings) {
-    this(Programs.freePort(), postgres.url(), settings);
-  }
-
-  public int port() {
-    return port;
-  }
-
-  public long pid() {
-    return process.pid();
-  }
-
-  public String uri() {
-    return "mongodb://127.0.0.1:" + port + "/";
-  }
-
-  /** Without the name of the replica set, the Java driver would send writes to a single host even if it is not the primary. */
-  public MongoClient connect() {
-    return MongoClients.create(uri() + "?replicaSet=pgraft");
-  }
-
-  public long residentMegabytes() {
-    return Long.parseLong(read(Path.of("/proc/" + pid() + "/status")).replaceAll("(?s).*VmRSS:\\s*(\\d+).*", "$1")) / 1024;
-  }
-
-  /** The value of a metric without labels. */
-  public static long metric(int metricsPort, String name) {
-    try (InputStream page = URI.create("http://127.0.0.1:" + metricsPort + "/metrics").toURL().openStream()) {
-      return Long.parseLong(new String(page.readAllBytes(), StandardCharsets.UTF_8).replaceAll("(?s).*\\n" + name + " (\\d+).*", "$1"));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    public int port() {
+        return port;
     }
-  }
 
-  public String log() {
-    return read(log);
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    public long pid() {
+        return process.pid();
     }
-  }
 
-  /** Kills the process. */
-  @Override
-  public void close() {
-    process.destroyForcibly().onExit().join();
-  }
+    public String uri() {
+        return "mongodb://127.0.0.1:" + port + "/";
+    }
+
+    /**
+     * Without the name of the replica set, the Java driver would send writes to a single host even if it is not the
+     * primary.
+     */
+    public MongoClient connect() {
+        return MongoClients.create(uri() + "?replicaSet=pgraft");
+    }
+
+    public long residentMegabytes() {
+        return Long.parseLong(read(Path.of("/proc/" + pid() + "/status")).replaceAll("(?s).*VmRSS:\\s*(\\d+).*", "$1"))
+                / 1024;
+    }
+
+    /** The value of a metric without labels. */
+    public static long metric(int metricsPort, String name) {
+        try (InputStream page = URI.create("http://127.0.0.1:" + metricsPort + "/metrics")
+                .toURL()
+                .openStream()) {
+            return Long.parseLong(new String(page.readAllBytes(), StandardCharsets.UTF_8)
+                    .replaceAll("(?s).*\\n" + name + " (\\d+).*", "$1"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public String log() {
+        return read(log);
+    }
+
+    private static String read(Path file) {
+        try {
+            return Files.readString(file);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Kills the process. */
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
 }

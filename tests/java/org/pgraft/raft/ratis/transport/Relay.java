@@ -10,80 +10,81 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Forwards connections to a port of this machine, until they are cut. */
 final class Relay implements AutoCloseable {
-  private final ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-  private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-  private final AtomicInteger accepted = new AtomicInteger();
-  private final int target;
+    private final ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final AtomicInteger accepted = new AtomicInteger();
+    private final int target;
 
-  Relay(int target) throws IOException {
-    this.target = target;
-    start(this::accept);
-  }
-
-  int port() {
-    return listening.getLocalPort();
-  }
-
-  /** The number of connections so far. */
-  int accepted() {
-    return accepted.get();
-  }
-
-  /** Closes all connections. New ones are forwarded. */
-  void cut() throws IOException {
-    for (Socket socket : sockets) {
-      socket.close();
-      sockets.remove(socket);
+    Relay(int target) throws IOException {
+        this.target = target;
+        start(this::accept);
     }
-  }
 
-  @Override
-  public void close() throws IOException {
-    listening.close();
-    cut();
-  }
-
-  /** A task that ends with an exception when a socket is closed. */
-  @FunctionalInterface
-  private interface Task {
-    void run() throws IOException;
-  }
-
-  private static void start(Task task) {
-    final Thread thread =
-        new Thread(
-            () -> {
-              try {
-                task.run();
-              } catch (IOException e) {
-                // The connection has ended.
-              }
-            },
-            "relay");
-    thread.setDaemon(true);
-    thread.start();
-  }
-
-  private void accept() throws IOException {
-    while (true) {
-      final Socket client = listening.accept();
-      accepted.incrementAndGet();
-      sockets.add(client);
-      start(() -> forward(client));
+    int port() {
+        return listening.getLocalPort();
     }
-  }
 
-  private void forward(Socket client) throws IOException {
-    try (client; Socket server = new Socket(InetAddress.getLoopbackAddress(), target)) {
-      sockets.add(server);
-      start(() -> copy(server, client));
-      copy(client, server);
+    /** The number of connections so far. */
+    int accepted() {
+        return accepted.get();
     }
-  }
 
-  private static void copy(Socket from, Socket to) throws IOException {
-    try (from; to) {
-      from.getInputStream().transferTo(to.getOutputStream());
+    /** Closes all connections. New ones are forwarded. */
+    void cut() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+            sockets.remove(socket);
+        }
     }
-  }
+
+    @Override
+    public void close() throws IOException {
+        listening.close();
+        cut();
+    }
+
+    /** A task that ends with an exception when a socket is closed. */
+    @FunctionalInterface
+    private interface Task {
+        void run() throws IOException;
+    }
+
+    private static void start(Task task) {
+        final Thread thread = new Thread(
+                () -> {
+                    try {
+                        task.run();
+                    } catch (IOException e) {
+                        // The connection has ended.
+                    }
+                },
+                "relay");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void accept() throws IOException {
+        while (true) {
+            final Socket client = listening.accept();
+            accepted.incrementAndGet();
+            sockets.add(client);
+            start(() -> forward(client));
+        }
+    }
+
+    private void forward(Socket client) throws IOException {
+        try (client;
+                Socket server = new Socket(InetAddress.getLoopbackAddress(), target)) {
+            sockets.add(server);
+            start(() -> copy(server, client));
+            copy(client, server);
+        }
+    }
+
+    private static void copy(Socket from, Socket to) throws IOException {
+        try (from;
+                to) {
+            from.getInputStream().transferTo(to.getOutputStream());
+        }
+    }
 }
