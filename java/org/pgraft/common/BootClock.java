@@ -9,6 +9,12 @@ package org.pgraft.common;
  */
 @FunctionalInterface
 public interface BootClock {
+    /**
+     * How much the rates of the clocks of two nodes may differ, as a fraction. The safety of both leases depends on it.
+     * A clock that is being slewed can differ a lot.
+     */
+    double RATE_TOLERANCE = 0.25;
+
     /** Nanoseconds since the machine booted. */
     long nanos();
 }

@@ -49,9 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class LeaderLease {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLease.class);
 
-    /** How much the rates of two clocks may differ. A clock that is being slewed can differ a lot. */
-    private static final double CLOCK_RATE_TOLERANCE = 0.25;
-
     /** Delay before a retry after an unexpected error. */
     private static final long LEASE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -173,7 +170,7 @@ public final class LeaderLease {
     }
 
     private static long expiryNanos(LeaderLeaseRecord lease) {
-        return (long) (TimeUnit.MILLISECONDS.toNanos(lease.leaseMillis()) * (1 + CLOCK_RATE_TOLERANCE));
+        return (long) (TimeUnit.MILLISECONDS.toNanos(lease.leaseMillis()) * (1 + BootClock.RATE_TOLERANCE));
     }
 
     /** Called when this node is the leader and has applied an entry of its term. */
@@ -341,7 +338,8 @@ public final class LeaderLease {
                 final long acquiring = term;
                 // The next leader knows only this entry. What the last one has granted can last longer than a lease of
                 // this node.
-                final long recorded = Math.max(leaseNanos, (long) ((grantedUntil - now) / (1 + CLOCK_RATE_TOLERANCE)));
+                final long recorded =
+                        Math.max(leaseNanos, (long) ((grantedUntil - now) / (1 + BootClock.RATE_TOLERANCE)));
                 quorum.acquire(acquiring, TimeUnit.NANOSECONDS.toMillis(recorded))
                         .whenComplete((done, failure) -> acquired(acquiring, failure == null && done));
             }

@@ -31,22 +31,12 @@ import org.pgraft.failover.ServerStatus;
 import org.pgraft.failover.WalEnd;
 
 /**
- * The leader's part of failover: it receives the reports of the servers, renews the primary lease, and decides when a
- * primary must be elected.
- *
- * <p>A primary lease never lasts longer than the leader lease under which it was granted. So a new leader knows that
- * all leases of earlier leaders have expired, except those of its own node.
- *
- * <p>The lease is short, and a pause of the primary can be longer. So a primary whose lease has expired is replaced
- * only if it has been silent for an election timeout, or if its engine has ended. The second condition can be wrong,
- * because a firewall can also refuse connections. So it never shortens the wait for the lease.
+ * The leader's part of failover: it receives the reports of the servers, renews the {@link PrimaryLease}, and decides
+ * when a primary must be elected.
  *
  * <p>Threads: any. The monitor guards all state, and nothing blocks while it is held.
  */
 final class FailoverLeader {
-    /** How long a new leader waits at least for the first report of the primary. */
-    private static final long FIRST_REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
     /** See {@link #reportNanos}. A busy machine can delay reports. */
     private static final long REPORT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
@@ -62,22 +52,6 @@ final class FailoverLeader {
     /** An ordered switchover that takes longer is canceled. The checkpoint before it can take a minute. */
     private static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(90);
 
-    private static final double CLOCK_RATE_TOLERANCE = 0.25;
-
-    /**
-     * How long the leader waits.
-     *
-     * @param leaseNanos duration of the primary lease
-     * @param electionNanos the election timeout
-     * @param fenceWaitNanos how long failover waits for the engine of a primary that still sends WAL
-     */
-    record Timeouts(long leaseNanos, long electionNanos, long fenceWaitNanos) {
-        static Timeouts ofMillis(long lease, long election, long fenceWait) {
-            final TimeUnit unit = TimeUnit.MILLISECONDS;
-            return new Timeouts(unit.toNanos(lease), unit.toNanos(election), unit.toNanos(fenceWait));
-        }
-    }
-
     /** A report and the time of its arrival. */
     private record Received(ServerReport report, long nanos) {}
 
@@ -86,17 +60,7 @@ final class FailoverLeader {
     private final IntPredicate ended;
     private final Supplier<Set<Integer>> slowDisks;
     private final BootClock clock;
-    private final long leaseNanos;
-    private final long expiryNanos;
-
-    /** How long a primary may be silent. */
-    private final long silenceNanos;
-
-    /**
-     * How long a new leader waits for a primary that may only be paused. It has waited for the last leader lease
-     * before.
-     */
-    private final long firstReportNanos;
+    private final PrimaryLease lease;
 
     /**
      * How long a report counts. A server that still waits for the answer of the last leader reports to the next one
@@ -104,7 +68,6 @@ final class FailoverLeader {
      */
     private final long reportNanos;
 
-    private final long fenceWaitNanos;
     private final Runnable requestRound;
     private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
     private final Map<Integer, Received> reports = new HashMap<>();
@@ -117,27 +80,6 @@ final class FailoverLeader {
 
     /** When this node has become the leader of the term. */
     private long termNanos;
-
-    private long epoch;
-    private int primary;
-
-    /** When this leader has first seen the epoch with this primary. */
-    private long epochNanos;
-
-    /** Whether this leader need not wait for the first report of this primary, see {@link #hasWaited}. */
-    private boolean waited;
-
-    /** The last renewal on this node, also as an earlier leader. At the start, an unknown lease may still be valid. */
-    private long renewedNanos;
-
-    /** The epoch of the last renewal. */
-    private long renewedEpoch;
-
-    /**
-     * The version that a proposed election creates. Nothing is renewed until the state has it, by this or another
-     * change.
-     */
-    private long closedVersion;
 
     /**
      * The end of the last primary's WAL, as far as this node knows. Any node can become the leader that replaces the
@@ -168,21 +110,16 @@ final class FailoverLeader {
             IntPredicate ended,
             Supplier<Set<Integer>> slowDisks,
             BootClock clock,
-            Timeouts timeouts,
+            PrimaryLease.Timeouts timeouts,
             Runnable requestRound) {
         this.decision = decision;
         this.names = names;
         this.ended = ended;
         this.slowDisks = slowDisks;
         this.clock = clock;
-        this.leaseNanos = timeouts.leaseNanos();
-        this.expiryNanos = (long) (leaseNanos * (1 + CLOCK_RATE_TOLERANCE));
-        this.silenceNanos = Math.max(expiryNanos, timeouts.electionNanos());
-        this.firstReportNanos = Math.max(FIRST_REPORT_NANOS, silenceNanos - expiryNanos);
-        this.reportNanos = Math.max(silenceNanos, REPORT_NANOS_MIN);
-        this.fenceWaitNanos = timeouts.fenceWaitNanos();
+        this.lease = new PrimaryLease(timeouts, clock.nanos());
+        this.reportNanos = Math.max(timeouts.silenceNanos(), REPORT_NANOS_MIN);
         this.requestRound = requestRound;
-        this.renewedNanos = clock.nanos();
     }
 
     /** Learns when primaries are elected, and from the answer of a leader how much WAL the primary has written. */
@@ -265,12 +202,7 @@ final class FailoverLeader {
         reports.put(report.node(), new Received(report, now));
         flushed = flushed.with(report, state);
         see(state, now);
-        long granted = 0;
-        if (state.primary() == report.node() && report.leads(state.epoch()) && closedVersion <= state.version()) {
-            granted = Math.min(leaderNanos, leaseNanos);
-            renewedNanos = now;
-            renewedEpoch = state.epoch();
-        }
+        final long granted = lease.renew(report, state, leaderNanos, now);
         final Map<Integer, LeaderView.Server> servers = new HashMap<>();
         final Map<Integer, ServerReport> fresh = fresh(now);
         fresh.forEach((node, server) -> servers.put(
@@ -282,10 +214,7 @@ final class FailoverLeader {
                         server.serving().fault() != Fault.NONE,
                         server.member().priority())));
         final ServerReport primary = fresh.get(state.primary());
-        final boolean served = primary != null
-                && primary.serving().admitted()
-                && renewedEpoch == state.epoch()
-                && now - renewedNanos < leaseNanos;
+        final boolean served = primary != null && primary.serving().admitted() && lease.isHeld(state, now);
         return new LeaderView(
                 granted,
                 state.version(),
@@ -309,32 +238,26 @@ final class FailoverLeader {
     synchronized Optional<FailoverState> next(
             FailoverState state, Set<Integer> members, long held, long grantedUntil, int failedLeader) {
         final long now = clock.nanos();
-        final boolean begins = term != held;
-        if (begins) {
+        if (term != held) {
             term = held;
             termNanos = now;
-            epoch = 0;
             successor = 0;
-            renewedEpoch = 0;
-            closedVersion = 0;
-            renewedNanos = Math.max(renewedNanos, grantedUntil - expiryNanos);
+            lease.beginTerm(state, grantedUntil, hasWaited(state, failedLeader), now);
         }
         see(state, now);
-        waited = begins ? hasWaited(state, failedLeader) : waited;
-        final boolean leased = now - renewedNanos <= expiryNanos;
+        final boolean leased = leaseState(state, now) == PrimaryLease.State.VALID;
         // Before the replacement of the primary began, it has returned. So no commit needs to be lost.
-        final boolean returned = state.orders().acceptLoss() && renewedEpoch == state.epoch() && leased;
+        final boolean returned = state.orders().acceptLoss() && lease.wasRenewed(state) && leased;
         if (returned || isSwitchoverLate(state, now)) {
             return Optional.of(state.withOrders(state.orders().withSuccessor(0, false)));
         }
-        if (leased && state.electing().isPresent() && mayServe(state, now)
-                || !knowsStandbys(state, members, now)
-                || isTargetPreparing(state, now)) {
+        final boolean waitsForLease = leased && state.electing().isPresent() && mayServe(state, now);
+        if (waitsForLease || !knowsStandbys(state, members, now) || isTargetPreparing(state, now)) {
             return Optional.empty();
         }
         final Optional<FailoverState> next = decision.next(state, cluster(state, members, now));
         if (next.isPresent() && state.primary() != 0) {
-            closedVersion = next.get().version();
+            lease.closeUntil(next.get().version());
         }
         return next;
     }
@@ -386,7 +309,7 @@ final class FailoverLeader {
         }
         final ServerReport target = fresh(now).get(state.orders().successor());
         final boolean ready = target != null && target.ready() && target.promised() == state.epoch();
-        return !ready && now - epochNanos < (target == null ? reportNanos : PREPARATION_NANOS);
+        return !ready && now - lease.epochNanos() < (target == null ? reportNanos : PREPARATION_NANOS);
     }
 
     /** An earlier leader can have proposed the election, and this one has renewed the lease since. */
@@ -423,12 +346,7 @@ final class FailoverLeader {
 
     private void see(FailoverState state, long now) {
         elections.see(state, now);
-        if (epoch != state.epoch() || primary != state.primary()) {
-            epoch = state.epoch();
-            primary = state.primary();
-            epochNanos = now;
-            waited = false;
-        }
+        lease.see(state, now);
     }
 
     private PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members, long now) {
@@ -437,7 +355,7 @@ final class FailoverLeader {
         return new PrimaryDecision.Cluster(
                 members,
                 checked,
-                isExpired(state, now),
+                leaseState(state, now) == PrimaryLease.State.LOST,
                 System.currentTimeMillis(),
                 elections.ages(now),
                 written,
@@ -449,7 +367,7 @@ final class FailoverLeader {
      */
     private Set<Integer> running(Set<Integer> responding) {
         return responding.stream()
-                .filter(node -> reports.get(node).nanos() >= epochNanos)
+                .filter(node -> reports.get(node).nanos() >= lease.epochNanos())
                 .collect(Collectors.toSet());
     }
 
@@ -468,27 +386,16 @@ final class FailoverLeader {
         return TimeUnit.SECONDS.toNanos(factor * state.promotionSeconds());
     }
 
-    private boolean isExpired(FailoverState state, long now) {
-        final long silent = now - renewedNanos;
-        if (silent <= expiryNanos || silent <= silenceNanos && !hasEnded(state)) {
-            return false;
-        }
+    private PrimaryLease.State leaseState(FailoverState state, long now) {
         final Map<Integer, ServerReport> fresh = fresh(now);
-        if (renewedEpoch != state.epoch()) {
-            final ServerReport primary = fresh.get(state.primary());
-            final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
-            final long firstReport = waited ? 0 : hasEnded(state) ? FIRST_REPORT_NANOS : firstReportNanos;
-            if (now - epochNanos < (promoting ? promotionNanos(state) : firstReport)) {
-                return false;
-            }
-        }
-        // If the standbys still receive data, only the engine of the primary is gone, unless it has reported that
-        // clients cannot use it.
-        final ServerReport last = fresh.get(state.primary());
-        final boolean receiving = (last == null || last.serving().fault() == Fault.NONE)
-                && fresh.values().stream()
-                        .anyMatch(server -> server.promised() == state.epoch()
-                                && server.upstream().receiving());
-        return !receiving || now - Math.max(renewedNanos, epochNanos) > expiryNanos + fenceWaitNanos;
+        final ServerReport primary = fresh.get(state.primary());
+        final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
+        final boolean usable = primary == null || primary.serving().fault() == Fault.NONE;
+        final boolean received = fresh.values().stream()
+                .anyMatch(server ->
+                        server.promised() == state.epoch() && server.upstream().receiving());
+        final PrimaryLease.Signs signs =
+                new PrimaryLease.Signs(hasEnded(state), promoting ? promotionNanos(state) : 0, usable && received);
+        return lease.state(state, signs, now);
     }
 }

@@ -162,8 +162,8 @@ public final class FailoverService {
         this.lease = lease;
         this.group = group;
         this.clock = clock;
-        final FailoverLeader.Timeouts timeouts =
-                FailoverLeader.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
+        final PrimaryLease.Timeouts timeouts =
+                PrimaryLease.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
         reports = new ReportSender(
                 group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
         primaryHost = new PrimaryHost(settings, ownSlot, HostNames.KNOWN, rounds::request, clock);

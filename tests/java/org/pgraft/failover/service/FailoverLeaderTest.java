@@ -96,7 +96,7 @@ final class FailoverLeaderTest {
                 node -> node == ended,
                 () -> slowDisks,
                 () -> nanos(now),
-                FailoverLeader.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT),
+                PrimaryLease.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT),
                 () -> {});
     }
 

@@ -97,7 +97,7 @@ final class SimulatedFailover {
                 cluster::refusesConnections,
                 Set::of,
                 member::nanos,
-                FailoverLeader.Timeouts.ofMillis(lease, silence, FENCE_WAIT_MILLIS),
+                PrimaryLease.Timeouts.ofMillis(lease, silence, FENCE_WAIT_MILLIS),
                 () -> {});
         view = LeaderView.NONE;
         proposingUntil = 0;
