@@ -79,7 +79,7 @@
       <artifactId>ratis-server</artifactId>
       <version>${ratis.version}</version>
       <exclusions>
-        <!-- org.pgraft.raft.ratis.RaftMetrics stands in its place -->
+        <!-- org.pgraft.ratis.RaftMetrics stands in its place -->
         <exclusion>
           <groupId>org.apache.ratis</groupId>
           <artifactId>ratis-metrics-default</artifactId>

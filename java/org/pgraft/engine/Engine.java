@@ -47,7 +47,7 @@ import org.pgraft.peer.PeerServerLimits;
 import org.pgraft.raft.GroupStorage;
 import org.pgraft.raft.Member;
 import org.pgraft.raft.RaftGroup;
-import org.pgraft.raft.ratis.GroupFiles;
+import org.pgraft.ratis.GroupFiles;
 import org.pgraft.store.Store;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.TlsAcceptor;

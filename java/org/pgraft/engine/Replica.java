@@ -37,7 +37,7 @@ import org.pgraft.peer.PortProbe;
 import org.pgraft.peer.SlowDisks;
 import org.pgraft.proposal.LeaderClient;
 import org.pgraft.raft.RaftGroup;
-import org.pgraft.raft.ratis.RatisServer;
+import org.pgraft.ratis.RatisServer;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.files.StoreDirectory;

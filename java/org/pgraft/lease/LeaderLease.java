@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * current configuration last confirmed a lower term, if that majority now confirms this node's term. This is safe
  * because any majority on which the old lease is based shares a voter with this one, and that voter no longer confirms
  * the lower term. Majorities before and after several changes of the voters may not share one, so the wait never counts
- * from before the last change ({@code raft.ratis.VoterChanges}).
+ * from before the last change ({@code ratis.VoterChanges}).
  *
  * <p><b>Renewal.</b> The followers confirm the leader's term in each response to a log message. The leader sends a
  * heartbeat at every interval. Let t0 be the latest time such that a majority of every current configuration has

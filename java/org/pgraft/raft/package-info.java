@@ -1,6 +1,6 @@
 /**
  * The Raft group as the rest of the engine sees it: its members and leader, its log and its snapshots. Mostly
- * interfaces, which {@code raft.ratis} implements with Apache Ratis.
+ * interfaces, which {@code ratis} implements with Apache Ratis.
  *
  * <p>Uses {@code store} and {@code common}.
  *

@@ -48,9 +48,9 @@ final class ArchitectureTest {
             "failover.offline",
             "failover.rebuild",
             "failover.service",
-            "raft.ratis.storage",
-            "raft.ratis.transport",
-            "raft.ratis",
+            "ratis.storage",
+            "ratis.transport",
+            "ratis",
             "engine",
             "worker");
 
@@ -89,21 +89,21 @@ final class ArchitectureTest {
     void when_a_class_uses_ratis_then_it_belongs_to_that_package() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("org.pgraft.raft.ratis..")
+                .resideOutsideOfPackage("org.pgraft.ratis..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.ratis..")
                         .and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
                 .check(PRODUCT);
         noClasses()
                 .that()
-                .resideOutsideOfPackage("org.pgraft.raft.ratis..")
+                .resideOutsideOfPackage("org.pgraft.ratis..")
                 .and()
                 .doNotHaveFullyQualifiedName("org.pgraft.engine.Engine")
                 .and()
                 .doNotHaveFullyQualifiedName("org.pgraft.engine.Replica")
                 .should()
                 .dependOnClassesThat()
-                .resideInAPackage("org.pgraft.raft.ratis..")
+                .resideInAPackage("org.pgraft.ratis..")
                 .check(PRODUCT);
     }
 

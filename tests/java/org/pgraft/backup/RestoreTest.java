@@ -16,7 +16,7 @@ import org.pgraft.common.EngineStatus.Phase;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.engine.EngineFixture;
 import org.pgraft.engine.TestEngine;
-import org.pgraft.raft.ratis.GroupFiles;
+import org.pgraft.ratis.GroupFiles;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.LogPosition;
 

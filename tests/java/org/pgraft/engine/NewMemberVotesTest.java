@@ -21,7 +21,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Test;
 import org.pgraft.disk.DirectorySync;
 import org.pgraft.raft.RaftGroup;
-import org.pgraft.raft.ratis.RatisProperties;
+import org.pgraft.ratis.RatisProperties;
 
 /**
  * A leader that has just added a node may need its vote, and may then fail before the node knows that it is a member.

@@ -8,7 +8,7 @@ import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.PgraftException;
-import org.pgraft.raft.ratis.RatisPeers;
+import org.pgraft.ratis.RatisPeers;
 
 /** A member that was down returns, and must soon be asked for its vote. */
 @Tag("slow")
