@@ -387,6 +387,10 @@ final class FailoverLeader {
     }
 
     private PrimaryLease.State leaseState(FailoverState state, long now) {
+        return lease.state(state, () -> signs(state, now), now);
+    }
+
+    private PrimaryLease.Signs signs(FailoverState state, long now) {
         final Map<Integer, ServerReport> fresh = fresh(now);
         final ServerReport primary = fresh.get(state.primary());
         final boolean promoting = primary != null && primary.role() == Role.STANDBY && primary.promotable();
@@ -394,8 +398,6 @@ final class FailoverLeader {
         final boolean received = fresh.values().stream()
                 .anyMatch(server ->
                         server.promised() == state.epoch() && server.upstream().receiving());
-        final PrimaryLease.Signs signs =
-                new PrimaryLease.Signs(hasEnded(state), promoting ? promotionNanos(state) : 0, usable && received);
-        return lease.state(state, signs, now);
+        return new PrimaryLease.Signs(hasEnded(state), promoting ? promotionNanos(state) : 0, usable && received);
     }
 }

@@ -1,6 +1,7 @@
 package org.pgraft.failover.service;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.pgraft.common.BootClock;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.ServerReport;
@@ -158,11 +159,13 @@ final class PrimaryLease {
         return wasRenewed(state) && now - renewedNanos < timeouts.leaseNanos();
     }
 
-    State state(FailoverState failover, Signs signs, long now) {
+    /** @param observe called only if the lease has expired, which is rare */
+    State state(FailoverState failover, Supplier<Signs> observe, long now) {
         final long silent = now - renewedNanos;
         if (silent <= timeouts.expiryNanos()) {
             return State.VALID;
         }
+        final Signs signs = observe.get();
         if (!signs.ended() && silent <= timeouts.silenceNanos()) {
             return State.LATE;
         }
