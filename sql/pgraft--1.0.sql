@@ -57,7 +57,8 @@ COMMENT ON FUNCTION pgraft_replace_node(integer, integer, text, integer) IS 'rep
 CREATE FUNCTION pgraft_remove_node(node_id integer, force boolean DEFAULT false) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_remove_node'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_remove_node(integer, boolean) IS 'remove a member from the cluster; with force, also the primary';
+COMMENT ON FUNCTION pgraft_remove_node(integer, boolean) IS
+    'remove a member from the cluster; with force, also the primary';
 
 CREATE FUNCTION pgraft_transfer_leadership(node_id integer DEFAULT 0) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_transfer_leadership'
@@ -131,7 +132,9 @@ CREATE FUNCTION pgraft_rescue(
     OUT sha256 text)
 AS 'MODULE_PATHNAME', 'pgraft_rescue'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_rescue(text) IS 'after the loss of a majority: write this node''s store and log, including uncommitted entries, to a new file on the server';
+COMMENT ON FUNCTION pgraft_rescue(text) IS
+    'after the loss of a majority:'
+    ' write this node''s store and log, including uncommitted entries, to a new file on the server';
 
 CREATE FUNCTION pgraft_init(restore_from text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_init_from'
@@ -143,12 +146,14 @@ COMMENT ON FUNCTION pgraft_init(text) IS 'create a cluster from a backup, with t
 CREATE FUNCTION pgraft_is_leader() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_is_leader'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_is_leader() IS 'true while this node holds the leader lease; true on at most one node at any time';
+COMMENT ON FUNCTION pgraft_is_leader() IS
+    'true while this node holds the leader lease; true on at most one node at any time';
 
 CREATE FUNCTION pgraft_get_leader() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_get_leader'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_get_leader() IS 'id of the leader known to this node; 0 if there is none, null if the worker is not running';
+COMMENT ON FUNCTION pgraft_get_leader() IS
+    'id of the leader known to this node; 0 if there is none, null if the worker is not running';
 
 CREATE FUNCTION pgraft_get_term() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_get_term'
@@ -158,7 +163,8 @@ COMMENT ON FUNCTION pgraft_get_term() IS 'current Raft term; null if the worker 
 CREATE FUNCTION pgraft_get_worker_state() RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_get_worker_state'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_get_worker_state() IS 'STOPPED, INITIALIZING, WAITING, RUNNING, STOPPING, ERROR, or UNKNOWN if the worker does not respond';
+COMMENT ON FUNCTION pgraft_get_worker_state() IS
+    'STOPPED, INITIALIZING, WAITING, RUNNING, STOPPING, ERROR, or UNKNOWN if the worker does not respond';
 
 CREATE FUNCTION pgraft_node_status(
     OUT node_id integer,
@@ -239,7 +245,8 @@ COMMENT ON FUNCTION pgraft_store_usage() IS 'bytes used by live keys, and the qu
 CREATE FUNCTION pgraft_archiving_failed() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_archiving_failed'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_archiving_failed() IS 'whether this server is the primary and cannot archive its write-ahead log';
+COMMENT ON FUNCTION pgraft_archiving_failed() IS
+    'whether this server is the primary and cannot archive its write-ahead log';
 
 CREATE FUNCTION pgraft_certificate_expiry() RETURNS timestamptz
 AS 'MODULE_PATHNAME', 'pgraft_certificate_expiry'
@@ -300,19 +307,22 @@ CREATE FUNCTION pgraft_lease_history() RETURNS TABLE (
     ended text)
 AS 'MODULE_PATHNAME', 'pgraft_lease_history'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_lease_history() IS 'periods in which this node held the leader lease since the server started';
+COMMENT ON FUNCTION pgraft_lease_history() IS
+    'periods in which this node held the leader lease since the server started';
 
 /* ---------- log ---------- */
 
 CREATE FUNCTION pgraft_log_append(term bigint, data text) RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_log_append'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_log_append(bigint, text) IS 'append a log entry if the current Raft term is the given one; returns its index when it is applied';
+COMMENT ON FUNCTION pgraft_log_append(bigint, text) IS
+    'append a log entry if the current Raft term is the given one; returns its index when it is applied';
 
 CREATE FUNCTION pgraft_replicate_entry(entry_data text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_replicate_entry'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_replicate_entry(text) IS 'append a log entry in the current term; returns true when it is committed and applied';
+COMMENT ON FUNCTION pgraft_replicate_entry(text) IS
+    'append a log entry in the current term; returns true when it is committed and applied';
 
 CREATE FUNCTION pgraft_log_commit(index bigint) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_log_commit'
@@ -327,7 +337,8 @@ COMMENT ON FUNCTION pgraft_log_apply(bigint) IS 'wait until a log index is appli
 CREATE FUNCTION pgraft_log_sync_with_leader() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_log_sync_with_leader'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_log_sync_with_leader() IS 'wait until this node has applied everything that the leader had applied when the call started';
+COMMENT ON FUNCTION pgraft_log_sync_with_leader() IS
+    'wait until this node has applied everything that the leader had applied when the call started';
 
 CREATE FUNCTION pgraft_log_get_entry(index bigint) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_log_get_entry'
@@ -345,7 +356,8 @@ CREATE FUNCTION pgraft_log_list(from_index bigint DEFAULT 0, max_rows integer DE
     applied boolean)
 AS 'MODULE_PATHNAME', 'pgraft_log_list'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 1000;
-COMMENT ON FUNCTION pgraft_log_list(bigint, integer) IS 'entries of this node''s log from an index on; 0 starts at the oldest';
+COMMENT ON FUNCTION pgraft_log_list(bigint, integer) IS
+    'entries of this node''s log from an index on; 0 starts at the oldest';
 
 CREATE FUNCTION pgraft_log_get_stats() RETURNS TABLE (
     log_size bigint,
@@ -370,24 +382,28 @@ CREATE FUNCTION pgraft_log_get_replication_status() RETURNS TABLE (
     is_active boolean)
 AS 'MODULE_PATHNAME', 'pgraft_log_get_replication_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
-COMMENT ON FUNCTION pgraft_log_get_replication_status() IS 'log position of each member, as last measured by the leader';
+COMMENT ON FUNCTION pgraft_log_get_replication_status() IS
+    'log position of each member, as last measured by the leader';
 
 CREATE FUNCTION pgraft_get_applied_index() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_get_applied_index'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_get_applied_index() IS 'highest log index applied on this node; null if the worker is not running';
+COMMENT ON FUNCTION pgraft_get_applied_index() IS
+    'highest log index applied on this node; null if the worker is not running';
 
 /* ---------- key-value store: writes ---------- */
 
 CREATE FUNCTION pgraft_kv_put(key text, value text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_put'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_put(text, text) IS 'store a value; returns true when a majority has it on disk and it is applied';
+COMMENT ON FUNCTION pgraft_kv_put(text, text) IS
+    'store a value; returns true when a majority has it on disk and it is applied';
 
 CREATE FUNCTION pgraft_kv_put(key bytea, value bytea) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_put_bytea'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_put(bytea, bytea) IS 'store a value; returns true when a majority has it on disk and it is applied';
+COMMENT ON FUNCTION pgraft_kv_put(bytea, bytea) IS
+    'store a value; returns true when a majority has it on disk and it is applied';
 
 CREATE FUNCTION pgraft_kv_put_revision(key text, value text) RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_kv_put_revision'
@@ -427,27 +443,34 @@ COMMENT ON FUNCTION pgraft_kv_delete_prefix(bytea) IS 'delete all keys with a pr
 CREATE FUNCTION pgraft_kv_compare_and_set(key text, expected text, value text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_compare_and_set'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_compare_and_set(text, text, text) IS 'store a value if the current value is as expected, null for a missing key; returns whether it was stored';
+COMMENT ON FUNCTION pgraft_kv_compare_and_set(text, text, text) IS
+    'store a value if the current value is as expected, null for a missing key; returns whether it was stored';
 
 CREATE FUNCTION pgraft_kv_compare_and_set(key bytea, expected bytea, value bytea) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_compare_and_set_bytea'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_compare_and_set(bytea, bytea, bytea) IS 'store a value if the current value is as expected, null for a missing key; returns whether it was stored';
+COMMENT ON FUNCTION pgraft_kv_compare_and_set(bytea, bytea, bytea) IS
+    'store a value if the current value is as expected, null for a missing key; returns whether it was stored';
 
 CREATE FUNCTION pgraft_kv_compare_and_set_revision(key text, expected_mod_revision bigint, value text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_compare_and_set_revision'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_compare_and_set_revision(text, bigint, text) IS 'store a value if the revision of the last change is as expected, 0 for a missing key; returns whether it was stored';
+COMMENT ON FUNCTION pgraft_kv_compare_and_set_revision(text, bigint, text) IS
+    'store a value if the revision of the last change is as expected, 0 for a missing key;'
+    ' returns whether it was stored';
 
 CREATE FUNCTION pgraft_kv_compare_and_set_revision(key bytea, expected_mod_revision bigint, value bytea) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_compare_and_set_revision_bytea'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_compare_and_set_revision(bytea, bigint, bytea) IS 'store a value if the revision of the last change is as expected, 0 for a missing key; returns whether it was stored';
+COMMENT ON FUNCTION pgraft_kv_compare_and_set_revision(bytea, bigint, bytea) IS
+    'store a value if the revision of the last change is as expected, 0 for a missing key;'
+    ' returns whether it was stored';
 
 CREATE FUNCTION pgraft_kv_txn(compares jsonb, success jsonb, failure jsonb DEFAULT '[]') RETURNS jsonb
 AS 'MODULE_PATHNAME', 'pgraft_kv_txn'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_txn(jsonb, jsonb, jsonb) IS 'execute the first list of operations if all comparisons are true, otherwise the second, atomically';
+COMMENT ON FUNCTION pgraft_kv_txn(jsonb, jsonb, jsonb) IS
+    'execute the first list of operations if all comparisons are true, otherwise the second, atomically';
 
 CREATE FUNCTION pgraft_kv_compact(revision bigint DEFAULT 0) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_compact'
@@ -471,7 +494,11 @@ AS 'MODULE_PATHNAME', 'pgraft_kv_get_bytea'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_kv_get(bytea, text) IS 'value of a key; null if the key does not exist';
 
-CREATE FUNCTION pgraft_kv_get_entry(key text, at_revision bigint DEFAULT 0, consistency text DEFAULT NULL) RETURNS TABLE (
+CREATE FUNCTION pgraft_kv_get_entry(
+    key text,
+    at_revision bigint DEFAULT 0,
+    consistency text DEFAULT NULL)
+RETURNS TABLE (
     key text,
     value text,
     version bigint,
@@ -481,9 +508,14 @@ CREATE FUNCTION pgraft_kv_get_entry(key text, at_revision bigint DEFAULT 0, cons
     updated_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_get_entry'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 1;
-COMMENT ON FUNCTION pgraft_kv_get_entry(text, bigint, text) IS 'a key with its value and revisions, now or at an earlier revision';
+COMMENT ON FUNCTION pgraft_kv_get_entry(text, bigint, text) IS
+    'a key with its value and revisions, now or at an earlier revision';
 
-CREATE FUNCTION pgraft_kv_get_entry(key bytea, at_revision bigint DEFAULT 0, consistency text DEFAULT NULL) RETURNS TABLE (
+CREATE FUNCTION pgraft_kv_get_entry(
+    key bytea,
+    at_revision bigint DEFAULT 0,
+    consistency text DEFAULT NULL)
+RETURNS TABLE (
     key bytea,
     value bytea,
     version bigint,
@@ -493,7 +525,8 @@ CREATE FUNCTION pgraft_kv_get_entry(key bytea, at_revision bigint DEFAULT 0, con
     updated_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_get_entry_bytea'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 1;
-COMMENT ON FUNCTION pgraft_kv_get_entry(bytea, bigint, text) IS 'a key with its value and revisions, now or at an earlier revision';
+COMMENT ON FUNCTION pgraft_kv_get_entry(bytea, bigint, text) IS
+    'a key with its value and revisions, now or at an earlier revision';
 
 CREATE FUNCTION pgraft_kv_exists(key text, consistency text DEFAULT NULL) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_exists'
@@ -526,7 +559,8 @@ RETURNS TABLE (
     updated_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_list'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 1000;
-COMMENT ON FUNCTION pgraft_kv_list(text, bigint, text, bigint, text) IS 'keys with a prefix, with values and revisions, from one consistent revision';
+COMMENT ON FUNCTION pgraft_kv_list(text, bigint, text, bigint, text) IS
+    'keys with a prefix, with values and revisions, from one consistent revision';
 
 CREATE FUNCTION pgraft_kv_list(
     prefix bytea,
@@ -544,7 +578,8 @@ RETURNS TABLE (
     updated_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_list_bytea'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 1000;
-COMMENT ON FUNCTION pgraft_kv_list(bytea, bigint, bytea, bigint, text) IS 'keys with a prefix, with values and revisions, from one consistent revision';
+COMMENT ON FUNCTION pgraft_kv_list(bytea, bigint, bytea, bigint, text) IS
+    'keys with a prefix, with values and revisions, from one consistent revision';
 
 CREATE FUNCTION pgraft_kv_watch(
     prefix text,
@@ -561,7 +596,8 @@ RETURNS TABLE (
     modified_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_watch'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_kv_watch(text, bigint, integer, integer) IS 'changes to keys with a prefix, from a revision on; waits for the first one';
+COMMENT ON FUNCTION pgraft_kv_watch(text, bigint, integer, integer) IS
+    'changes to keys with a prefix, from a revision on; waits for the first one';
 
 CREATE FUNCTION pgraft_kv_watch(
     prefix bytea,
@@ -578,7 +614,8 @@ RETURNS TABLE (
     modified_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_watch_bytea'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_kv_watch(bytea, bigint, integer, integer) IS 'changes to keys with a prefix, from a revision on; waits for the first one';
+COMMENT ON FUNCTION pgraft_kv_watch(bytea, bigint, integer, integer) IS
+    'changes to keys with a prefix, from a revision on; waits for the first one';
 
 CREATE FUNCTION pgraft_kv_revision(consistency text DEFAULT NULL) RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_kv_revision'
@@ -1031,12 +1068,14 @@ COMMENT ON FUNCTION pgraft_lease_keys(bigint) IS 'keys of a TTL lease, in byte o
 CREATE FUNCTION pgraft_kv_put(key text, value text, lease bigint) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_put'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_put(text, text, bigint) IS 'store a value that is deleted when the TTL lease ends; null for no lease';
+COMMENT ON FUNCTION pgraft_kv_put(text, text, bigint) IS
+    'store a value that is deleted when the TTL lease ends; null for no lease';
 
 CREATE FUNCTION pgraft_kv_put(key bytea, value bytea, lease bigint) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_put_bytea'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_put(bytea, bytea, bigint) IS 'store a value that is deleted when the TTL lease ends; null for no lease';
+COMMENT ON FUNCTION pgraft_kv_put(bytea, bytea, bigint) IS
+    'store a value that is deleted when the TTL lease ends; null for no lease';
 
 CREATE VIEW pgraft.leases AS
 SELECT l.lease, l.ttl, l.remaining, l.keys, l.granted_at
@@ -1067,7 +1106,8 @@ AS $$
       FROM pgraft_kv_list(prefix, NULL::bigint, NULL::text, 0::bigint, 'linearizable'::text) k
      WHERE substr(k.key, length(prefix) + 1) ~ '^[0-9a-f]{16}$'
 $$;
-COMMENT ON FUNCTION pgraft_queue_places(text) IS 'holder and waiters under a prefix; the holder has the lowest fencing token';
+COMMENT ON FUNCTION pgraft_queue_places(text) IS
+    'holder and waiters under a prefix; the holder has the lowest fencing token';
 
 CREATE FUNCTION pgraft_queue_leave(kind text, lease bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
@@ -1098,7 +1138,8 @@ CREATE FUNCTION pgraft_lock(
 RETURNS TABLE (token bigint, lease bigint)
 AS 'MODULE_PATHNAME', 'pgraft_lock'
 LANGUAGE C VOLATILE PARALLEL UNSAFE SECURITY DEFINER ROWS 1;
-COMMENT ON FUNCTION pgraft_lock(text, interval, interval, text, boolean) IS 'acquire a lock of the whole cluster; returns its fencing token and lease, or no row if the wait timed out';
+COMMENT ON FUNCTION pgraft_lock(text, interval, interval, text, boolean) IS
+    'acquire a lock of the whole cluster; returns its fencing token and lease, or no row if the wait timed out';
 
 CREATE FUNCTION pgraft_unlock(lease bigint) RETURNS boolean
 LANGUAGE sql VOLATILE PARALLEL UNSAFE SECURITY DEFINER
@@ -1125,13 +1166,15 @@ CREATE FUNCTION pgraft_campaign(
 RETURNS TABLE (token bigint, lease bigint)
 AS 'MODULE_PATHNAME', 'pgraft_campaign'
 LANGUAGE C VOLATILE PARALLEL UNSAFE SECURITY DEFINER ROWS 1;
-COMMENT ON FUNCTION pgraft_campaign(text, text, interval, interval, boolean) IS 'wait to be elected; returns the fencing token and the lease, or no row if the wait timed out';
+COMMENT ON FUNCTION pgraft_campaign(text, text, interval, interval, boolean) IS
+    'wait to be elected; returns the fencing token and the lease, or no row if the wait timed out';
 
 CREATE FUNCTION pgraft_resign(lease bigint) RETURNS boolean
 LANGUAGE sql VOLATILE PARALLEL UNSAFE SECURITY DEFINER
 SET search_path = pg_catalog, pg_temp
 AS $$ SELECT pgraft_queue_leave('election'::text, lease) $$;
-COMMENT ON FUNCTION pgraft_resign(bigint) IS 'withdraw from an election, as the elected or a waiting candidate; returns false if the lease had already ended';
+COMMENT ON FUNCTION pgraft_resign(bigint) IS
+    'withdraw from an election, as the elected or a waiting candidate; returns false if the lease had already ended';
 
 CREATE FUNCTION pgraft_elected(election text)
 RETURNS TABLE (candidate text, token bigint, since timestamptz)
@@ -1218,17 +1261,20 @@ GRANT SELECT ON pgraft.events TO pg_monitor;
 CREATE FUNCTION pgraft_kv_grant(role name, prefix text, rights text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_grant'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_grant(name, text, text) IS 'grant a role, or public, rights on all keys with a prefix; returns false if nothing changed';
+COMMENT ON FUNCTION pgraft_kv_grant(name, text, text) IS
+    'grant a role, or public, rights on all keys with a prefix; returns false if nothing changed';
 
 CREATE FUNCTION pgraft_kv_revoke(role name, prefix text, rights text DEFAULT 'read, write') RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_revoke'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_revoke(name, text, text) IS 'revoke rights that were granted for exactly this prefix; returns false if nothing changed';
+COMMENT ON FUNCTION pgraft_kv_revoke(name, text, text) IS
+    'revoke rights that were granted for exactly this prefix; returns false if nothing changed';
 
 CREATE FUNCTION pgraft_kv_enforce_grants(enforce boolean) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_enforce_grants'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_enforce_grants(boolean) IS 'turn the enforcement of grants on keys on or off in the whole cluster; returns false if nothing changed';
+COMMENT ON FUNCTION pgraft_kv_enforce_grants(boolean) IS
+    'turn the enforcement of grants on keys on or off in the whole cluster; returns false if nothing changed';
 
 CREATE FUNCTION pgraft_kv_grants() RETURNS TABLE (
     role name,
@@ -1247,7 +1293,8 @@ COMMENT ON FUNCTION pgraft_kv_grants_enforced() IS 'whether grants on keys are e
 CREATE FUNCTION pgraft_kv_has_privilege(role name, key text, "right" text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_has_privilege'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_kv_has_privilege(name, text, text) IS 'whether the grants on keys allow a role to read or write a key, enforced or not';
+COMMENT ON FUNCTION pgraft_kv_has_privilege(name, text, text) IS
+    'whether the grants on keys allow a role to read or write a key, enforced or not';
 
 CREATE VIEW pgraft.kv_grants AS
 SELECT g.role, g.prefix, g.can_read, g.can_write, pgraft_kv_grants_enforced() AS enforced
@@ -1274,17 +1321,20 @@ GRANT SELECT ON pgraft.kv_grants TO pg_monitor;
 CREATE FUNCTION pgraft_switchover(target text DEFAULT NULL) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_switchover'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_switchover(text) IS 'make another server the primary; returns its name before the switchover begins';
+COMMENT ON FUNCTION pgraft_switchover(text) IS
+    'make another server the primary; returns its name before the switchover begins';
 
 CREATE FUNCTION pgraft_failover(target text, accept_data_loss boolean DEFAULT false) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_failover_to'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_failover(text, boolean) IS 'make a server the primary if there is none and no server takes over by itself; returns its name';
+COMMENT ON FUNCTION pgraft_failover(text, boolean) IS
+    'make a server the primary if there is none and no server takes over by itself; returns its name';
 
 CREATE FUNCTION pgraft_failover_pause() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_failover_pause'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_failover_pause() IS 'promote no other server from now on; returns false if failover was already paused';
+COMMENT ON FUNCTION pgraft_failover_pause() IS
+    'promote no other server from now on; returns false if failover was already paused';
 
 CREATE FUNCTION pgraft_failover_resume() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_failover_resume'
@@ -1294,12 +1344,15 @@ COMMENT ON FUNCTION pgraft_failover_resume() IS 'end a pause of failover; return
 CREATE FUNCTION pgraft_failover_disable() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_failover_disable'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_failover_disable() IS 'promote no other server from now on, and let all servers start without pgraft; returns false if failover was already disabled';
+COMMENT ON FUNCTION pgraft_failover_disable() IS
+    'promote no other server from now on, and let all servers start without pgraft;'
+    ' returns false if failover was already disabled';
 
 CREATE FUNCTION pgraft_reinit(node text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_reinit'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_reinit(text) IS 'replace the data of a standby by a new copy of the primary; returns false if that was already requested';
+COMMENT ON FUNCTION pgraft_reinit(text) IS
+    'replace the data of a standby by a new copy of the primary; returns false if that was already requested';
 
 CREATE FUNCTION pgraft_primary() RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_primary'
@@ -1339,7 +1392,8 @@ COMMENT ON FUNCTION pgraft_failover_history() IS 'the last 100 elections of a pr
 CREATE FUNCTION pgraft_check_replication() RETURNS TABLE (member text, error text)
 AS 'MODULE_PATHNAME', 'pgraft_check_replication'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
-COMMENT ON FUNCTION pgraft_check_replication() IS 'connect from this server to the others as standbys do; error is null if that works';
+COMMENT ON FUNCTION pgraft_check_replication() IS
+    'connect from this server to the others as standbys do; error is null if that works';
 
 CREATE FUNCTION pgraft_check_libraries(libraries text[]) RETURNS TABLE (member text, library text, error text)
 AS 'MODULE_PATHNAME', 'pgraft_check_libraries'
@@ -1410,7 +1464,9 @@ CREATE FUNCTION pgraft_pooler_poll(
 RETURNS TABLE (state text, timeline bigint, lsn pg_lsn)
 AS 'MODULE_PATHNAME', 'pgraft_pooler_poll'
 LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
-COMMENT ON FUNCTION pgraft_pooler_poll(text, text, boolean, text, boolean, integer) IS 'report the status of a pooler, and wait up to a second until this server is not in the known state: primary, standby, closing or unavailable';
+COMMENT ON FUNCTION pgraft_pooler_poll(text, text, boolean, text, boolean, integer) IS
+    'report the status of a pooler, and wait up to a second until this server is not in the known state:'
+    ' primary, standby, closing or unavailable';
 
 CREATE FUNCTION pgraft_pooler_password(role text) RETURNS TABLE (name text, password text)
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER ROWS 1
@@ -1421,7 +1477,9 @@ AS $$
      WHERE a.rolname = role::name AND a.rolcanlogin AND NOT a.rolsuper AND NOT a.rolreplication
        AND a.rolpassword LIKE 'SCRAM-SHA-256$%' AND (a.rolvaliduntil IS NULL OR a.rolvaliduntil > now())
 $$;
-COMMENT ON FUNCTION pgraft_pooler_password(text) IS 'SCRAM secret of a role, for the auth_query of a pooler; no row for superusers, replication roles, and roles that cannot log in';
+COMMENT ON FUNCTION pgraft_pooler_password(text) IS
+    'SCRAM secret of a role, for the auth_query of a pooler;'
+    ' no row for superusers, replication roles, and roles that cannot log in';
 
 CREATE FUNCTION pgraft_poolers() RETURNS TABLE (
     name text,

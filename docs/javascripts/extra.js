@@ -1,4 +1,5 @@
-// On small screens extra.css shows each row of a wide table as a list; the cells need the names of their columns for that.
+// On small screens extra.css shows each row of a wide table as a list;
+// the cells need the names of their columns for that.
 document.querySelectorAll(".md-typeset table").forEach(table => {
   const names = Array.from(table.querySelectorAll("thead th"), cell => cell.textContent)
   if (names.length > 2) {
@@ -8,7 +9,8 @@ document.querySelectorAll(".md-typeset table").forEach(table => {
   }
 })
 
-// The highlighter takes the further lines of a command, which begin with "> ", for output. The copy button must take them.
+// The highlighter takes the further lines of a command, which begin with "> ", for output.
+// The copy button must take them.
 document.querySelectorAll(".highlight .go").forEach(line => {
   if (line.textContent.startsWith("> ")) {
     const prompt = document.createElement("span")

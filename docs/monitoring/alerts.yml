@@ -1,4 +1,5 @@
-# Alert rules for pgraft clusters; a job is a cluster, and its name begins with pgraft. The thresholds suit the default settings.
+# Alert rules for pgraft clusters; a job is a cluster, and its name begins with pgraft.
+# The thresholds suit the default settings.
 groups:
   - name: pgraft
     rules:
@@ -24,46 +25,55 @@ groups:
           summary: '{{ $labels.job }} has no PostgreSQL primary'
           description: The column detail of pgraft.failover_status gives the reason.
       - alert: PgraftPrimaryFailed
-        # The time comes from the clock of the leader, which can differ from that of Prometheus. So this only looks for a change.
+        # The time comes from the clock of the leader, which can differ from that of Prometheus.
+        # So this only looks for a change.
         expr: max by (job) (max by (job) (pgraft_primary_elected_timestamp_seconds{reason=~"lost|restarted|unusable"}) != max by (job) (pgraft_primary_elected_timestamp_seconds offset 10m) or up{job=~"pgraft.*"} * 0) > 0
         labels: {severity: warning}
         annotations:
           summary: 'The PostgreSQL primary of {{ $labels.job }} has failed'
-          description: There is a new one. pgraft.failover_history shows the servers, the reason and the time without a primary.
+          description: >-
+            There is a new one. pgraft.failover_history shows the servers, the reason and the time without a primary.
       - alert: PgraftServerNotReady
         expr: max by (job, instance) (pgraft_server_state{state=~"running|streaming|delayed|voting"}) == 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'PostgreSQL on {{ $labels.instance }} is not ready'
-          description: The columns detail and hint of pgraft.failover_status say why, and what to do. A large copy can take longer.
+          description: >-
+            The columns detail and hint of pgraft.failover_status say why, and what to do. A large copy can take longer.
       - alert: PgraftOneCopy
         expr: max by (job) (pgraft_commit_copies) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'New commits of {{ $labels.job }} are on one server only'
-          description: No standby is up to date, so no other server can take over without losing commits. See pgraft.failover_status.
+          description: >-
+            No standby is up to date, so no other server can take over without losing commits.
+            See pgraft.failover_status.
       - alert: PgraftCommitsFenced
         expr: sum by (job) (increase(pgraft_fenced_commits_total[10m])) > 0
         labels: {severity: warning}
         annotations:
           summary: 'Clients of {{ $labels.job }} do not know whether their commits are complete'
-          description: The primary lost its lease during these commits. Check the network between the members, and the load of the machines.
+          description: >-
+            The primary lost its lease during these commits.
+            Check the network between the members, and the load of the machines.
       - alert: PgraftArchivingFailed
         expr: max by (job, instance) (pgraft_archiving_failed) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The primary {{ $labels.instance }} cannot archive its WAL'
-          description: Its disk fills up. pg_stat_archiver shows the file, and the server log the error of archive_command.
+          description: >-
+            Its disk fills up. pg_stat_archiver shows the file, and the server log the error of archive_command.
       - alert: PgraftFailoverPaused
         expr: max by (job) (pgraft_failover_paused) == 1
         for: 60m
         labels: {severity: warning}
         annotations:
           summary: 'Failover of {{ $labels.job }} is paused'
-          description: No other server takes over if the primary fails. After the maintenance, call pgraft_failover_resume().
+          description: >-
+            No other server takes over if the primary fails. After the maintenance, call pgraft_failover_resume().
       - alert: PgraftStandbyLags
         expr: max by (job, instance) (pgraft_standby_lag_bytes or up{job=~"pgraft.*"} * 0) > 1000000000
         for: 5m

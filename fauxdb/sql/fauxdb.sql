@@ -2,14 +2,15 @@
  * The schema fauxdb: the functions that queries and indexes call, and the results of retryable writes.
  * A superuser runs this file once per database; "fauxdb setup" does that. Running it again is harmless.
  *
- * A key is a text that sorts in the collation "C" as its value sorts in MongoDB. Indexes store keys, so the key of a value
- * must never change. Keys.java computes the same keys for the values in filters.
+ * A key is a text that sorts in the collation "C" as its value sorts in MongoDB. Indexes store keys, so the key of a
+ * value must never change. Keys.java computes the same keys for the values in filters.
  *
- * PL/pgSQL resolves the types of variables once per session, with the search_path of the first caller. A later caller can have
- * more privileges. So each function either sets search_path or qualifies these types.
+ * PL/pgSQL resolves the types of variables once per session, with the search_path of the first caller. A later caller
+ * can have more privileges. So each function either sets search_path or qualifies these types.
  *
- * pg_restore builds an index as the owner of its table, before it has restored the grant for this schema. So a function in an
- * index either calls no other one, or has SECURITY DEFINER. The latter is too slow for fauxdb.key(), which has a stack instead.
+ * pg_restore builds an index as the owner of its table, before it has restored the grant for this schema. So a function
+ * in an index either calls no other one, or has SECURITY DEFINER. The latter is too slow for fauxdb.key(), which has a
+ * stack instead.
  */
 BEGIN;
 SET LOCAL search_path = pg_catalog;
@@ -22,9 +23,12 @@ BEGIN
             HINT = 'Create the database with ENCODING ''UTF8'' TEMPLATE template0.';
     END IF;
     CREATE SCHEMA IF NOT EXISTS fauxdb;
-    -- The owner of the schema could replace functions that other roles call. Check this after its creation, so that no other role can create it first.
-    IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper) THEN
-        RAISE 'schema "fauxdb" is not owned by a superuser' USING ERRCODE = 'insufficient_privilege', HINT = 'Rename the schema.';
+    -- The owner of the schema could replace functions that other roles call.
+    -- Check this after its creation, so that no other role can create it first.
+    IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner
+                WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper) THEN
+        RAISE 'schema "fauxdb" is not owned by a superuser' USING ERRCODE = 'insufficient_privilege',
+            HINT = 'Rename the schema.';
     END IF;
 END
 $$;
@@ -39,7 +43,8 @@ DECLARE
     kind pg_catalog.text;
     result pg_catalog.text;
     digits pg_catalog.text;
-    -- The open arrays and documents: their letter, their children, and the number of finished parts before their first child.
+    -- The open arrays and documents: their letter, their children,
+    -- and the number of finished parts before their first child.
     depth int;
     letters pg_catalog.text[];
     children pg_catalog.jsonb[];
@@ -84,9 +89,11 @@ BEGIN
         ELSIF value ? '$numberDouble' THEN
             result := CASE value ->> '$numberDouble' WHEN 'NaN' THEN 'D0' WHEN '-Infinity' THEN 'D1' ELSE 'D4' END;
         ELSIF value ? '$timestamp' THEN
-            result := 'L' || lpad(value -> '$timestamp' ->> 't', 10, '0') || lpad(value -> '$timestamp' ->> 'i', 10, '0');
+            result := 'L' || lpad(value -> '$timestamp' ->> 't', 10, '0')
+                      || lpad(value -> '$timestamp' ->> 'i', 10, '0');
         ELSIF value ? '$regularExpression' THEN
-            result := 'M' || (value -> '$regularExpression' ->> 'pattern') || E'\001' || (value -> '$regularExpression' ->> 'options');
+            result := 'M' || (value -> '$regularExpression' ->> 'pattern') || E'\001'
+                      || (value -> '$regularExpression' ->> 'options');
         ELSIF value ? '$code' THEN
             result := 'N' || (value ->> '$code');
         ELSIF value ? '$minKey' THEN
@@ -110,7 +117,8 @@ BEGIN
             depth := coalesce(depth, 0) + 1;
             part_count := coalesce(part_count, 0);
             letters[depth] := CASE kind WHEN 'array' THEN 'G' ELSE 'F' END;
-            children[depth] := CASE kind WHEN 'array' THEN value ELSE jsonb_path_query_array(value, 'strict $.keyvalue()') END;
+            children[depth] := CASE kind WHEN 'array' THEN value
+                                         ELSE jsonb_path_query_array(value, 'strict $.keyvalue()') END;
             starts[depth] := part_count;
         END IF;
 
@@ -125,7 +133,8 @@ BEGIN
                     RETURN result;
                 END IF;
                 parts[part_count + 1] := CASE letters[depth] WHEN 'G' THEN ''
-                    ELSE left(result, 1) || (children[depth] -> (part_count - starts[depth]) ->> 'key') || E'\001' END || result || E'\001~';
+                    ELSE left(result, 1) || (children[depth] -> (part_count - starts[depth]) ->> 'key') || E'\001' END
+                    || result || E'\001~';
                 part_count := part_count + 1;
             END IF;
             value := children[depth] -> (part_count - starts[depth]);
@@ -178,8 +187,8 @@ BEGIN
             FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
                 element := value -> i;
                 -- Other objects stand for values such as dates.
-                is_document := jsonb_typeof(element) = 'object' AND NOT element ?| ARRAY['$oid', '$date', '$binary', '$numberDouble',
-                    '$timestamp', '$regularExpression', '$code', '$minKey', '$maxKey'];
+                is_document := jsonb_typeof(element) = 'object' AND NOT element ?| ARRAY['$oid', '$date', '$binary',
+                    '$numberDouble', '$timestamp', '$regularExpression', '$code', '$minKey', '$maxKey'];
                 IF sorting AND path[step] !~ '^(0|[1-9]\d{0,8})$' OR is_document AND NOT sorting THEN
                     result := result || fauxdb.resolve(CASE WHEN is_document THEN element END, path[step:], sorting);
                 END IF;
@@ -197,7 +206,8 @@ BEGIN
     RETURN ARRAY[value];
 END
 $$;
-COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[], boolean) IS 'values at a path that may lead through arrays; NULL for each missing field';
+COMMENT ON FUNCTION fauxdb.resolve(jsonb, text[], boolean) IS
+    'values at a path that may lead through arrays; NULL for each missing field';
 
 CREATE OR REPLACE FUNCTION fauxdb.keys(doc jsonb, path text[], sorting boolean DEFAULT false) RETURNS text[]
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -220,7 +230,8 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], boolean) IS
-    'keys of the values at a path; an array counts with its elements, and the first key is empty. For sorting, that key is left out, and an empty array has a key below null';
+    'keys of the values at a path; an array counts with its elements, and the first key is empty.'
+    ' For sorting, that key is left out, and an empty array has a key below null';
 
 CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
@@ -244,11 +255,13 @@ BEGIN
               FROM unnest(fauxdb.keys(doc, path, true)) k);
 END
 $$;
-COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS 'key by which a document with an array at the path sorts';
+COMMENT ON FUNCTION fauxdb.sort_key(jsonb, text[], boolean) IS
+    'key by which a document with an array at the path sorts';
 
 /* ---------- unique indexes ---------- */
 
-CREATE OR REPLACE FUNCTION fauxdb.entries(root jsonb, paths jsonb[], sparse boolean, known jsonb[] DEFAULT '{}') RETURNS SETOF jsonb
+CREATE OR REPLACE FUNCTION fauxdb.entries(root jsonb, paths jsonb[], sparse boolean, known jsonb[] DEFAULT '{}')
+RETURNS SETOF jsonb
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE ROWS 2 AS $$
 DECLARE
     value pg_catalog.jsonb;
@@ -271,9 +284,11 @@ BEGIN
             known[i] := value;
             paths[i] := NULL;
         ELSIF walked <> list_path THEN
-            RAISE 'cannot index parallel arrays [%] [%]', walked[cardinality(walked)], list_path[cardinality(list_path)] USING ERRCODE = 'FX003';
+            RAISE 'cannot index parallel arrays [%] [%]', walked[cardinality(walked)], list_path[cardinality(list_path)]
+                USING ERRCODE = 'FX003';
         ELSIF paths[i] ->> 0 ~ '^[0-9]+$' THEN
-            RAISE 'FauxDB does not support a position in an array as the field of a unique index' USING ERRCODE = 'FX004';
+            RAISE 'FauxDB does not support a position in an array as the field of a unique index'
+                USING ERRCODE = 'FX004';
         ELSE
             list := value;
             list_path := walked;
@@ -297,22 +312,26 @@ LANGUAGE plpgsql AS $$
 BEGIN
     RAISE 'unique index "%" is not yet prepared for arrays', TG_ARGV[0]
         USING ERRCODE = 'FX002', SCHEMA = TG_TABLE_SCHEMA, TABLE = TG_TABLE_NAME, CONSTRAINT = TG_ARGV[0],
-            HINT = 'Write the first document with such an array through FauxDB, or create the index after the documents.';
+            HINT = 'Write the first document with such an array through FauxDB,'
+                   ' or create the index after the documents.';
 END
 $$;
-COMMENT ON FUNCTION fauxdb.require_multikey() IS 'trigger: raise the error FX002, after which FauxDB creates the key table of a unique index';
+COMMENT ON FUNCTION fauxdb.require_multikey() IS
+    'trigger: raise the error FX002, after which FauxDB creates the key table of a unique index';
 
 /* ---------- projections ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.int32(bytes bytea, start int) RETURNS int
 LANGUAGE sql IMMUTABLE STRICT PARALLEL SAFE
-RETURN get_byte(bytes, start) | (get_byte(bytes, start + 1) << 8) | (get_byte(bytes, start + 2) << 16) | (get_byte(bytes, start + 3) << 24);
+RETURN get_byte(bytes, start) | (get_byte(bytes, start + 1) << 8)
+       | (get_byte(bytes, start + 2) << 16) | (get_byte(bytes, start + 3) << 24);
 COMMENT ON FUNCTION fauxdb.int32(bytea, int) IS 'the little-endian number at an offset';
 
 CREATE OR REPLACE FUNCTION fauxdb.string_end(bytes bytea, start int) RETURNS int
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
 -- substr() copies, so it first takes only what most names need.
-RETURN start + coalesce(nullif(position('\x00'::bytea IN substr(bytes, start + 1, 256)), 0), position('\x00'::bytea IN substr(bytes, start + 1)));
+RETURN start + coalesce(nullif(position('\x00'::bytea IN substr(bytes, start + 1, 256)), 0),
+                        position('\x00'::bytea IN substr(bytes, start + 1)));
 COMMENT ON FUNCTION fauxdb.string_end(bytea, int) IS 'the offset after the NUL that ends the string at an offset';
 
 CREATE OR REPLACE FUNCTION fauxdb.project(bson bytea, names bytea[], keep boolean) RETURNS bytea
@@ -331,8 +350,10 @@ BEGIN
         EXIT WHEN kind = 0 OR keep AND cardinality(fields) = cardinality(names);
         value := fauxdb.string_end(bytes, field + 1);
         -- The types are those of the BSON specification, version 1.1.
-        size := CASE WHEN kind IN (2, 13, 14) THEN fauxdb.int32(bytes, value) + 4 WHEN kind IN (3, 4, 15) THEN fauxdb.int32(bytes, value)
-                     WHEN kind IN (1, 9, 17, 18) THEN 8 WHEN kind = 16 THEN 4 WHEN kind = 7 THEN 12 WHEN kind = 8 THEN 1 WHEN kind = 19 THEN 16
+        size := CASE WHEN kind IN (2, 13, 14) THEN fauxdb.int32(bytes, value) + 4
+                     WHEN kind IN (3, 4, 15) THEN fauxdb.int32(bytes, value)
+                     WHEN kind IN (1, 9, 17, 18) THEN 8 WHEN kind = 16 THEN 4 WHEN kind = 7 THEN 12
+                     WHEN kind = 8 THEN 1 WHEN kind = 19 THEN 16
                      WHEN kind IN (6, 10, 127, 255) THEN 0 WHEN kind = 5 THEN fauxdb.int32(bytes, value) + 5
                      WHEN kind = 12 THEN fauxdb.int32(bytes, value) + 16
                      WHEN kind = 11 THEN fauxdb.string_end(bytes, fauxdb.string_end(bytes, value)) - value ELSE -1 END;
@@ -343,12 +364,15 @@ BEGIN
         END IF;
         field := value + size;
     END LOOP;
-    bytes := CASE WHEN cardinality(fields) > 1 THEN (SELECT string_agg(f, '') FROM unnest(fields) f) ELSE coalesce(fields[1], '') END;
+    bytes := CASE WHEN cardinality(fields) > 1 THEN (SELECT string_agg(f, '') FROM unnest(fields) f)
+                  ELSE coalesce(fields[1], '') END;
     size := length(bytes) + 5;
-    RETURN set_byte(set_byte(set_byte(set_byte('\x00000000', 0, size), 1, size >> 8), 2, size >> 16), 3, size >> 24) || bytes || '\x00'::bytea;
+    RETURN set_byte(set_byte(set_byte(set_byte('\x00000000', 0, size), 1, size >> 8), 2, size >> 16), 3, size >> 24)
+           || bytes || '\x00'::bytea;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.project(bytea, bytea[], boolean) IS 'a BSON document with only the named top-level fields, or without them';
+COMMENT ON FUNCTION fauxdb.project(bytea, bytea[], boolean) IS
+    'a BSON document with only the named top-level fields, or without them';
 
 /* ---------- changes by SQL ---------- */
 
@@ -391,9 +415,11 @@ COMMENT ON FUNCTION fauxdb.record_reply(bytea, bigint, bytea) IS
 CREATE OR REPLACE FUNCTION fauxdb.final_reply(bytea, bigint, OUT last_number bigint, OUT last_reply bytea)
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET lock_timeout = 0 AS $$
 BEGIN
-    -- This waits for a commit in progress. Because it always writes, the caller's commit waits for the synchronous standby.
+    -- This waits for a commit in progress.
+    -- Because it always writes, the caller's commit waits for the synchronous standby.
     INSERT INTO fauxdb.sessions AS s VALUES ($1, $2, NULL, now())
-        ON CONFLICT (id) DO UPDATE SET number = greatest(s.number, $2), reply = CASE WHEN s.number >= $2 THEN s.reply END, written_at = now()
+        ON CONFLICT (id) DO UPDATE SET number = greatest(s.number, $2),
+            reply = CASE WHEN s.number >= $2 THEN s.reply END, written_at = now()
         RETURNING s.number, s.reply INTO last_number, last_reply;
 END
 $$;
@@ -413,8 +439,10 @@ LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     names text := current_setting('synchronous_standby_names');
 BEGIN
-    -- A standby that has reconnected can have two senders. A logical sender has a database; pg_basebackup and pg_receivewal replay nothing.
-    SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint, coalesce(array_agg((flushed - '0/0')::bigint) FILTER (WHERE has_data), '{}'),
+    -- A standby that has reconnected can have two senders.
+    -- A logical sender has a database; pg_basebackup and pg_receivewal replay nothing.
+    SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint,
+           coalesce(array_agg((flushed - '0/0')::bigint) FILTER (WHERE has_data), '{}'),
            CASE WHEN names = '' OR bool_or(is_synchronous AND NOT has_data) THEN 0
                 ELSE coalesce(substring(names FROM '(?i)^\s*(?:any|first)?\s*(\d+)\s*\(')::integer, 1) END
       INTO primary_position, positions, synchronous
@@ -426,7 +454,8 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.standbys() IS
-    'bytes of WAL that the primary and each physical standby have flushed, and the number of such standbys for which a commit waits';
+    'bytes of WAL that the primary and each physical standby have flushed,'
+    ' and the number of such standbys for which a commit waits';
 REVOKE ALL ON FUNCTION fauxdb.standbys() FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.standbys() TO fauxdb;
 
@@ -437,10 +466,12 @@ LANGUAGE sql STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     SELECT a.rolpassword
       FROM pg_authid a
      WHERE a.rolname::text = role AND a.rolname <> session_user AND pg_has_role(session_user, a.oid, 'MEMBER')
-       AND a.rolcanlogin AND NOT a.rolsuper AND NOT a.rolreplication AND has_database_privilege(a.oid, current_database(), 'CONNECT')
+       AND a.rolcanlogin AND NOT a.rolsuper AND NOT a.rolreplication
+       AND has_database_privilege(a.oid, current_database(), 'CONNECT')
        AND a.rolpassword LIKE 'SCRAM-SHA-256$%' AND (a.rolvaliduntil IS NULL OR a.rolvaliduntil > now())
 $$;
-COMMENT ON FUNCTION fauxdb.password(text) IS 'SCRAM secret of a role that was granted to the caller and may log in; otherwise null';
+COMMENT ON FUNCTION fauxdb.password(text) IS
+    'SCRAM secret of a role that was granted to the caller and may log in; otherwise null';
 REVOKE ALL ON FUNCTION fauxdb.password(text) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.password(text) TO fauxdb;
 

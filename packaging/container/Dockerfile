@@ -1,4 +1,5 @@
-# PostgreSQL with pgraft, and the pooler. The build context must contain the Debian packages and the files of this directory:
+# PostgreSQL with pgraft, and the pooler.
+# The build context must contain the Debian packages and the files of this directory:
 #
 #   make deb && cp packaging/container/* target/deb/17/ && docker build --tag pgraft target/deb/17
 #

@@ -1,4 +1,5 @@
-# The image for one node of the tests: Debian with PostgreSQL 17, a JDK, the build dependencies of pgraft, PgBouncer and drivers.
+# The image for one node of the tests:
+# Debian with PostgreSQL 17, a JDK, the build dependencies of pgraft, PgBouncer and drivers.
 # tests/container/build builds the image and installs pgraft in it.
 ARG BASE
 FROM ${BASE}

@@ -1,4 +1,5 @@
-# The image for scripts/matrix: Debian 13 with one version of PostgreSQL and all JDKs. Some versions come from other releases:
+# The image for scripts/matrix: Debian 13 with one version of PostgreSQL and all JDKs.
+# Some versions come from other releases:
 #
 #   JDK 17, PostgreSQL 15   Debian 12
 #   PostgreSQL 16           Ubuntu 24.04, if UBUNTU is the URL of an archive
@@ -38,7 +39,8 @@ RUN case $PG in \
  && for suite in $suites; do \
         sed "s/bookworm/$suite/" /etc/apt/sources.list.d/bookworm.list > /etc/apt/sources.list.d/$suite.list; \
     done \
- && printf 'Package: src:postgresql-%s\nPin: release a=experimental\nPin-Priority: 500\n' $PG > /etc/apt/preferences.d/server \
+ && printf 'Package: src:postgresql-%s\nPin: release a=experimental\nPin-Priority: 500\n' $PG \
+        > /etc/apt/preferences.d/server \
  && apt-get update \
  && { ! apt-cache show postgresql-server-dev-$PG > /dev/null 2>&1 || \
         apt-get install -y --no-install-recommends postgresql-$PG postgresql-server-dev-$PG; }

@@ -1,5 +1,6 @@
-# Tests of docs/monitoring/alerts.yml; AlertsTest runs them with promtool. In each of them, a healthy cluster of three servers has a problem
-# after 20 minutes, and only the named alerts fire. Series have a value per minute, and time begins in 1970.
+# Tests of docs/monitoring/alerts.yml; AlertsTest runs them with promtool. In each of them, a healthy cluster of three
+# servers has a problem after 20 minutes, and only the named alerts fire. Series have a value per minute, and time
+# begins in 1970.
 rule_files: [../../docs/monitoring/alerts.yml]
 evaluation_interval: 15s
 tests:
@@ -59,7 +60,8 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_primary_elected_timestamp_seconds{job="pgraft", instance="db1", reason="lost"}', values: '500x20 300x70'}]
+       {series: 'pgraft_primary_elected_timestamp_seconds{job="pgraft", instance="db1", reason="lost"}',
+        values: '500x20 300x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 25m
@@ -259,7 +261,8 @@ tests:
        {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app2"}', values: '1x90'},
        {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app2"}', values: '0x20 1x70'},
        {series: 'pgraft_pooler_up{job="pgraft", instance="db1", pooler="app3"}', values: '1x20 0x70'},
-       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app3"}', values: '0x20 NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}]
+       {series: 'pgraft_pooler_paused{job="pgraft", instance="db1", pooler="app3"}',
+        values: '0x20 NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m

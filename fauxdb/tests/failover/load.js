@@ -4,7 +4,8 @@ const mongoose = require('mongoose');
 
 const Order = mongoose.model('Order', new mongoose.Schema({ _id: String, worker: String, last: Boolean }));
 const Payment = mongoose.model('Payment', new mongoose.Schema({ _id: String, worker: String }));
-const Counter = mongoose.model('Counter', new mongoose.Schema({ _id: String, orders: Number, tickets: Number, paid: Number }));
+const Counter = mongoose.model('Counter',
+  new mongoose.Schema({ _id: String, orders: Number, tickets: Number, paid: Number }));
 
 const ALL_WORKERS = 6;
 let stopping = false;
@@ -16,7 +17,8 @@ async function play(worker, number) {
   for (const operation of [
     () => Order.create(order),
     () => Counter.updateOne({ _id: 'all' }, { $inc: { orders: 1 } }),
-    async () => assert.equal((await Counter.findOneAndUpdate({ _id: worker }, { $inc: { tickets: 1 } })).tickets, number - 1),
+    async () => assert.equal(
+      (await Counter.findOneAndUpdate({ _id: worker }, { $inc: { tickets: 1 } })).tickets, number - 1),
     async () => assert.equal((await Order.findById(order._id)).worker, worker),
     () => mongoose.connection.transaction(async session => {
       await Payment.create([order], { session });
@@ -45,10 +47,12 @@ async function work(worker) {
 function watch(token) {
   const stream = Order.watch([], { resumeAfter: { _data: token } });
   let finished = 0;
-  return new Promise(resolve => stream.on('error', error => console.log(`error in the stream of node ${error}`)).on('change', ({ fullDocument }) => {
-    console.log(`event node ${fullDocument._id}`);
-    if (fullDocument.last && ++finished === ALL_WORKERS) resolve(stream.close());
-  }));
+  return new Promise(resolve => stream
+    .on('error', error => console.log(`error in the stream of node ${error}`))
+    .on('change', ({ fullDocument }) => {
+      console.log(`event node ${fullDocument._id}`);
+      if (fullDocument.last && ++finished === ALL_WORKERS) resolve(stream.close());
+    }));
 }
 
 // As in docs/failover.md: if the process of FauxDB fails, the driver retries just the first broken connection.

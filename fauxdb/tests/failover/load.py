@@ -35,7 +35,8 @@ def play(worker, number):
             session.with_transaction(pay)
 
     longest = 0
-    for operation in (lambda: shop.orders.insert_one(order), lambda: shop.counters.update_one({"_id": "all"}, {"$inc": {"orders": 1}}),
+    for operation in (lambda: shop.orders.insert_one(order),
+                      lambda: shop.counters.update_one({"_id": "all"}, {"$inc": {"orders": 1}}),
                       draw, read, transaction):
         start = time.monotonic()
         operation()

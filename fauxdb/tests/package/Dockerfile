@@ -1,4 +1,5 @@
-# A Debian machine with systemd and PostgreSQL, on which PackageTest installs the package. Java is here only to save time.
+# A Debian machine with systemd and PostgreSQL, on which PackageTest installs the package.
+# Java is here only to save time.
 ARG BASE
 FROM ${BASE}
 
@@ -8,4 +9,5 @@ RUN apt-get update \
         systemd postgresql adduser default-jre-headless python3-pymongo openssl \
  && rm -f /usr/sbin/policy-rc.d
 # Docker mounts the control groups of the container read-only.
-CMD for dir in /sys/fs/cgroup /sys/fs/cgroup/systemd; do mount -o remount,bind,rw $dir; done; exec /usr/lib/systemd/systemd
+CMD for dir in /sys/fs/cgroup /sys/fs/cgroup/systemd; do mount -o remount,bind,rw $dir; done; \
+    exec /usr/lib/systemd/systemd

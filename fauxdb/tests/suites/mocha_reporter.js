@@ -4,7 +4,8 @@
 const fs = require('fs');
 
 function write(...fields) {
-  fs.appendFileSync(process.env.SUITE_RESULTS, fields.map(field => field.replace(/\s+/g, ' ').trim().slice(0, 1000)).join('\t') + '\n');
+  fs.appendFileSync(process.env.SUITE_RESULTS,
+    fields.map(field => field.replace(/\s+/g, ' ').trim().slice(0, 1000)).join('\t') + '\n');
 }
 
 module.exports = function Reporter(runner) {
@@ -16,7 +17,9 @@ module.exports = function Reporter(runner) {
     runner.suite.eachTest(test => {
       if (!errors.has(test)) {
         // The tests after a hook that failed have no state.
-        write(...test.isPassed() ? ['passed', test.fullTitle()] : [test.isPending() ? 'skipped' : 'failed', test.fullTitle(), 'did not run']);
+        write(...test.isPassed()
+          ? ['passed', test.fullTitle()]
+          : [test.isPending() ? 'skipped' : 'failed', test.fullTitle(), 'did not run']);
       }
     });
     write('finished');

@@ -17,7 +17,8 @@ SELECT pgraft_kv_put_revision('r', 'one') AS r1 \gset
 SELECT pgraft_kv_put_revision('r', 'two') AS r2 \gset
 SELECT :r2 - :r1 AS one_per_write, :r2 = pgraft_kv_revision() AS current;
 SELECT key, value, version, create_revision = :r1 AS created, mod_revision = :r2 AS modified,
-       updated_at >= created_at AS times, updated_at BETWEEN now() - interval '1 hour' AND now() + interval '1 hour' AS now
+       updated_at >= created_at AS times,
+       updated_at BETWEEN now() - interval '1 hour' AND now() + interval '1 hour' AS now
   FROM pgraft_kv_get_entry('r');
 SELECT key, value, version FROM pgraft_kv_get_entry('r', :r1);
 SELECT count(*) FROM pgraft_kv_get_entry('r', :r1 - 1);
@@ -58,7 +59,8 @@ ROLLBACK;
 SELECT pgraft_kv_get('outside');
 
 -- more keys than fit on a page, and values larger than a request slot
-SELECT pgraft_kv_put_many(array_agg('page/' || to_char(i, 'FM0000')), array_agg(repeat(i::text || ' ', 150))) > 0 AS stored
+SELECT pgraft_kv_put_many(array_agg('page/' || to_char(i, 'FM0000')),
+                          array_agg(repeat(i::text || ' ', 150))) > 0 AS stored
   FROM generate_series(1, 1000) i;
 SELECT count(*), min(key), max(key), count(DISTINCT mod_revision), sum(length(value)) FROM pgraft_kv_list('page/');
 SELECT array_agg(key) FROM pgraft_kv_list('page/', max_rows => 3, start_after => 'page/0997');

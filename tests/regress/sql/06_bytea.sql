@@ -10,9 +10,11 @@ SELECT pgraft_kv_put('\xffff'::bytea, '\x01'), pgraft_kv_put('\xff00'::bytea, '\
 SELECT key, value FROM pgraft_kv_list(''::bytea);
 SELECT key FROM pgraft_kv_list('\xff'::bytea, 1);
 SELECT key FROM pgraft_kv_list('\xff'::bytea, start_after => '\xff00'::bytea);
-SELECT pgraft_kv_compare_and_set('\x00'::bytea, '\xdeadbeef00', '\x01'), pgraft_kv_compare_and_set('\x00'::bytea, '\xdeadbeef00', '\x02');
+SELECT pgraft_kv_compare_and_set('\x00'::bytea, '\xdeadbeef00', '\x01'),
+       pgraft_kv_compare_and_set('\x00'::bytea, '\xdeadbeef00', '\x02');
 SELECT pgraft_kv_compare_and_set('\x01'::bytea, NULL, '\x01'), pgraft_kv_compare_and_set('\x01'::bytea, NULL, '\x01');
-SELECT pgraft_kv_compare_and_set_revision('\xff'::bytea, :r, '\x03'), pgraft_kv_compare_and_set_revision('\xff'::bytea, :r, '\x04');
+SELECT pgraft_kv_compare_and_set_revision('\xff'::bytea, :r, '\x03'),
+       pgraft_kv_compare_and_set_revision('\xff'::bytea, :r, '\x04');
 
 -- text and bytea with the same bytes are the same key; bytes that are not valid text are an error
 SELECT pgraft_kv_put('text', 'ü');

@@ -10,7 +10,8 @@ SELECT pgraft_log_commit(:i2), pgraft_log_apply(:i2), pgraft_get_applied_index()
 SELECT pgraft_log_get_entry(:i2)::jsonb - 'timestamp' - 'index' - 'term';
 SELECT (pgraft_log_get_entry(:i2)::jsonb ->> 'index')::bigint = :i2 AS index,
        (pgraft_log_get_entry(:i2)::jsonb ->> 'term')::bigint = :term AS term,
-       (pgraft_log_get_entry(:i2)::jsonb ->> 'timestamp')::timestamptz BETWEEN now() - interval '1 hour' AND now() + interval '1 hour' AS time;
+       (pgraft_log_get_entry(:i2)::jsonb ->> 'timestamp')::timestamptz
+           BETWEEN now() - interval '1 hour' AND now() + interval '1 hour' AS time;
 SELECT pgraft_replicate_entry('third');
 SELECT pgraft_log_sync_with_leader();
 
@@ -30,9 +31,10 @@ SELECT count(*) FROM pgraft_log_list(:i1, 0);
 -- after this call, the status page includes all applied entries
 SELECT pgraft_log_apply(1);
 SELECT count(*) = (SELECT log_size FROM pgraft_log_get_stats()) AS all_of_them FROM pgraft_log_list(0, 2147483647);
-SELECT bool_and(applied) AS applied, min(index) = (SELECT first_log_index FROM pgraft_node_status()) AS first FROM pgraft_log_list();
-SELECT log_size > 0 AS size, last_index >= commit_index AS last, commit_index >= last_applied AS commit, last_applied >= :i2 AS applied,
-       committed <= log_size AS committed, applied <= committed AS kept
+SELECT bool_and(applied) AS applied, min(index) = (SELECT first_log_index FROM pgraft_node_status()) AS first
+  FROM pgraft_log_list();
+SELECT log_size > 0 AS size, last_index >= commit_index AS last, commit_index >= last_applied AS commit,
+       last_applied >= :i2 AS applied, committed <= log_size AS committed, applied <= committed AS kept
   FROM pgraft_log_get_stats();
 SELECT node_id, reachable FROM pgraft_log_get_replication_status();
 

@@ -2,8 +2,10 @@
 -- Status functions and views.
 --
 SELECT * FROM pgraft_worker_status;
-SELECT node_id, cluster_id, worker_state, message, worker_pid > 0 AS pid, heartbeat_age_ms BETWEEN 0 AND 10000 AS heartbeat,
-       state, current_term = pgraft_get_term() AS term, leader_id, has_lease, lease_remaining_ms > 0 AS lease, num_nodes,
+SELECT node_id, cluster_id, worker_state, message, worker_pid > 0 AS pid,
+       heartbeat_age_ms BETWEEN 0 AND 10000 AS heartbeat,
+       state, current_term = pgraft_get_term() AS term, leader_id, has_lease,
+       lease_remaining_ms > 0 AS lease, num_nodes,
        applied_index = pgraft_get_applied_index() AS applied, commit_index >= applied_index AS commit,
        revision >= compacted_revision AS revision, keys, store_size > 0 AS size, store_quota > 0 AS quota,
        elections >= 0 AS elections, lease_rounds > 0 AS rounds, requests_ok > 0 AS ok, requests_failed > 0 AS failed,
@@ -20,7 +22,8 @@ SELECT * FROM pgraft_get_queue_status();
 SELECT count(*) >= 1 AS intervals, bool_and(node_id = 1) AS mine, bool_and(until_ns > from_ns) AS forward,
        count(*) FILTER (WHERE ended = 'running') AS running
   FROM pgraft_lease_history();
-SELECT count(*) FROM pgraft_lease_history() a JOIN pgraft_lease_history() b ON a.from_ns < b.from_ns AND b.from_ns < a.until_ns;
+SELECT count(*)
+  FROM pgraft_lease_history() a JOIN pgraft_lease_history() b ON a.from_ns < b.from_ns AND b.from_ns < a.until_ns;
 
 SELECT leader_id, state, num_nodes, node_id, address, worker_status, initialized, is_leader FROM pgraft_cluster_state;
 SELECT worker_state, leader_id, state, is_leader, num_nodes FROM pgraft_cluster_overview;
@@ -32,14 +35,15 @@ SELECT memberid, islearner, status FROM pgraft.member_list;
 SELECT id, isleader, islearner, reachable, match_index > 0 AS match, applied_index > 0 AS applied, dbsize > 0 AS size,
        uptime > interval '0' AS uptime
   FROM pgraft.member_details;
-SELECT isleader, raftterm > 0 AS term, raftindex > 0 AS index, raftappliedindex > 0 AS applied, dbsize > 0 AS size, leader,
-       leaderindex > 0 AS leaderindex
+SELECT isleader, raftterm > 0 AS term, raftindex > 0 AS index, raftappliedindex > 0 AS applied,
+       dbsize > 0 AS size, leader, leaderindex > 0 AS leaderindex
   FROM pgraft.endpoint_status;
 SELECT health FROM pgraft.endpoint_health;
 SELECT * FROM pgraft.cluster_health;
 -- the node uses its own directory, so it replaces no other node
 SELECT pgraft_replace_node(node_id, node_id, address, port) FROM pgraft_members();
-SELECT clusterid, membercount, leader, raftterm > 0 AS term, raftindex >= raftappliedindex AS index FROM pgraft.cluster_info;
+SELECT clusterid, membercount, leader, raftterm > 0 AS term, raftindex >= raftappliedindex AS index
+  FROM pgraft.cluster_info;
 SELECT node_id, reachable, is_active FROM pgraft.replication_status;
 SELECT * FROM pgraft.alarm_list;
 SELECT (u.used > 0) = (s.keys > 0) AS used, u.quota = s.store_quota AS quota, u.is_full

@@ -5,7 +5,8 @@
 SET client_encoding = 'UTF8';
 SELECT pgraft_kv_put('encoding/é', 'naïve');
 SELECT pgraft_kv_put('encoding/euro', '€');
-SELECT pgraft_log_append(pgraft_get_term(), 'mañana') AS latin, pgraft_log_append(pgraft_get_term(), '5 €') AS euro \gset
+SELECT pgraft_log_append(pgraft_get_term(), 'mañana') AS latin,
+       pgraft_log_append(pgraft_get_term(), '5 €') AS euro \gset
 SELECT pgraft_kv_grant('public', 'encoding/é', 'read'), pgraft_kv_grant('public', 'encoding/€', 'read');
 SELECT current_database() AS home \gset
 CREATE DATABASE pgraft_latin1 ENCODING 'LATIN1' LC_COLLATE 'C' LC_CTYPE 'C' TEMPLATE template0;

@@ -55,7 +55,8 @@ SELECT count(*), min(revision) - :start AS first, max(revision) - :start AS last
   FROM pgraft_kv_watch('w/many/', :start, 0, 1);
 SELECT count(*), max(revision) - :start AS last FROM pgraft_kv_watch('w/many/', :start, 0, 10001);
 SELECT pgraft_kv_delete_prefix('w/many/');
-SELECT event, count(*), count(value) AS vals, count(version) AS versions FROM pgraft_kv_watch('w/many/', :start + 2, 0, 1)
+SELECT event, count(*), count(value) AS vals, count(version) AS versions
+  FROM pgraft_kv_watch('w/many/', :start + 2, 0, 1)
  GROUP BY event;
 
 -- compacted history

@@ -3,8 +3,10 @@
 --
 \set SHOW_CONTEXT never
 -- since the start of the worker
-SELECT kind, detail ~ '^process \d+, start \d+ of this server$' AS detail FROM pgraft.events WHERE kind = 'worker_started' ORDER BY id LIMIT 1;
-SELECT kind, detail ~ '^node 1 leads in term \d+$' AS detail FROM pgraft.events WHERE kind = 'leader_changed' ORDER BY id LIMIT 1;
+SELECT kind, detail ~ '^process \d+, start \d+ of this server$' AS detail
+  FROM pgraft.events WHERE kind = 'worker_started' ORDER BY id LIMIT 1;
+SELECT kind, detail ~ '^node 1 leads in term \d+$' AS detail
+  FROM pgraft.events WHERE kind = 'leader_changed' ORDER BY id LIMIT 1;
 SELECT kind, detail ~ '^in term \d+$' AS detail FROM pgraft.events WHERE kind = 'lease_acquired' ORDER BY id LIMIT 1;
 SELECT max(id) - min(id) + 1 = count(*) AS without_gap,
        bool_and(run BETWEEN pg_postmaster_start_time() - interval '1 minute' AND now()) AS of_this_run,
@@ -19,7 +21,8 @@ SELECT * FROM pgraft_wait_event(:last, '50 ms');
 SELECT pgraft_snapshot() AS snapshot \gset
 SELECT id - :last AS ahead, kind, detail LIKE 'up to entry ' || :snapshot || ' of term %' AS detail
   FROM pgraft_wait_event(:last);
-SELECT count(*) AS the_same FROM pgraft_events(:last) a JOIN pgraft_wait_event(:last) b USING (id, happened_at, kind, detail, run);
+SELECT count(*) AS the_same
+  FROM pgraft_events(:last) a JOIN pgraft_wait_event(:last) b USING (id, happened_at, kind, detail, run);
 
 -- null means pgraft.command_timeout
 SELECT max(id) AS last FROM pgraft.events \gset

@@ -74,8 +74,10 @@ SELECT count(*) FROM pgraft.locks;
 -- a binary key is shown in bytea format and does not prevent the release of the lease
 INSERT INTO got SELECT 'lock bytes', lease, token FROM pgraft_lock('bytes');
 INSERT INTO got SELECT 'office bytes', lease, token FROM pgraft_campaign('bytes', 'worker');
-SELECT pgraft_kv_put(('\xff0' || n)::bytea, '', lease) FROM (SELECT row_number() OVER (ORDER BY what) AS n, lease FROM got WHERE what LIKE '% bytes') l;
-SELECT what, k AS key FROM got, pgraft_lease_keys(lease) k WHERE what LIKE '% bytes' AND k NOT LIKE '/pgraft/%' ORDER BY what;
+SELECT pgraft_kv_put(('\xff0' || n)::bytea, '', lease)
+  FROM (SELECT row_number() OVER (ORDER BY what) AS n, lease FROM got WHERE what LIKE '% bytes') l;
+SELECT what, k AS key FROM got, pgraft_lease_keys(lease) k
+ WHERE what LIKE '% bytes' AND k NOT LIKE '/pgraft/%' ORDER BY what;
 SELECT pgraft_unlock(lease) FROM got WHERE what = 'lock bytes';
 SELECT pgraft_resign(lease) FROM got WHERE what = 'office bytes';
 SELECT count(*) FROM pgraft.locks;
@@ -106,7 +108,8 @@ SELECT name, place, owner IS NOT NULL AS owned FROM pgraft.locks;
 -- waits in other statements, where the snapshot cannot be released, and errors during these waits
 SELECT count(*) FROM got, pgraft_lock('busy', wait => '10 ms');
 SELECT count(*) FROM (SELECT pgraft_lock('busy', wait => '10 ms')) s;
-SELECT (SELECT count(*) FROM pgraft_lock('busy', wait => '10 ms')) AS waited, (SELECT count(*) FROM got WHERE what = 'busy') AS read;
+SELECT (SELECT count(*) FROM pgraft_lock('busy', wait => '10 ms')) AS waited,
+       (SELECT count(*) FROM got WHERE what = 'busy') AS read;
 CREATE TEMP TABLE made AS SELECT * FROM pgraft_lock('busy', wait => '10 ms');
 PREPARE waiting AS SELECT * FROM pgraft_lock('busy', wait => '10 ms');
 EXECUTE waiting;

@@ -50,11 +50,16 @@ SELECT pgraft_kv_enforce_grants(true);
 ROLLBACK;
 
 -- pgraft_kv_has_privilege() does not depend on whether grants are enforced
-SELECT pgraft_kv_has_privilege('grants_app', 'app/1', 'read') AS app, pgraft_kv_has_privilege('grants_app', 'app', 'read') AS shorter,
-       pgraft_kv_has_privilege('grants_app', 'seen/1', 'write') AS seen, pgraft_kv_has_privilege('grants_app', 'seen/1', 'read, write') AS either,
-       pgraft_kv_has_privilege('grants_app', 'news/1', 'read') AS news, pgraft_kv_has_privilege('public', 'news/1', 'read') AS everybody,
-       pgraft_kv_has_privilege('public', 'app/1', 'read') AS others, pgraft_kv_has_privilege(current_user, 'other', 'write') AS super,
-       pgraft_kv_has_privilege('grants_member', 'team/1', 'write') AS member, pgraft_kv_has_privilege('grants_noinherit', 'team/1', 'write') AS noinherit;
+SELECT pgraft_kv_has_privilege('grants_app', 'app/1', 'read') AS app,
+       pgraft_kv_has_privilege('grants_app', 'app', 'read') AS shorter,
+       pgraft_kv_has_privilege('grants_app', 'seen/1', 'write') AS seen,
+       pgraft_kv_has_privilege('grants_app', 'seen/1', 'read, write') AS either,
+       pgraft_kv_has_privilege('grants_app', 'news/1', 'read') AS news,
+       pgraft_kv_has_privilege('public', 'news/1', 'read') AS everybody,
+       pgraft_kv_has_privilege('public', 'app/1', 'read') AS others,
+       pgraft_kv_has_privilege(current_user, 'other', 'write') AS super,
+       pgraft_kv_has_privilege('grants_member', 'team/1', 'write') AS member,
+       pgraft_kv_has_privilege('grants_noinherit', 'team/1', 'write') AS noinherit;
 SELECT pgraft_kv_has_privilege('grants_missing', 'app/1', 'read');
 SELECT pgraft_kv_has_privilege('grants_app', 'app/1', 'see');
 
@@ -73,10 +78,13 @@ SELECT pgraft_kv_get('other'), pgraft_kv_put('other', 'secret'), pgraft_kv_grant
 -- access allowed, with all functions that take a key
 SET ROLE grants_app;
 SELECT pgraft_kv_put('app/1', 'a'), pgraft_kv_put('\x6170702f32'::bytea, '\x01'::bytea);
-SELECT pgraft_kv_put_revision('app/3', 'c') > 0 AS text, pgraft_kv_put_revision('\x6170702f33'::bytea, '\x63'::bytea) > 0 AS bytea;
+SELECT pgraft_kv_put_revision('app/3', 'c') > 0 AS text,
+       pgraft_kv_put_revision('\x6170702f33'::bytea, '\x63'::bytea) > 0 AS bytea;
 SELECT pgraft_kv_put_many(ARRAY['app/4', 'sent/2'], ARRAY['d', 'e']) > 0 AS many;
-SELECT pgraft_kv_put('app/5', 'x', pgraft_lease_grant('1 minute')), pgraft_kv_put('\x6170702f35'::bytea, '\x78'::bytea, NULL);
-SELECT pgraft_kv_get('app/1'), pgraft_kv_get('app/1', 'local'), pgraft_kv_get('\x6170702f32'::bytea), pgraft_kv_get('app/none');
+SELECT pgraft_kv_put('app/5', 'x', pgraft_lease_grant('1 minute')),
+       pgraft_kv_put('\x6170702f35'::bytea, '\x78'::bytea, NULL);
+SELECT pgraft_kv_get('app/1'), pgraft_kv_get('app/1', 'local'),
+       pgraft_kv_get('\x6170702f32'::bytea), pgraft_kv_get('app/none');
 SELECT key, value FROM pgraft_kv_get_entry('seen/1');
 SELECT key, value FROM pgraft_kv_get_entry('\x7365656e2f31'::bytea);
 SELECT value FROM pgraft_kv_get_entry('seen/1', pgraft_kv_revision());
@@ -86,8 +94,10 @@ SELECT key FROM pgraft_kv_list('app/', start_after => 'app/3', consistency => 'l
 SELECT key FROM pgraft_kv_list('\x7365656e2f'::bytea);
 SELECT event, key FROM pgraft_kv_watch('seen/', 0, 0);
 SELECT event FROM pgraft_kv_watch('\x7365656e2f'::bytea, 0, 0);
-SELECT pgraft_kv_compare_and_set('app/1', 'a', 'b'), pgraft_kv_compare_and_set('\x6170702f32'::bytea, NULL, '\x00'::bytea);
-SELECT pgraft_kv_compare_and_set_revision('app/1', 1, 'x'), pgraft_kv_compare_and_set_revision('\x6170702f31'::bytea, 1, '\x00'::bytea);
+SELECT pgraft_kv_compare_and_set('app/1', 'a', 'b'),
+       pgraft_kv_compare_and_set('\x6170702f32'::bytea, NULL, '\x00'::bytea);
+SELECT pgraft_kv_compare_and_set_revision('app/1', 1, 'x'),
+       pgraft_kv_compare_and_set_revision('\x6170702f31'::bytea, 1, '\x00'::bytea);
 SELECT pgraft_kv_txn('[{"key": "seen/1", "target": "value", "op": "=", "value": "2"}]',
                      '[{"op": "put", "key": "sent/1", "value": "x"}, {"op": "get", "key": "seen/1"},
                        {"op": "get_prefix", "prefix": "seen/"}, {"op": "delete_prefix", "prefix": "sent/2"},
@@ -179,7 +189,8 @@ SET ROLE grants_app;
 SELECT pgraft_kv_get('app/5');
 SELECT pgraft_kv_put('app/5', 'x');
 RESET ROLE;
-SELECT pgraft_kv_revoke('grants_app', 'app/'), pgraft_kv_revoke('grants_app', 'app/'), pgraft_kv_revoke('Grants-gone', 'ü');
+SELECT pgraft_kv_revoke('grants_app', 'app/'), pgraft_kv_revoke('grants_app', 'app/'),
+       pgraft_kv_revoke('Grants-gone', 'ü');
 SET ROLE grants_app;
 SELECT pgraft_kv_get('app/5');
 RESET ROLE;
@@ -192,6 +203,7 @@ RESET ROLE;
 
 SELECT count(pgraft_kv_revoke(role, prefix)) FROM pgraft_kv_grants();
 SELECT count(*) FROM pgraft_kv_grants();
-SELECT sum(pgraft_kv_delete_prefix(p)) > 0 AS deleted FROM unnest(ARRAY['app/', 'seen/', 'sent/', 'team/', 'news/', 'other']) p;
+SELECT sum(pgraft_kv_delete_prefix(p)) > 0 AS deleted
+  FROM unnest(ARRAY['app/', 'seen/', 'sent/', 'team/', 'news/', 'other']) p;
 DROP OWNED BY grants_app, grants_team, grants_noinherit, grants_member;
 DROP ROLE grants_app, grants_member, grants_noinherit, grants_team, grants_watcher;
