@@ -808,17 +808,6 @@ SELECT s.cluster_id AS clusterid,
   FROM pgraft_node_status() s;
 COMMENT ON VIEW pgraft.cluster_info IS 'status of the cluster as this node sees it';
 
-CREATE VIEW pgraft.replication_status AS
-SELECT r.node_id,
-       r.match_index,
-       r.next_index,
-       r.lag,
-       r.last_contact_ms,
-       r.reachable,
-       r.is_active
-  FROM pgraft_log_get_replication_status() r;
-COMMENT ON VIEW pgraft.replication_status IS 'log position of each member';
-
 CREATE VIEW pgraft.snapshot_status AS
 SELECT s.snapshot_index,
        s.snapshot_term,
@@ -858,16 +847,6 @@ SELECT 'VACUUM', s.node_id
   FROM pgraft_node_status() s
  WHERE pgraft_unused_slot() IS NOT NULL;
 COMMENT ON VIEW pgraft.alarm_list IS 'current problems; no row if there are none';
-
-CREATE VIEW pgraft.lease_history AS
-SELECT h.node_id,
-       h.term,
-       h.from_ns,
-       h.until_ns,
-       h.from_time,
-       h.ended
-  FROM pgraft_lease_history() h;
-COMMENT ON VIEW pgraft.lease_history IS 'periods in which this node held the leader lease since the server started';
 
 CREATE VIEW pgraft.endpoint_hashkv AS
 SELECT m.address || ':' || m.port AS endpoint,
@@ -1026,10 +1005,8 @@ GRANT SELECT ON
     pgraft.endpoint_health,
     pgraft.cluster_health,
     pgraft.cluster_info,
-    pgraft.replication_status,
     pgraft.snapshot_status,
     pgraft.alarm_list,
-    pgraft.lease_history,
     pgraft.endpoint_hashkv
 TO pg_monitor;
 

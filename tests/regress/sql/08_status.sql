@@ -44,11 +44,11 @@ SELECT * FROM pgraft.cluster_health;
 SELECT pgraft_replace_node(node_id, node_id, address, port) FROM pgraft_members();
 SELECT clusterid, membercount, leader, raftterm > 0 AS term, raftindex >= raftappliedindex AS index
   FROM pgraft.cluster_info;
-SELECT node_id, reachable, is_active FROM pgraft.replication_status;
+SELECT node_id, reachable, is_active FROM pgraft_log_get_replication_status();
 SELECT * FROM pgraft.alarm_list;
 SELECT (u.used > 0) = (s.keys > 0) AS used, u.quota = s.store_quota AS quota, u.is_full
   FROM pgraft_store_usage() u CROSS JOIN pgraft_node_status() s;
-SELECT count(*) >= 1 AS history FROM pgraft.lease_history;
+SELECT count(*) >= 1 AS history FROM pgraft_lease_history();
 SELECT endpoint IS NOT NULL AS endpoint, hash IS NOT NULL AS hash FROM pgraft.endpoint_hashkv;
 
 SELECT pgraft_set_debug(true), pgraft_set_debug(false);
