@@ -1,5 +1,5 @@
-# Installs the files that Maven has built, and runs pg_regress on a running server. The top-level Makefile calls it in the
-# top-level directory, with PG_CONFIG and TARGET set. It compiles nothing.
+# Installs the files that Maven has built, and runs pg_regress on a running server. The top-level Makefile calls it in
+# the top-level directory, with PG_CONFIG and TARGET set. It compiles nothing.
 
 EXTENSION = pgraft
 DATA = $(wildcard sql/pgraft--*.sql)
@@ -31,7 +31,8 @@ uninstall-engine:
 # The archive is valid only for the path in which it was created. With DESTDIR, create it after moving the files.
 class-archive: install-engine
 	$(if $(DESTDIR),,JAVA_HOME='$(or $(JAVA_HOME),$(shell scripts/find_java_home))' \
-		'$(pkglibdir)/pgraft/class_archive' || echo 'pgraft: could not create the class archive; workers start without it')
+		'$(pkglibdir)/pgraft/class_archive' || \
+		echo 'pgraft: could not create the class archive; workers start without it')
 
 regress-directory:
 	$(MKDIR_P) $(TARGET)/regress

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Certificates of the cluster in $DIR. $DIR/certificates contains the authority and all certificates. Each data directory
-# contains the files of its node. Sourced by pgraft_cluster.
+# Certificates of the cluster in $DIR. $DIR/certificates contains the authority and all certificates. Each data
+# directory contains the files of its node. Sourced by pgraft_cluster.
 
 CERTIFICATES=''
 
@@ -38,12 +38,13 @@ install_authorities() { # install_authorities NODE: installs the certificates of
 	install_file "$CERTIFICATES/ca.crt" "$1" pgraft-ca.crt
 }
 
-# presented_certificate NODE: connects to the peer port of the node, and prints the serial number of its certificate and the names of the
-# authorities that it accepts
+# presented_certificate NODE: connects to the peer port of the node, and prints the serial number of its certificate and
+# the names of the authorities that it accepts
 presented_certificate() {
 	local shown
+	# the HTTP/2 response contains null bytes
 	shown=$(openssl s_client -connect "127.0.0.1:${RAFT_PORT[$1]}" -alpn h2 -cert "$CERTIFICATES/$1.crt" \
-		-key "$CERTIFICATES/$1.key" </dev/null 2>/dev/null | tr -d '\0') || true # the HTTP/2 response contains null bytes
+		-key "$CERTIFICATES/$1.key" </dev/null 2>/dev/null | tr -d '\0') || true
 	openssl x509 -noout -serial <<<"$shown" 2>/dev/null || return 1
 	grep '^CN' <<<"$shown"
 }
@@ -56,7 +57,8 @@ reload_until() {
 	done
 	for node in $(running); do
 		until "$condition" "$node"; do
-			[ "$SECONDS" -lt "$deadline" ] || die "$node does not use its new certificates" "See pgraft_cluster logs $node."
+			[ "$SECONDS" -lt "$deadline" ] ||
+				die "$node does not use its new certificates" "See pgraft_cluster logs $node."
 			sleep 0.2
 		done
 	done
@@ -64,7 +66,8 @@ reload_until() {
 
 presents_new_certificate() {
 	local shown
-	shown=$(presented_certificate "$1") && grep -qx "$(openssl x509 -in "$CERTIFICATES/$1.crt" -noout -serial)" <<<"$shown"
+	shown=$(presented_certificate "$1") &&
+		grep -qx "$(openssl x509 -in "$CERTIFICATES/$1.crt" -noout -serial)" <<<"$shown"
 }
 
 accepts_new_authority() {
@@ -85,7 +88,8 @@ command_certificates() {
 		shift
 	fi
 	check_argument_count 0 certificates "$@"
-	[ -d "$CERTIFICATES" ] || die "the cluster in $DIR was created without --tls" 'Create a new cluster with pgraft_cluster init --tls, or configure TLS as in docs/how-to/tls.md.'
+	[ -d "$CERTIFICATES" ] || die "the cluster in $DIR was created without --tls" \
+		'Create a new cluster with pgraft_cluster init --tls, or configure TLS as in docs/how-to/tls.md.'
 	umask 077
 	if [ "$authority" = yes ]; then
 		sign renew-authority

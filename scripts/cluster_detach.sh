@@ -2,7 +2,8 @@
 # The command detach, which turns a backup or a snapshot of a member into a server outside the cluster. Sourced by
 # pgraft_cluster.
 
-# check_unused: fails if a running server uses the WAL or a tablespace. A copy can still have links to those of the member.
+# check_unused: fails if a running server uses the WAL or a tablespace. A copy can still have links to those of the
+# member.
 check_unused() {
 	local process used own
 	for process in /proc/[0-9]*; do
@@ -38,7 +39,8 @@ find_copy() {
 	fi
 }
 
-# separate_settings: prints the settings. The copy has the credentials of the member, so it must not connect to other servers.
+# separate_settings: prints the settings. The copy has the credentials of the member, so it must not connect to other
+# servers.
 separate_settings() {
 	local libraries slots
 	libraries=$(setting shared_preload_libraries | tr , '\n' | sed -E '/(^|[ "/])pgraft(\.so)?[ "]*$/d' | paste -s -d ,)

@@ -1,14 +1,16 @@
 # shellcheck shell=bash
-# The command doctor. It checks each server in $DIR or each server of --dsn, and then what the leader knows about the other
-# members. cluster_checks.sh has the checks of single servers, and cluster_poolers.sh those of poolers. Sourced by pgraft_cluster.
+# The command doctor. It checks each server in $DIR or each server of --dsn, and then what the leader knows about the
+# other members. cluster_checks.sh has the checks of single servers, and cluster_poolers.sh those of poolers. Sourced by
+# pgraft_cluster.
 # shellcheck disable=SC2004 # the keys of DSN_OF are names
 
 declare -a FINDINGS=() # problem and hint alternate
 declare -a NOTES=()    # advice that does not change the exit status
 declare -a SERVERS=()  # the servers of --dsn
 declare -a WITNESSES=()
-declare -A FACTS_OF=() PROBLEMS_OF=() FAILOVER_ON=() # by node name: output of inspect, pgraft.problem, and pgraft.failover
-FOUND='' # in a job, the file for its findings
+# by node name: output of inspect, pgraft.problem, and pgraft.failover
+declare -A FACTS_OF=() PROBLEMS_OF=() FAILOVER_ON=()
+FOUND=''           # in a job, the file for its findings
 ELECTION_SECONDS=5 # minimum time to wait for a leader, because an election may be in progress
 
 add_problem() { # add_problem PROBLEM HINT: two checks can find the same problem
@@ -47,17 +49,19 @@ database_of() {
 }
 
 # Settings that should have the same value on all nodes. Those of the leader count, which can be a witness.
-SAME_SETTINGS=(pgraft.cluster_id pgraft.failover pgraft.election_timeout pgraft.max_store_size pgraft.tls_enabled pgraft.fence_wait
-	pgraft.failover_on_shutdown)
+SAME_SETTINGS=(pgraft.cluster_id pgraft.failover pgraft.election_timeout pgraft.max_store_size pgraft.tls_enabled
+	pgraft.fence_wait pgraft.failover_on_shutdown)
 
 # With failover, also those that matter when another server becomes the primary.
-SERVER_SETTINGS=(pgraft.durability pgraft.maximum_lag pgraft.standby_timeout pgraft.fence_reads shared_preload_libraries archive_mode
-	archive_command data_checksums pgraft.pooler_timeout)
+SERVER_SETTINGS=(pgraft.durability pgraft.maximum_lag pgraft.standby_timeout pgraft.fence_reads shared_preload_libraries
+	archive_mode archive_command data_checksums pgraft.pooler_timeout)
 
-# lines NODE STATEMENT…: like quick, for several statements in one session. The first error ends it, unless STOP_ON_ERROR is 0.
+# lines NODE STATEMENT…: like quick, for several statements in one session. The first error ends it, unless
+# STOP_ON_ERROR is 0.
 lines() {
 	local node=$1 statement
-	local -a earlier=(-v "ON_ERROR_STOP=${STOP_ON_ERROR:-1}" -c "${UNFENCE[$node]:-}SET statement_timeout = '3s'; SET pgraft.command_timeout = '2s'")
+	local -a earlier=(-v "ON_ERROR_STOP=${STOP_ON_ERROR:-1}"
+		-c "${UNFENCE[$node]:-}SET statement_timeout = '3s'; SET pgraft.command_timeout = '2s'")
 	shift
 	for statement in "${@:1:$#-1}"; do
 		earlier+=(-c "$statement")
@@ -65,14 +69,15 @@ lines() {
 	sql "$node" "${@: -1}" "${earlier[@]}" 2>/dev/null
 }
 
-# inspect NODE: prints what the server answers also if it is fenced, or has no extension: shared_preload_libraries, is_superuser,
-# pgraft.failover, pgraft.witness, pgraft.name and pgraft.problem
+# inspect NODE: prints what the server answers also if it is fenced, or has no extension: shared_preload_libraries,
+# is_superuser, pgraft.failover, pgraft.witness, pgraft.name and pgraft.problem
 inspect() {
 	MULTILINE=yes lines "$1" 'SHOW shared_preload_libraries' 'SHOW is_superuser' 'SHOW pgraft.failover' \
 		'SHOW pgraft.witness' 'SHOW pgraft.name' 'SHOW pgraft.problem' || true
 }
 
-# remember NODE FACTS: remembers the output of inspect for later checks. Only superusers can read the catalog of a fenced server.
+# remember NODE FACTS: remembers the output of inspect for later checks. Only superusers can read the catalog of a
+# fenced server.
 remember() {
 	local -a facts
 	mapfile -t facts <<<"$2"
@@ -88,8 +93,10 @@ report_refusal() {
 	error=$(sql "$2" 'SELECT' 2>&1 >/dev/null) || true
 	# with several hosts, there is one line for each
 	[[ $error != *'session is read-only'* ]] || hint=$READ_ONLY_HINT
-	[[ $error != *'password authentication failed'* ]] ||
-		hint='Correct the password in ~/.pgpass. If that of postgres was changed, do so on all machines, because the standbys use it.'
+	if [[ $error == *'password authentication failed'* ]]; then
+		hint='Correct the password in ~/.pgpass.'
+		hint+=' If that of postgres was changed, do so on all machines, because the standbys use it.'
+	fi
 	[[ $error != *DETAIL:* ]] || detail=$(sed -n 's/^DETAIL: *//p' <<<"$error" | head -n 1)
 	[[ $error != *HINT:* ]] || hint=$(sed -n 's/^HINT: *//p' <<<"$error" | head -n 1)
 	error=${error%%$'\n'*}
@@ -98,7 +105,8 @@ report_refusal() {
 	add_problem "$1 does not respond${error:+: $error}${detail:+ ($detail)}" "$hint"
 }
 
-# report_own_problems NODE: reports what the server itself knows, without asking a leader. Returns false if there is nothing.
+# report_own_problems NODE: reports what the server itself knows, without asking a leader. Returns false if there is
+# nothing.
 report_own_problems() {
 	local cause hint found=1
 	while IFS= read -r cause && IFS= read -r hint; do
@@ -116,10 +124,12 @@ report_missing_library() {
 		regexp_replace(current_setting('cluster_name'), '^(\\d+)/(.+)$|.*', '\\1-\\2') FROM pg_file_settings
 		WHERE name = 'shared_preload_libraries' ORDER BY seqno DESC LIMIT 1") || true
 	if [[ ,$configured, == *,pgraft,* ]]; then
-		[ "${service:--}" = - ] && hint='Restart PostgreSQL.' || hint="Run as root on its machine: systemctl restart postgresql@$service"
+		[ "${service:--}" = - ] && hint='Restart PostgreSQL.' ||
+			hint="Run as root on its machine: systemctl restart postgresql@$service"
 		add_problem "$1 was not restarted since pgraft was configured" "$hint"
 	else
-		add_problem "$1: pgraft is not in shared_preload_libraries" "Add it in ${file:-$(configuration_of "$1")} and restart $1."
+		add_problem "$1: pgraft is not in shared_preload_libraries" \
+			"Add it in ${file:-$(configuration_of "$1")} and restart $1."
 	fi
 }
 
@@ -127,7 +137,8 @@ report_missing_library() {
 check_server() {
 	local node=$1 state='' message='' metrics='' installed='' hint
 	if [ -z "$DSN" ] && ! postmaster_pid "$node" >/dev/null; then
-		add_problem "$node: the server is not running" "Start it with pgraft_cluster start $node. If it does not start, see pgraft_cluster logs $node."
+		add_problem "$node: the server is not running" \
+			"Start it with pgraft_cluster start $node. If it does not start, see pgraft_cluster logs $node."
 		return 1
 	fi
 	if [ -z "$2" ]; then
@@ -144,14 +155,18 @@ check_server() {
 		read -r installed || true
 		IFS='|' read -r state metrics message || true
 	} < <(lines "$node" "SELECT coalesce(installed_version = default_version, false) || coalesce(installed_version, '')
-		FROM pg_available_extensions WHERE name = 'pgraft'" 'SELECT worker_state, metrics_state, message FROM pgraft_node_status()')
+		FROM pg_available_extensions WHERE name = 'pgraft'" \
+		'SELECT worker_state, metrics_state, message FROM pgraft_node_status()')
 	if [ -z "$installed" ]; then
 		report_own_problems "$node" || add_problem "$node: the server does not answer queries" "See $(log_of "$node")."
 		return 1
 	fi
 	case $installed in
 		true*) ;;
-		false?*) add_problem "$node: the extension and the library have different versions" "Run ALTER EXTENSION pgraft UPDATE." ;;
+		false?*)
+			add_problem "$node: the extension and the library have different versions" \
+				"Run ALTER EXTENSION pgraft UPDATE."
+			;;
 		*)
 			report_own_problems "$node" ||
 				add_problem "$node: the extension is not installed in the database $(database_of)" \
@@ -166,10 +181,12 @@ check_server() {
 	if [ "$state" != RUNNING ]; then
 		report_own_problems "$node" || add_problem "$node: the worker is $state" "$hint"
 	elif [ -n "$message" ]; then
-		add_problem "$node: $message" 'The old values stay in use. Correct the problem, and reload with SELECT pg_reload_conf().'
+		add_problem "$node: $message" \
+			'The old values stay in use. Correct the problem, and reload with SELECT pg_reload_conf().'
 	fi
 	if [ "$metrics" = failed ]; then
-		add_problem "$node: the metrics endpoint is not available" "Another program may use its port. Check pgraft.metrics_port."
+		add_problem "$node: the metrics endpoint is not available" \
+			"Another program may use its port. Check pgraft.metrics_port."
 	fi
 	if [ -z "$DSN" ] && ! port_in_use "${RAFT_PORT[$node]}"; then
 		add_problem "$node: the peer port ${RAFT_PORT[$node]} is closed" "$hint"
@@ -181,7 +198,8 @@ settings_query() {
 	local names=${SAME_SETTINGS[*]}\ ${SERVER_SETTINGS[*]}\ server_version
 	names="name IN ('${names// /\',\'}')"
 	echo "SELECT 'setting', name, current_setting(name) FROM pg_settings WHERE $names UNION ALL
-		SELECT 'setting', 'own ' || name, 'yes' FROM pg_settings WHERE $names AND sourcefile LIKE '%/postgresql.auto.conf'"
+		SELECT 'setting', 'own ' || name, 'yes' FROM pg_settings
+		WHERE $names AND sourcefile LIKE '%/postgresql.auto.conf'"
 }
 
 # check_settings NODE…: compares the settings of all nodes, which are in OUTPUT. The given nodes have data
@@ -210,12 +228,12 @@ compare_settings() {
 
 value_of() { # value_of NODE SETTING: fails if it is not known
 	local line
-	line=$(grep -m 1 "^$2|" <<<"${OUTPUT[the settings of $1]:-}") || return 1
+	line=$(grep -m 1 "^$2|" <<<"${OUTPUT["the settings of $1"]:-}") || return 1
 	echo "${line#*|}"
 }
 
-# find_informed_node NODE…: prints the leader, or else a node that knows a running leader, and fails if there is no leader. With
-# --dsn, the result is one of the given nodes.
+# find_informed_node NODE…: prints the leader, or else a node that knows a running leader, and fails if there is no
+# leader. With --dsn, the result is one of the given nodes.
 find_informed_node() {
 	local node leader_id
 	if [ -n "$DSN" ]; then
@@ -239,8 +257,8 @@ find_informed_node() {
 	return 1
 }
 
-# check_peer_ports NODE…: tries to connect to the peer ports of all other members. This is for clusters without a leader,
-# where the members do not know which of the others are reachable.
+# check_peer_ports NODE…: tries to connect to the peer ports of all other members. This is for clusters without a
+# leader, where the members do not know which of the others are reachable.
 check_peer_ports() {
 	local node id host port name members='' asked=,
 	for node in "$@"; do
@@ -248,7 +266,8 @@ check_peer_ports() {
 		id=$(quick "$node" 'SELECT node_id FROM pgraft_node_status()') || continue
 		asked+=$id,
 		[ -n "$members" ] ||
-			members=$(quick "$node" 'SELECT node_id, address, port, name FROM pgraft_members() ORDER BY node_id') || continue
+			members=$(quick "$node" 'SELECT node_id, address, port, name FROM pgraft_members() ORDER BY node_id') ||
+			continue
 	done
 	while IFS='|' read -r id host port name; do
 		if [ -z "$id" ] || [[ $asked == *,$id,* ]]; then
@@ -256,15 +275,19 @@ check_peer_ports() {
 		fi
 		# shellcheck disable=SC2016 # expanded by the inner bash
 		timeout 3 bash -c 'exec 3<>"/dev/tcp/$1/$2"' bash "$host" "$port" 2>/dev/null ||
-			add_problem "${name:-n$id} does not respond at $host:$port" 'Check that its server is running, and that no firewall blocks the port.'
+			add_problem "${name:-n$id} does not respond at $host:$port" \
+				'Check that its server is running, and that no firewall blocks the port.'
 	done <<<"$members"
 }
 
-# election_wait NODE…: prints how many seconds to wait for an election. The check must be able to report its result in time.
+# election_wait NODE…: prints how many seconds to wait for an election. The check must be able to report its result in
+# time.
 election_wait() {
 	local node seconds longest=$ELECTION_SECONDS
 	for node in "$@"; do
-		seconds=$(quick "$node" "SELECT ceil(3 * extract(epoch FROM current_setting('pgraft.election_timeout')::interval))::int") || continue
+		seconds=$(quick "$node" \
+			"SELECT ceil(3 * extract(epoch FROM current_setting('pgraft.election_timeout')::interval))::int") ||
+			continue
 		[ "${seconds:-0}" -le "$longest" ] || longest=$seconds
 	done
 	echo $((longest < CHECK_SECONDS / 2 ? longest : CHECK_SECONDS / 2))
@@ -272,11 +295,12 @@ election_wait() {
 
 # report_health ID HEALTH ADDRESS PORT NAME: reports a member that the leader considers unhealthy
 report_health() {
-	local name=${5:-n$1}
+	local name=${5:-n$1} hint
 	case $2 in
 		reinstalled)
-			add_problem "$name was reinstalled: its server has a new pgraft directory" \
-				"Put the old directory back. If it is lost, run on another member: SELECT pgraft_replace_node($1, $1, '$3', $4)"
+			hint="Put the old directory back."
+			hint+=" If it is lost, run on another member: SELECT pgraft_replace_node($1, $1, '$3', $4)"
+			add_problem "$name was reinstalled: its server has a new pgraft directory" "$hint"
 			;;
 		lagging)
 			add_problem "$name is more than 10 seconds behind the leader" \
@@ -295,7 +319,8 @@ check_servers() {
 		elif [ -n "$hint" ]; then
 			add_problem "$(member_of "$server") ($state): $detail" "$hint"
 		fi
-	done < <(quick "$1" "SELECT name, state, coalesce(bool_or(role = 'primary') OVER (), false), detail, hint FROM pgraft_failover_status()")
+	done < <(quick "$1" "SELECT name, state, coalesce(bool_or(role = 'primary') OVER (), false), detail, hint
+		FROM pgraft_failover_status()")
 }
 
 # report_no_leader NODE…: each server says which members it does not reach, and why
@@ -334,7 +359,8 @@ check_cluster() {
 	fi
 	voters=$(quick "$name" 'SELECT count(*) FROM pgraft_members() WHERE is_voter') || return 0
 	if [ $((voters % 2)) -eq 0 ]; then
-		add_problem "the cluster has $voters members" "Use an odd number of members. With one member less, the cluster survives as many failures."
+		add_problem "the cluster has $voters members" \
+			"Use an odd number of members. With one member less, the cluster survives as many failures."
 	fi
 }
 
@@ -345,7 +371,7 @@ identify_servers() {
 	local -a facts responding=()
 	local -A first_at=() started_at=() # by node name
 	for i in "${!DSNS[@]}"; do
-		DSN_OF[@$i]=${DSNS[i]}
+		DSN_OF["@$i"]=${DSNS[i]}
 		begin "@$i" inspect "@$i"
 	done
 	finish_jobs
@@ -393,7 +419,8 @@ identify_servers() {
 	done
 }
 
-place_of() { # place_of INDEX: describes a server. Connection strings are not printed, because they can contain a password
+# place_of INDEX: describes a server. Connection strings are not printed, because they can contain a password
+place_of() {
 	[ "$LOCAL" = no ] || { echo 'the server of this machine' && return; }
 	echo "the server of --dsn$([ ${#DSNS[@]} -eq 1 ] || echo " number $(($1 + 1))")"
 }
@@ -454,7 +481,8 @@ command_doctor() {
 	note_overrides ${answering[@]+"${answering[@]}"}
 	check_poolers ${answering[@]+"${answering[@]}"}
 	if [ "$FORMAT" = json ]; then
-		jq -cn '{command: "doctor", findings: [$ARGS.positional | range(0; length; 2) as $i | {what: .[$i], hint: .[$i + 1]}],
+		jq -cn '{command: "doctor",
+			findings: [$ARGS.positional | range(0; length; 2) as $i | {what: .[$i], hint: .[$i + 1]}],
 			notes: ($notes | split("\n"))}' --arg notes "$(printf '%s\n' ${NOTES[@]+"${NOTES[@]}"})" \
 			--args ${FINDINGS[@]+"${FINDINGS[@]}"}
 	elif [ ${#FINDINGS[@]} -eq 0 ]; then

@@ -1,19 +1,21 @@
 # shellcheck shell=bash
-# Commands that change the primary and repair standbys, in clusters with failover. They wait until the servers have done what was
-# ordered, and show what the servers do meanwhile. Sourced by pgraft_cluster.
+# Commands that change the primary and repair standbys, in clusters with failover. They wait until the servers have done
+# what was ordered, and show what the servers do meanwhile. Sourced by pgraft_cluster.
 
 TAKEOVER_SECONDS=60    # time limits, unless there is --timeout
 SWITCHOVER_SECONDS=100 # the primary cancels a switchover after 90 seconds
 COPY_SECONDS=604800
 
-declare -a SERVER_NAMES=()        # the PostgreSQL servers, by pgraft.name or id
+# the PostgreSQL servers, by pgraft.name or id
+declare -a SERVER_NAMES=()
 declare -A STATE_OF=() DETAIL_OF=() PRINTED=() # by name; by line of the output
 PRIMARY='' SERVER='' FAILING_SINCE=''
 RESTARTING='' # a server that is expected not to respond for a moment
-ANSWERED=no # whether the last attempt to find the servers had a result
+ANSWERED=no   # whether the last attempt to find the servers had a result
 
-# ask STATEMENT: like quick, on any member that responds. Servers restart when the primary changes. The first host of --dsn can then
-# accept connections for a while before it reaches the leader, so libpq chooses another order each time (since version 16).
+# ask STATEMENT: like quick, on any member that responds. Servers restart when the primary changes. The first host of
+# --dsn can then accept connections for a while before it reaches the leader, so libpq chooses another order each time
+# (since version 16).
 ask() {
 	local node
 	if [ -n "$DSN" ]; then
@@ -26,7 +28,8 @@ ask() {
 	return 1
 }
 
-# find_servers: sets SERVER_NAMES, STATE_OF, DETAIL_OF and PRIMARY, which is empty if there is none. Fails if there is no leader.
+# find_servers: sets SERVER_NAMES, STATE_OF, DETAIL_OF and PRIMARY, which is empty if there is none. Fails if there is
+# no leader.
 find_servers() {
 	local rows name role state detail
 	ANSWERED=no
@@ -58,8 +61,8 @@ member_of() {
 	esac
 }
 
-# order CALL: calls an SQL function that orders something. After a single statement, a switchover waits until the client has the
-# answer. So the settings are separate commands of psql.
+# order CALL: calls an SQL function that orders something. After a single statement, a switchover waits until the client
+# has the answer. So the settings are separate commands of psql.
 order() {
 	query "$MEMBER" "SELECT $1" -c "SET pgraft.command_timeout = '10s'"
 }
@@ -74,7 +77,8 @@ show_progress() {
 	local name line
 	for name in "${SERVER_NAMES[@]}"; do
 		case ${STATE_OF[$name]} in
-			'' | running | streaming | delayed | voting) continue ;; # without a leader, a server knows only its own state
+			# without a leader, a server knows only its own state
+			'' | running | streaming | delayed | voting) continue ;;
 			unreachable) [ "$name" != "$RESTARTING" ] || continue ;;
 		esac
 		line=${DETAIL_OF[$name]:-${STATE_OF[$name]}}
@@ -89,7 +93,8 @@ show_progress() {
 	done
 }
 
-# await SECONDS CONDITION [SERVER…]: waits until the function CONDITION succeeds, and shows the progress. Fails after the time limit.
+# await SECONDS CONDITION [SERVER…]: waits until the function CONDITION succeeds, and shows the progress. Fails after
+# the time limit.
 await() {
 	local deadline=$((SECONDS + ${TIMEOUT:-$1}))
 	shift
@@ -102,8 +107,9 @@ await() {
 
 # fail_to_finish MESSAGE HINT: reports that the servers have not done in time what was ordered, if this is known
 fail_to_finish() {
-	[ "$ANSWERED" = yes ] || fail "$UNKNOWN" 'the result is unknown, because no server that responds reaches the leader' \
-		'The servers may have done what was ordered. Check their states with pgraft_cluster list.'
+	[ "$ANSWERED" = yes ] ||
+		fail "$UNKNOWN" 'the result is unknown, because no server that responds reaches the leader' \
+			'The servers may have done what was ordered. Check their states with pgraft_cluster list.'
 	fail "$UNKNOWN" "$@"
 }
 
@@ -111,8 +117,8 @@ has_primary() {
 	[ -n "$PRIMARY" ]
 }
 
-# has_no_lease: whether a lost primary can no longer act, or there is a new one. Then the standbys wait. A server that does not reach the
-# leader waits, too, but does not know the states of the others.
+# has_no_lease: whether a lost primary can no longer act, or there is a new one. Then the standbys wait. A server that
+# does not reach the leader waits, too, but does not know the states of the others.
 has_no_lease() {
 	local states=" ${STATE_OF[*]} "
 	has_primary || [[ $states == *' waiting '* && $states != *'  '* ]]
@@ -126,8 +132,8 @@ is_streaming() { # is_streaming SERVER
 	[ "${STATE_OF[$1]:-}" = streaming ]
 }
 
-# has_ended_copy SERVER: whether the new copy is in use, or still fails 90 seconds after the first failure. The server repeats a
-# failed copy at least once a minute.
+# has_ended_copy SERVER: whether the new copy is in use, or still fails 90 seconds after the first failure. The server
+# repeats a failed copy at least once a minute.
 has_ended_copy() {
 	! is_streaming "$1" || return 0
 	[ "${STATE_OF[$1]:-}" = failed ] || return 1
@@ -156,7 +162,8 @@ command_switchover() {
 	await "$TAKEOVER_SECONDS" is_streaming "$old" ||
 		die "$(member_of "$new") is the primary, but $(member_of "$old") does not stream yet" \
 			"Its state is: $(describe_state "$old"). See docs/how-to/repair-a-server.md."
-	outage=$(ask 'SELECT round(outage_seconds::numeric, 1) FROM pgraft_failover_history() ORDER BY epoch DESC LIMIT 1') || outage=''
+	outage=$(ask 'SELECT round(outage_seconds::numeric, 1) FROM pgraft_failover_history()
+		ORDER BY epoch DESC LIMIT 1') || outage=''
 	say "$(member_of "$old") streams from $(member_of "$new")${outage:+; there was no primary for $outage seconds}"
 	text_field primary "$(member_of "$new")"
 	text_field old_primary "$(member_of "$old")"
@@ -181,7 +188,8 @@ command_failover() {
 	await 30 has_no_lease || true
 	order "pgraft_failover($(literal "$SERVER"), $accept_data_loss)"
 	await "$TAKEOVER_SECONDS" is_primary "$SERVER" ||
-		fail_to_finish "$(member_of "$SERVER") has not become the primary yet" 'Check the states with pgraft_cluster list.'
+		fail_to_finish "$(member_of "$SERVER") has not become the primary yet" \
+			'Check the states with pgraft_cluster list.'
 	say "$(member_of "$SERVER") is the primary"
 	text_field primary "$(member_of "$SERVER")"
 }
@@ -207,7 +215,8 @@ command_resume() {
 	order 'pgraft_failover_resume()'
 	[ "$REPLY" != t ] || changed=true
 	await "$TAKEOVER_SECONDS" has_primary ||
-		die "failover is not paused, but there is no primary" 'See the states in pgraft_cluster list, and docs/how-to/repair-a-server.md.'
+		die "failover is not paused, but there is no primary" \
+			'See the states in pgraft_cluster list, and docs/how-to/repair-a-server.md.'
 	if [ "$changed" = true ]; then
 		say "failover is resumed; the primary is $(member_of "$PRIMARY")"
 	else
@@ -227,7 +236,8 @@ command_reinit() {
 	say "$name gets a new copy of the primary; if you interrupt this command, the copy continues"
 	await "$COPY_SECONDS" has_ended_copy "$SERVER" ||
 		fail_to_finish "$name does not stream yet" 'The copy continues. See its state in pgraft_cluster list.'
-	is_streaming "$SERVER" || die "$name: $(describe_state "$SERVER")" 'Correct the problem. The copy is repeated automatically.'
+	is_streaming "$SERVER" ||
+		die "$name: $(describe_state "$SERVER")" 'Correct the problem. The copy is repeated automatically.'
 	say "$name streams from $(member_of "$PRIMARY")"
 	text_field copied "$name"
 }
@@ -235,6 +245,6 @@ command_reinit() {
 command_history() {
 	check_argument_count 0 history "$@"
 	find_member
-	show_rows "SELECT epoch, date_trunc('second', happened_at) AS happened_at, old_primary, new_primary, reason, fork_lsn,
-		outage_seconds, lost_commits FROM pgraft_failover_history() ORDER BY epoch"
+	show_rows "SELECT epoch, date_trunc('second', happened_at) AS happened_at, old_primary, new_primary, reason,
+		fork_lsn, outage_seconds, lost_commits FROM pgraft_failover_history() ORDER BY epoch"
 }

@@ -1,10 +1,10 @@
 # shellcheck shell=bash
-# Runs the checks of the doctor in parallel, with a time limit, and shows on a terminal which of them still run. Sourced by
-# pgraft_cluster.
+# Runs the checks of the doctor in parallel, with a time limit, and shows on a terminal which of them still run. Sourced
+# by pgraft_cluster.
 
 CHECK_SECONDS=20 # time limit for all checks that run at the same time
 
-JOBS_DIR='' # for each job, its output and its findings
+JOBS_DIR=''                    # for each job, its output and its findings
 declare -a JOB=() LABEL_OF=()  # process groups and names of the jobs
 declare -A PASSED=() OUTPUT=() # by name: whether the job has succeeded, and what it has printed
 
@@ -60,7 +60,8 @@ finish_jobs() {
 	for i in "${!JOB[@]}"; do
 		if kill -0 "${JOB[i]}" 2>/dev/null; then
 			kill -- "-${JOB[i]}" 2>/dev/null || true
-			add_problem "checking ${LABEL_OF[i]} took longer than $CHECK_SECONDS seconds" 'The machine or the network may be overloaded.'
+			add_problem "checking ${LABEL_OF[i]} took longer than $CHECK_SECONDS seconds" \
+				'The machine or the network may be overloaded.'
 		fi
 		! wait "${JOB[i]}" 2>/dev/null || PASSED[${LABEL_OF[i]}]=yes
 		while IFS= read -r -d '' what && IFS= read -r -d '' hint; do

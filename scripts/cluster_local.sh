@@ -1,8 +1,9 @@
 # shellcheck shell=bash
-# The PostgreSQL server of this machine: setup finds its programs and settings, and other commands use it if there is neither --dir nor
-# --dsn. Sourced by pgraft_cluster.
+# The PostgreSQL server of this machine: setup finds its programs and settings, and other commands use it if there is
+# neither --dir nor --dsn. Sourced by pgraft_cluster.
 
-DATA='' CONFIG='' UNIT='' RESTART='' # CONFIG is the directory of postgresql.conf; the others are its data directory, service and command
+# CONFIG is the directory of postgresql.conf; the others are its data directory, service and command
+DATA='' CONFIG='' UNIT='' RESTART=''
 
 # find_local_server: sets DATA, CONFIG, BINDIR, RUN_USER, UNIT and RESTART
 find_local_server() {
@@ -28,7 +29,8 @@ find_local_server() {
 		[ ! -d /run/systemd/system ] || UNIT=postgresql@$version-$name.service
 	else
 		[ -n "$DATA" ] || usage_error 'no PostgreSQL server found' 'Specify its data directory with --pgdata.'
-		[ -f "$DATA/postgresql.conf" ] || usage_error "there is no postgresql.conf in $DATA" 'Specify the data directory of a server.'
+		[ -f "$DATA/postgresql.conf" ] ||
+			usage_error "there is no postgresql.conf in $DATA" 'Specify the data directory of a server.'
 		CONFIG=$DATA
 		find_programs "$(<"$DATA/PG_VERSION")"
 		[ ! -d /run/systemd/system ] || UNIT=$(service_of "$(head -n 1 "$DATA/postmaster.pid" 2>/dev/null)")
@@ -37,20 +39,23 @@ find_local_server() {
 	RUN_USER=$(stat -c %U "$DATA")
 	[ -z "$UNIT" ] || RESTART="systemctl restart ${UNIT%.service}"
 	[ -f "$("$BINDIR/pg_config" --pkglibdir)/pgraft.so" ] ||
-		die "pgraft is not installed in $("$BINDIR/postgres" --version)" 'Install its package, or run make install in the pgraft sources.'
+		die "pgraft is not installed in $("$BINDIR/postgres" --version)" \
+			'Install its package, or run make install in the pgraft sources.'
 }
 
 find_programs() { # find_programs VERSION: sets BINDIR
 	# The version is from a file, and must not name another directory.
 	[[ $1 =~ ^[0-9]+$ ]] || die 'the file PG_VERSION is invalid'
-	for BINDIR in "$("${PG_CONFIG:-pg_config}" --bindir 2>/dev/null)" "/usr/lib/postgresql/$1/bin" "/usr/pgsql-$1/bin"; do
+	for BINDIR in "$("${PG_CONFIG:-pg_config}" --bindir 2>/dev/null)" \
+		"/usr/lib/postgresql/$1/bin" "/usr/pgsql-$1/bin"; do
 		[[ ! "$("$BINDIR/postgres" --version 2>/dev/null)" =~ \ $1[^0-9] ]] || return 0
 	done
 	die "PostgreSQL $1 not found" 'Set PG_CONFIG to the path of its program pg_config.'
 }
 
 service_of() { # service_of PID: prints the systemd service of a process, if there is one
-	sed -nE 's,^[0-9]+:(name=systemd)?:/system\.slice/(.*/)?([^/]+\.service)$,\3,p' "/proc/${1:-none}/cgroup" 2>/dev/null | head -n 1 || true
+	sed -nE 's,^[0-9]+:(name=systemd)?:/system\.slice/(.*/)?([^/]+\.service)$,\3,p' \
+		"/proc/${1:-none}/cgroup" 2>/dev/null | head -n 1 || true
 }
 
 setting() { # setting NAME: prints the value in the configuration files; fails if a setting of an extension is not there
@@ -74,14 +79,15 @@ local_dsn() {
 	DSNS=("$DSN")
 }
 
-# is_trusted PATH: whether no other user can replace this file. It checks from the root down, so no checked directory can change meanwhile.
+# is_trusted PATH: whether no other user can replace this file. It checks from the root down, so no checked directory
+# can change meanwhile.
 is_trusted() {
 	[[ $1 != /*/* ]] || is_trusted "${1%/*}" || return 1
 	[[ " root postgres $(id -un) " == *" $(stat -c %U "$1" 2>/dev/null) "* ]]
 }
 
-# use_local_server: sets DSN to the server of this machine that has pgraft. Sockets of other users are ignored, because every
-# user can create one.
+# use_local_server: sets DSN to the server of this machine that has pgraft. Sockets of other users are ignored, because
+# every user can create one.
 use_local_server() {
 	local socket version name port status data log
 	local -a found=()
@@ -118,7 +124,11 @@ use_local_server() {
 # configures_pgraft: also if the files contain errors, so that their values are not known
 configures_pgraft() {
 	local libraries
-	if libraries=$(setting shared_preload_libraries); then has_pgraft "$libraries"; else grep -rqs '^[^#]*pgraft' "$CONFIG"; fi
+	if libraries=$(setting shared_preload_libraries); then
+		has_pgraft "$libraries"
+	else
+		grep -rqs '^[^#]*pgraft' "$CONFIG"
+	fi
 }
 
 # report_stopped_server DATA LOG COMMAND: reports why a server does not run, and the command that starts it
@@ -126,7 +136,8 @@ report_stopped_server() {
 	local error cause='' hint="Start it as root with $3. If it does not start, see $2."
 	if [ ! -e "$1/PG_VERSION" ]; then
 		cause="There is no data in $1."
-		hint="Mount its disk. If the data is lost, run $BINDIR/initdb --pgdata=$1 as the user postgres. Then run $3 as root."
+		hint="Mount its disk. If the data is lost, run $BINDIR/initdb --pgdata=$1 as the user postgres."
+		hint+=" Then run $3 as root."
 	elif ! error=$("$BINDIR/postgres" -C port -D "$CONFIG" 2>&1 >/dev/null); then
 		cause=$(sed -nE 's/^.*(LOG|FATAL): *//p' <<<"$error" | head -n 1)
 		hint="Correct this, and run $3 as root."
@@ -140,7 +151,8 @@ report_stopped_server() {
 	fail "$NOT_ACCEPTED" 'the PostgreSQL server of this machine does not run' "$hint" "$cause"
 }
 
-# configured_libraries LOCK: prints the libraries of a server that refuses connections. Its data directory is in the lock file of its socket.
+# configured_libraries LOCK: prints the libraries of a server that refuses connections. Its data directory is in the
+# lock file of its socket.
 configured_libraries() {
 	local CONFIG BINDIR
 	CONFIG=$(sed -n 2p "$1" 2>/dev/null) && [ -f "$CONFIG/postgresql.conf" ] || return 0

@@ -1,13 +1,14 @@
 # shellcheck shell=bash
-# What setup finds out about this machine and the other members: mistakes in the command line, the remains of an earlier cluster, and the
-# next step. Sourced by pgraft_cluster.
+# What setup finds out about this machine and the other members: mistakes in the command line, the remains of an earlier
+# cluster, and the next step. Sourced by pgraft_cluster.
 # shellcheck disable=SC2004 # the keys of HOST, PORT and RAFT_PORT are names
 
-declare -a MISSING=()  # the other members that do not run pgraft yet
-EARLIER='' MOVED=''    # the directory of an earlier cluster, and its new name
-REJOINS=no STOPPED=no  # whether this new server is a member already; whether setup has stopped it
-OLD_AUTHORITY='On a member that was off while the authority was renewed, install the new ca.crt, pgraft.crt and pgraft.key.'
-ROLE=''                # of this server, before the changes: standby, primary or empty
+declare -a MISSING=() # the other members that do not run pgraft yet
+EARLIER='' MOVED=''   # the directory of an earlier cluster, and its new name
+REJOINS=no STOPPED=no # whether this new server is a member already; whether setup has stopped it
+OLD_AUTHORITY='On a member that was off while the authority was renewed,'
+OLD_AUTHORITY+=' install the new ca.crt, pgraft.crt and pgraft.key.'
+ROLE='' # of this server, before the changes: standby, primary or empty
 
 # is_member: whether this data directory belongs to a member of a cluster
 is_member() {
@@ -16,7 +17,8 @@ is_member() {
 
 # ---- the command line ------------------------------------------------------------------------
 
-# address_of HOST: prints the first address of a name. For getent, 10.1 is a short form of 10.0.0.1, but not for PostgreSQL.
+# address_of HOST: prints the first address of a name. For getent, 10.1 is a short form of 10.0.0.1, but not for
+# PostgreSQL.
 address_of() {
 	local address=$1
 	[[ $1 == *:* ]] || read -r address _ < <(getent ahosts "$1") || return 1
@@ -29,8 +31,8 @@ is_local() { # is_local ADDRESS: whether it is an address of this machine; true 
 	[[ $(ip -o route get "$1" 2>/dev/null) == local\ * ]]
 }
 
-# check_addresses: two members must not have the same address. Debian's /etc/hosts has the machine's own name as 127.0.1.1, to which the
-# other members cannot connect.
+# check_addresses: two members must not have the same address. Debian's /etc/hosts has the machine's own name as
+# 127.0.1.1, to which the other members cannot connect.
 check_addresses() {
 	local name host address here=''
 	local -A member=()
@@ -41,8 +43,9 @@ check_addresses() {
 			! is_member || continue
 			usage_error "there is no address $host" "Correct $name=$host, or use the IP address of $name."
 		fi
-		[[ $address != @(127.*|0.*|::1|::) ]] || usage_error "$host is $address on this machine, to which the other members cannot connect" \
-			"Use the IP addresses of the machines, or correct the line with $host in /etc/hosts."
+		[[ $address != @(127.*|0.*|::1|::) ]] ||
+			usage_error "$host is $address on this machine, to which the other members cannot connect" \
+				"Use the IP addresses of the machines, or correct the line with $host in /etc/hosts."
 		[ -z "${member[$address]:-}" ] || usage_error "${member[$address]} and $name have the same address, $address" \
 			'Each member needs its own machine.'
 		member[$address]=$name
@@ -82,9 +85,13 @@ responds() { # responds HOST PORT
 
 # check_port: before its first start with pgraft, no program may use the port of this member
 check_port() {
-	is_member || has_pgraft "$(quick "$SELF" 'SHOW shared_preload_libraries')" || ! responds "${HOST[$SELF]}" "${RAFT_PORT[$SELF]}" ||
-		usage_error "another program uses port ${RAFT_PORT[$SELF]} of this machine" \
-			"To find it, run: ss -ltnp 'sport = :${RAFT_PORT[$SELF]}'. Stop it, or use another port on all machines: $SELF=${HOST[$SELF]}:7002."
+	local hint
+	is_member || has_pgraft "$(quick "$SELF" 'SHOW shared_preload_libraries')" ||
+		! responds "${HOST[$SELF]}" "${RAFT_PORT[$SELF]}" || {
+		hint="To find it, run: ss -ltnp 'sport = :${RAFT_PORT[$SELF]}'."
+		hint+=" Stop it, or use another port on all machines: $SELF=${HOST[$SELF]}:7002."
+		usage_error "another program uses port ${RAFT_PORT[$SELF]} of this machine" "$hint"
+	}
 }
 
 # find_missing_members: sets MISSING
@@ -98,19 +105,21 @@ find_missing_members() {
 
 # check_secret AUTHORITY CERTIFICATE KEY: members that run already show whether they were set up with the same secret
 check_secret() {
-	local name host shown same='' other='' hint='On the machine with the wrong secret, repeat setup with --new-secret.'
+	local name host shown same='' other='' clock_hint
+	local hint='On the machine with the wrong secret, repeat setup with --new-secret.'
 	! is_member || hint="On a new machine, repeat setup with --new-secret. $OLD_AUTHORITY"
 	for name in "${ORDER[@]}"; do
 		[[ " $SELF ${MISSING[*]-} " != *" $name "* ]] || continue
 		host=${HOST[$name]}
 		[[ $host != *:* ]] || host="[$host]"
-		shown=$(timeout 5 openssl s_client -connect "$host:${RAFT_PORT[$name]}" -alpn h2 -CAfile "$1" -cert "$2" -key "$3" \
-			</dev/null 2>&1 | tr -d '\0') || true
+		shown=$(timeout 5 openssl s_client -connect "$host:${RAFT_PORT[$name]}" -alpn h2 \
+			-CAfile "$1" -cert "$2" -key "$3" </dev/null 2>&1 | tr -d '\0') || true
 		case $shown in
 			*'Verify return code: 0 (ok)'*) same+=" $name" ;;
 			*'Verify return code: 9 '* | *'Verify return code: 10 '*)
-				die "the certificate of $name or of this machine is not valid at the present time" \
-					'Correct the clocks. On a machine whose clock was wrong during setup, then repeat setup with --new-secret --secret-file /etc/pgraft/secret.'
+				clock_hint='Correct the clocks. On a machine whose clock was wrong during setup,'
+				clock_hint+=' then repeat setup with --new-secret --secret-file /etc/pgraft/secret.'
+				die "the certificate of $name or of this machine is not valid at the present time" "$clock_hint"
 				;;
 			*'BEGIN CERTIFICATE'*) other+=" $name" ;;
 		esac
@@ -124,7 +133,8 @@ check_secret() {
 		say "The new secret is not that of$other. Restart this server, and then repeat setup there with --new-secret."
 	else
 		# the first machine was installed again
-		die "the cluster already has a secret, because pgraft runs on$other" 'Write this secret to a file, and repeat setup with --secret-file.'
+		die "the cluster already has a secret, because pgraft runs on$other" \
+			'Write this secret to a file, and repeat setup with --secret-file.'
 	fi
 }
 
@@ -149,17 +159,19 @@ last_timeline() {
 		sed -nE 's/^(Latest checkpoint.s TimeLineID|Min recovery ending loc.s timeline): *//p' | sort -n | tail -n 1
 }
 
-# find_earlier_cluster: sets EARLIER. The directory of pgraft is next to the data directory, so it remains when somebody creates the server
-# again. If the cluster still has the data, that is useful: the server copies it. Otherwise, there can be no primary.
+# find_earlier_cluster: sets EARLIER. The directory of pgraft is next to the data directory, so it remains when somebody
+# creates the server again. If the cluster still has the data, that is useful: the server copies it. Otherwise, there
+# can be no primary.
 find_earlier_cluster() {
-	local directory answer primary
+	local directory answer primary hint message
 	directory=$(setting pgraft.data_dir) || true
 	directory=${directory:-$DATA.pgraft}
 	grep -qx member=true "$directory/identity" 2>/dev/null || return 0
 	primary=$(running_primary) || true
 	if [ "${SETUP[start_over]}" = yes ]; then
-		[ -z "$primary" ] || usage_error "the earlier cluster still has its data, and $primary is the primary" \
-			'To start over, first replace the servers on all machines. To copy the primary instead, leave out --start-over.'
+		hint='To start over, first replace the servers on all machines.'
+		hint+=' To copy the primary instead, leave out --start-over.'
+		[ -z "$primary" ] || usage_error "the earlier cluster still has its data, and $primary is the primary" "$hint"
 		! is_member || [ "$(last_timeline)" = 1 ] ||
 			usage_error 'this server has the data of its cluster' \
 				'To start over, first replace it by a new, empty server, on all machines. This deletes the database.'
@@ -167,7 +179,9 @@ find_earlier_cluster() {
 	elif ! is_member; then
 		REJOINS=yes
 		if [ -n "$primary" ]; then
-			say "This server is new. It will copy $primary, because $directory shows that it is a member of the cluster."
+			message="This server is new."
+			message+=" It will copy $primary, because $directory shows that it is a member of the cluster."
+			say "$message"
 			return
 		fi
 		say "This server is new, but $directory belongs to an earlier one."
@@ -182,13 +196,15 @@ find_earlier_cluster() {
 	MOVED=$EARLIER.old-$(date +%Y%m%d-%H%M%S)
 }
 
-# awaits_primary: whether this server is a standby only because pgraft waits for the first primary. It then has no clients.
+# awaits_primary: whether this server is a standby only because pgraft waits for the first primary. It then has no
+# clients.
 awaits_primary() {
 	{ ! is_member || [ -n "$EARLIER" ]; } && [ -e "$DATA/pgraft.identity" ] && [ -e "$DATA/standby.signal" ] &&
 		[ -z "$(setting primary_conninfo)" ]
 }
 
-# stop_standby: stops such a server, so that it can be changed in single-user mode. The next start with pgraft makes it a standby again.
+# stop_standby: stops such a server, so that it can be changed in single-user mode. The next start with pgraft makes it
+# a standby again.
 stop_standby() {
 	[ "$STOPPED" = no ] || return 0
 	# The command also fails if the server does not run.
@@ -203,26 +219,30 @@ stop_standby() {
 remove_earlier_cluster() {
 	! awaits_primary || stop_standby
 	rm -f "$DATA/pgraft.identity"
-	mv "$EARLIER" "$MOVED" || die "could not rename $EARLIER" 'If you do not need the keys of the earlier cluster, delete its content.'
+	mv "$EARLIER" "$MOVED" ||
+		die "could not rename $EARLIER" 'If you do not need the keys of the earlier cluster, delete its content.'
 }
 
 # ---- the next step ---------------------------------------------------------------------------
 
 # find_role: sets ROLE
 find_role() {
-	ROLE=$(quick "$SELF" "SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' WHEN EXISTS (SELECT FROM pg_stat_replication)
-		OR EXISTS (SELECT FROM pg_database WHERE oid >= 16384) OR EXISTS (SELECT FROM pg_class WHERE oid >= 16384) THEN 'primary'
+	ROLE=$(quick "$SELF" "SELECT CASE WHEN pg_is_in_recovery() THEN 'standby'
+		WHEN EXISTS (SELECT FROM pg_stat_replication) OR EXISTS (SELECT FROM pg_database WHERE oid >= 16384)
+			OR EXISTS (SELECT FROM pg_class WHERE oid >= 16384) THEN 'primary'
 		ELSE 'empty' END") || ROLE=empty
 	! awaits_primary || ROLE=empty
 }
 
 # warn_of_unlogged_tables: with failover, the server starts as a standby, which empties them. Any role can choose names.
 warn_of_unlogged_tables() {
-	local databases encoded database tables found=''
-	if ! databases=$(quick "$SELF" "SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'), datname
-		FROM pg_database WHERE datallowconn
-		AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pgraft.failover' AND setting = 'on') ORDER BY datname"); then
-		is_member || say "${YELLOW}warning: could not look for unlogged tables; each start with failover empties them$PLAIN"
+	local databases encoded database tables found='' message
+	if ! databases=$(quick "$SELF" "SELECT regexp_replace(encode(namesend(datname), 'hex'), '(..)', '%\\1', 'g'),
+		datname FROM pg_database WHERE datallowconn
+		AND NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pgraft.failover' AND setting = 'on')
+		ORDER BY datname"); then
+		is_member ||
+			say "${YELLOW}warning: could not look for unlogged tables; each start with failover empties them$PLAIN"
 		return 0
 	fi
 	while [ -n "$databases" ] && IFS='|' read -r encoded database; do
@@ -236,12 +256,14 @@ warn_of_unlogged_tables() {
 	done <<<"$databases"
 	[ -n "$found" ] || return 0
 	text_field unlogged_tables "${found:1}"
-	say "${YELLOW}warning: the restart empties these unlogged tables, and so does each later restart or failover:$PLAIN$found"
+	message="${YELLOW}warning: the restart empties these unlogged tables,"
+	message+=" and so does each later restart or failover:$PLAIN$found"
+	say "$message"
 	say '  To keep the rows, run ALTER TABLE ... SET LOGGED on the primary before you restart it.'
 }
 
 request_restart() {
-	local missing=${MISSING[*]-} add='' id=1
+	local missing=${MISSING[*]-} add='' id=1 message
 	missing=${missing// /, }
 	if is_member; then
 		say 'Restart the servers one after the other, this one with:'
@@ -267,14 +289,17 @@ request_restart() {
 	if [ -n "$add" ]; then
 		say 'Then add it to the cluster. On another server, run in psql:'
 		say "  $BOLD$add$PLAIN"
-		say "If it was a member already and has lost its pgraft directory, run pgraft_replace_node($id, $id, …) instead, with the same address."
+		message="If it was a member already and has lost its pgraft directory,"
+		message+=" run pgraft_replace_node($id, $id, …) instead, with the same address."
+		say "$message"
 	fi
 }
 
-# needs_restart: whether the files have values that the server uses only after a restart. Others do not count, because pgraft
-# itself changes some settings.
+# needs_restart: whether the files have values that the server uses only after a restart. Others do not count, because
+# pgraft itself changes some settings.
 needs_restart() {
-	[ "$(quick "$SELF" "SELECT count(*) > 0 FROM pg_file_settings WHERE error ~ 'could not be applied|without restarting'
+	[ "$(quick "$SELF" "SELECT count(*) > 0 FROM pg_file_settings
+		WHERE error ~ 'could not be applied|without restarting'
 		AND concat(name, error) ~ 'pgraft[.]|shared_preload_libraries|listen_addresses'")" = t ]
 }
 

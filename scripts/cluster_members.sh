@@ -18,7 +18,8 @@ create_new_node() {
 	query "$from" 'SHOW pgraft.cluster_id'
 	cluster=$REPLY
 	PORT[$node]=$(free_port $((PORT[$last] + 1))) || die "there is no free port" 'Stop a program that listens on one.'
-	RAFT_PORT[$node]=$(free_port $((RAFT_PORT[$last] + 1))) || die "there is no free port" 'Stop a program that listens on one.'
+	RAFT_PORT[$node]=$(free_port $((RAFT_PORT[$last] + 1))) ||
+		die "there is no free port" 'Stop a program that listens on one.'
 	umask 077
 	configure_new_node "$node" "$cluster"
 	NODES+=("$node")
@@ -43,7 +44,8 @@ set_new_node() {
 		usage_error "with --dsn, $name requires the id and the address of the new node" \
 			'Start the new server first. See docs/how-to/add-a-node.md.'
 	fi
-	[[ $1 =~ ^n?([1-9][0-9]{0,6})$ ]] || usage_error "invalid node id: \"$1\"" "Specify the pgraft.node_id of the new server."
+	[[ $1 =~ ^n?([1-9][0-9]{0,6})$ ]] ||
+		usage_error "invalid node id: \"$1\"" "Specify the pgraft.node_id of the new server."
 	NEW_NODE=${BASH_REMATCH[1]}
 	ADDRESS=$2
 	PEER_PORT=${3:-7001}
@@ -133,7 +135,8 @@ command_transfer() {
 	query "$MEMBER" 'SELECT pgraft_get_leader()'
 	before=$REPLY
 	query_with_timeout "$MEMBER" "pgraft_transfer_leadership($to)" "$MEMBER_SECONDS"
-	[ "$REPLY" = t ] || die "leadership was not transferred" 'Check the members with pgraft_cluster list, and try again.'
+	[ "$REPLY" = t ] ||
+		die "leadership was not transferred" 'Check the members with pgraft_cluster list, and try again.'
 	# Members show the new leader before it accepts writes. This call waits until it does.
 	query_with_timeout "$MEMBER" 'pgraft_log_sync_with_leader()' "$MEMBER_SECONDS"
 	until query "$MEMBER" 'SELECT node_id FROM pgraft_members() WHERE is_leader' && [ -n "$REPLY" ] &&

@@ -7,10 +7,10 @@ declare -a AT=()                # the command psql, with the server
 declare -A PORT=() RAFT_PORT=() # by name
 BINDIR='' RUN_USER='' SOCKETS='' NODE='' LABEL='' MEMBER='' REPLY=''
 DSN='' PSQL='' ADVICE='' TIMEOUT=''
-declare -a DSNS=()                # all --dsn options; DSN is the first
-declare -A DSN_OF=()              # for doctor with --dsn, by node name
-declare -A UNFENCE=()             # by node name; see read_fenced
-LOCAL=no                          # whether DSN is the server of this machine, because the user has not specified another
+declare -a DSNS=()    # all --dsn options; DSN is the first
+declare -A DSN_OF=()  # for doctor with --dsn, by node name
+declare -A UNFENCE=() # by node name; see read_fenced
+LOCAL=no              # whether DSN is the server of this machine, because the user has not specified another
 
 save() {
 	{
@@ -63,14 +63,16 @@ find_psql() {
 
 # connect: connects to DSN and checks that the extension is there
 connect() {
+	local hint
 	read_fenced dsn
 	query dsn "SELECT 1 FROM pg_extension WHERE extname = 'pgraft'" ${UNFENCE[dsn]:+-c "${UNFENCE[dsn]}"}
-	[ -n "$REPLY" ] || die "the extension pgraft is not installed in this database" \
-		'Run CREATE EXTENSION pgraft on the primary, or select another database with --dsn. If there is no primary, run pgraft_cluster doctor.'
+	hint='Run CREATE EXTENSION pgraft on the primary, or select another database with --dsn.'
+	hint+=' If there is no primary, run pgraft_cluster doctor.'
+	[ -n "$REPLY" ] || die "the extension pgraft is not installed in this database" "$hint"
 }
 
-# find_node ARGUMENT: sets NODE and LABEL to the given node. The argument is a name or an id, or "primary" in a cluster with
-# failover. With --dir, NODE is the name; with --dsn, it is the id. LABEL is for messages.
+# find_node ARGUMENT: sets NODE and LABEL to the given node. The argument is a name or an id, or "primary" in a cluster
+# with failover. With --dir, NODE is the name; with --dsn, it is the id. LABEL is for messages.
 find_node() {
 	local name=n${1#n} node deadline=$((SECONDS + 60))
 	if [ -n "$DSN" ]; then
@@ -92,8 +94,8 @@ find_node() {
 	usage_error "there is no node $1 in $DIR" "The nodes are ${NODES[*]}."
 }
 
-# find_member_id ARGUMENT: sets NODE to the id of the member with this name. A number is accepted even if it is not the id of a
-# member: the node may have been removed already.
+# find_member_id ARGUMENT: sets NODE to the id of the member with this name. A number is accepted even if it is not the
+# id of a member: the node may have been removed already.
 find_member_id() {
 	query dsn "SELECT node_id FROM pgraft_members() WHERE name = $(literal "$1")"
 	NODE=$REPLY LABEL=$1
@@ -140,7 +142,8 @@ has_failover() {
 	[[ " ${NEW_SETTINGS[*]-} " == *" pgraft.failover=on "* ]]
 }
 
-# find_sockets NODE: sets AT to the command that connects to a server in $DIR. "primary" is the server that accepts writes.
+# find_sockets NODE: sets AT to the command that connects to a server in $DIR. "primary" is the server that accepts
+# writes.
 find_sockets() {
 	local node hosts=$SOCKETS ports=${PORT[$1]:-}
 	AT=()
@@ -155,13 +158,16 @@ find_sockets() {
 	AT+=("$BINDIR/psql" -h "$hosts" -p "$ports" -U postgres -d postgres)
 }
 
-# Every session of this tool has these settings. The defaults are for applications, and the owner of a database can change them.
-# The owner can also create functions, operators and views in all schemas except pg_catalog. So queries must name no other schema.
-SESSION_SETTINGS=('search_path=pg_catalog,pg_temp' standard_conforming_strings=on array_nulls=on client_encoding=SQL_ASCII
-	quote_all_identifiers=off exit_on_error=off statement_timeout=0 lock_timeout=0 idle_session_timeout=0
-	default_transaction_read_only=off)
-# As options, they also apply during the login, whose warnings can contain text from the owner. The user's options take precedence.
-SESSION_OPTIONS="${SESSION_SETTINGS[*]/#/-c } -c role=none -c local_preload_libraries= -c client_min_messages=error ${PGOPTIONS:-}"
+# Every session of this tool has these settings. The defaults are for applications, and the owner of a database can
+# change them. The owner can also create functions, operators and views in all schemas except pg_catalog. So queries
+# must name no other schema.
+SESSION_SETTINGS=('search_path=pg_catalog,pg_temp' standard_conforming_strings=on array_nulls=on
+	client_encoding=SQL_ASCII quote_all_identifiers=off exit_on_error=off statement_timeout=0 lock_timeout=0
+	idle_session_timeout=0 default_transaction_read_only=off)
+# As options, they also apply during the login, whose warnings can contain text from the owner. The user's options take
+# precedence.
+SESSION_OPTIONS="${SESSION_SETTINGS[*]/#/-c } -c role=none -c local_preload_libraries="
+SESSION_OPTIONS+=" -c client_min_messages=error ${PGOPTIONS:-}"
 # Options in a connection string replace PGOPTIONS, so each session also begins with these statements.
 SESSION_START="$(printf 'SET %s; ' "${SESSION_SETTINGS[@]}")SET client_min_messages = notice;
 	SET default_transaction_isolation = 'read committed'"
@@ -184,8 +190,9 @@ session() {
 	"${psql[@]}" -X -w -q -A -t -v ON_ERROR_STOP=1 -c "$start" "$@"
 }
 
-# printable: turns rows that end with a zero byte into lines. Names can contain any character, but must not add lines or control a
-# terminal. With MULTILINE=yes, line breaks stay. An incomplete last character is replaced, because "read" would join two lines.
+# printable: turns rows that end with a zero byte into lines. Names can contain any character, but must not add lines or
+# control a terminal. With MULTILINE=yes, line breaks stay. An incomplete last character is replaced, because "read"
+# would join two lines.
 printable() {
 	local breaks='s/\n/ /g'
 	[ "${MULTILINE:-no}" = no ] || breaks=''
@@ -193,7 +200,8 @@ printable() {
 		-e 's/([\xc2-\xff]|[\xe0-\xff][\x80-\xbf]|[\xf0-\xff][\x80-\xbf]{2})$/?/' | tr '\0' '\n'
 }
 
-# sql NODE STATEMENT [PSQL-ARGUMENT…]: prints one line for each row, with "|" between the columns. Put names in the last column.
+# sql NODE STATEMENT [PSQL-ARGUMENT…]: prints one line for each row, with "|" between the columns. Put names in the last
+# column.
 sql() {
 	session "$1" --record-separator-zero "${@:3}" -c "$2" </dev/null | printable
 }
@@ -206,16 +214,16 @@ quick() {
 # Operators look for the cause of a problem in the server log, so it must not contain failed queries of this tool.
 READ_FENCED='SET pgraft.fence_reads = off; SET log_min_messages = fatal; '
 
-# read_fenced NODE: lets quick() read the catalog although the server is fenced, because there is no primary. Only superusers can do so.
-# Functions of pgraft always work.
+# read_fenced NODE: lets quick() read the catalog although the server is fenced, because there is no primary. Only
+# superusers can do so. Functions of pgraft always work.
 read_fenced() {
 	if [ "$(quick "$1" 'SHOW is_superuser')" = on ] && [ "$(quick "$1" 'SHOW pgraft.failover')" = on ]; then
 		UNFENCE[$1]=$READ_FENCED
 	fi
 }
 
-# query NODE STATEMENT [PSQL-ARGUMENT…]: sets REPLY to the rows, or reports the error of the server and exits. Do not call
-# this in $( ).
+# query NODE STATEMENT [PSQL-ARGUMENT…]: sets REPLY to the rows, or reports the error of the server and exits. Do not
+# call this in $( ).
 query() {
 	local errors text status=0
 	errors=$(mktemp)
@@ -290,7 +298,10 @@ create_node() { # create_node NODE [SETTING…]: creates and configures a data d
 	shift
 	run "$BINDIR/initdb" -D "$DIR/$node" -U postgres -E UTF8 --no-locale --no-sync \
 		--auth-local=trust --auth-host=scram-sha-256 --pwfile="$DIR/password" >"$DIR/initdb.log" 2>&1 ||
-		{ cat "$DIR/initdb.log" >&2 && die "initdb failed for $node" "Correct the problem shown above, and try again."; }
+		{
+			cat "$DIR/initdb.log" >&2 &&
+				die "initdb failed for $node" "Correct the problem shown above, and try again."
+		}
 	rm -f "$DIR/initdb.log"
 	{
 		echo "listen_addresses = '127.0.0.1'"
@@ -334,9 +345,11 @@ start_new_node() {
 	local deadline=$((SECONDS + 60))
 	start_node "$1" || die "$1 did not start" "See pgraft_cluster logs $1."
 	# With failover, the server has no extension before it is a standby.
-	until [ "$(quick "$1" 'SELECT pgraft_get_worker_state()')" = WAITING ] || { has_failover && port_in_use "${RAFT_PORT[$1]}"; }; do
+	until [ "$(quick "$1" 'SELECT pgraft_get_worker_state()')" = WAITING ] ||
+		{ has_failover && port_in_use "${RAFT_PORT[$1]}"; }; do
 		[ "$SECONDS" -lt "$deadline" ] ||
-			die "$1 was not ready to be added within 60 seconds" "See pgraft_cluster logs $1. Remove the node with pgraft_cluster remove $1."
+			die "$1 was not ready to be added within 60 seconds" \
+				"See pgraft_cluster logs $1. Remove the node with pgraft_cluster remove $1."
 		sleep 0.1
 	done
 }

@@ -3,15 +3,15 @@
 
 # The exit statuses are documented in pgraft_cluster(1).
 FAILED=1       # failure; for doctor: a problem was found
-USAGE_ERROR=2   # invalid command line
+USAGE_ERROR=2  # invalid command line
 NOT_ACCEPTED=3 # nothing was done: no server responds, there is no leader, or the cluster did not accept the request
 UNKNOWN=4      # the outcome is unknown
 
 FORMAT=table         # or json
 declare -a FIELDS=() # the fields of the result, as arguments of jq
 
-# begin_output: checks that JSON can be written. File descriptor 3 is the script's standard output, so that functions called in
-# $( ) can report errors as JSON.
+# begin_output: checks that JSON can be written. File descriptor 3 is the script's standard output, so that functions
+# called in $( ) can report errors as JSON.
 begin_output() {
 	exec 3>&1
 	if [ "$FORMAT" = json ] && ! command -v jq >/dev/null; then
@@ -23,7 +23,8 @@ begin_output() {
 # fail STATUS MESSAGE [HINT [DETAIL [SQLSTATE]]]: reports an error and exits
 fail() {
 	if [ "$FORMAT" = json ]; then
-		jq -cn --argjson status "$1" --arg message "$2" --arg detail "${4:-}" --arg hint "${3:-}" --arg sqlstate "${5:-}" \
+		jq -cn --argjson status "$1" --arg message "$2" --arg detail "${4:-}" \
+			--arg hint "${3:-}" --arg sqlstate "${5:-}" \
 			'{error: ($ARGS.named | map_values(if . == "" then null else . end))}' >&3
 	else
 		printf '%s%s: %s%s\n' "$RED" "${0##*/}" "$2" "$PLAIN" >&2

@@ -34,7 +34,8 @@ read_init_options() {
 					--port) NEW[port]=$2 ;;
 					--raft-port) NEW[raft_port]=$2 ;;
 					--set)
-						[[ $2 =~ ^[A-Za-z_][A-Za-z0-9_.]*= && $2 != *$'\n'* ]] || usage_error "invalid setting: \"$2\"" 'Specify NAME=VALUE.'
+						[[ $2 =~ ^[A-Za-z_][A-Za-z0-9_.]*= && $2 != *$'\n'* ]] ||
+							usage_error "invalid setting: \"$2\"" 'Specify NAME=VALUE.'
 						NEW_SETTINGS+=("$2")
 						;;
 					--pg-config) PG_CONFIG=$2 ;;
@@ -49,7 +50,8 @@ read_init_options() {
 	fi
 	port_number "${NEW[port]}"
 	port_number "${NEW[raft_port]}"
-	[ ! -e "$DIR/cluster.conf" ] || usage_error "there is already a cluster in $DIR" 'Destroy it, or choose another --dir.'
+	[ ! -e "$DIR/cluster.conf" ] ||
+		usage_error "there is already a cluster in $DIR" 'Destroy it, or choose another --dir.'
 	if [ -d "$DIR" ] && [ -n "$(ls -A "$DIR")" ]; then
 		usage_error "$DIR is not empty" 'Choose another --dir.'
 	fi
@@ -60,12 +62,13 @@ read_init_options() {
 		usage_error "$PG_CONFIG is not a working pg_config" 'Specify the path of the program pg_config of your server.'
 	BINDIR=$("$PG_CONFIG" --bindir)
 	[ -f "$("$PG_CONFIG" --pkglibdir)/pgraft.so" ] ||
-		die "pgraft is not installed in $("$PG_CONFIG" --version)" "Run make install PG_CONFIG=$PG_CONFIG in the pgraft sources."
+		die "pgraft is not installed in $("$PG_CONFIG" --version)" \
+			"Run make install PG_CONFIG=$PG_CONFIG in the pgraft sources."
 	RUN_USER=$(server_user) || die "could not create a user for the servers" 'Create one with useradd --system pgraft.'
 }
 
-# create_cluster MODE: creates the nodes. With "form", they form a cluster when they are started. With "wait", they wait until
-# they are added to one.
+# create_cluster MODE: creates the nodes. With "form", they form a cluster when they are started. With "wait", they wait
+# until they are added to one.
 create_cluster() {
 	local mode=$1 node i port=${NEW[port]} raft_port=${NEW[raft_port]} members='' cluster_id
 	# The servers' user must be able to enter the parent directories. Only that user can enter the directory itself.
@@ -89,7 +92,8 @@ create_cluster() {
 	for ((i = 1; i <= NEW[nodes]; i++)); do
 		node=n$i
 		port=$(free_port "$port") || die "there is no free port from ${NEW[port]}" 'Specify another --port.'
-		raft_port=$(free_port "$raft_port") || die "there is no free port from ${NEW[raft_port]}" 'Specify another --raft-port.'
+		raft_port=$(free_port "$raft_port") ||
+			die "there is no free port from ${NEW[raft_port]}" 'Specify another --raft-port.'
 		NODES+=("$node")
 		PORT[$node]=$port
 		RAFT_PORT[$node]=$raft_port
@@ -135,14 +139,16 @@ command_init() {
 }
 
 command_start() {
-	local node deadline=$((SECONDS + 60)) name state
+	local node deadline=$((SECONDS + 60)) name state hint
 	choose_nodes "$@"
 	local -a down=()
 	for node in "${CHOSEN[@]}"; do
 		postmaster_pid "$node" >/dev/null || down+=("$node")
 	done
 	if [ ${#down[@]} -gt 0 ]; then
-		in_parallel start_node "${down[@]}" || die "not all nodes started" 'Find the nodes that are down with pgraft_cluster status, and read their logs with pgraft_cluster logs NODE.'
+		hint='Find the nodes that are down with pgraft_cluster status,'
+		hint+=' and read their logs with pgraft_cluster logs NODE.'
+		in_parallel start_node "${down[@]}" || die "not all nodes started" "$hint"
 		say "started ${down[*]}"
 	fi
 	list_field started ${down[@]+"${down[@]}"}
@@ -161,9 +167,12 @@ command_start() {
 		sleep 0.2
 	done
 	for node in "${CHOSEN[@]}"; do
-		until state=$(quick "$node" 'SELECT pgraft_get_worker_state()') && [[ $state == RUNNING || $state == WAITING ]]; do
-			[ "$state" != ERROR ] || die "$node: $(quick "$node" 'SELECT message FROM pgraft_node_status()')" "Run pgraft_cluster doctor."
-			[ "$SECONDS" -lt "$deadline" ] || die "$node was not ready within 60 seconds" "See pgraft_cluster logs $node."
+		until state=$(quick "$node" 'SELECT pgraft_get_worker_state()') &&
+			[[ $state == RUNNING || $state == WAITING ]]; do
+			[ "$state" != ERROR ] ||
+				die "$node: $(quick "$node" 'SELECT message FROM pgraft_node_status()')" "Run pgraft_cluster doctor."
+			[ "$SECONDS" -lt "$deadline" ] ||
+				die "$node was not ready within 60 seconds" "See pgraft_cluster logs $node."
 			sleep 0.1
 		done
 	done

@@ -1,23 +1,25 @@
 # shellcheck shell=bash
-# The command setup, which makes the PostgreSQL server of this machine a member. First it collects all changes: $WORK has the new
-# versions of the files. It shows them, and makes them after a confirmation. Sourced by pgraft_cluster.
+# The command setup, which makes the PostgreSQL server of this machine a member. First it collects all changes: $WORK
+# has the new versions of the files. It shows them, and makes them after a confirmation. Sourced by pgraft_cluster.
 # shellcheck disable=SC2004 # the keys of HOST, RAFT_PORT and VALUE are names
 
-declare -a ORDER=()                     # names, in the order of the command line
-declare -A HOST=()                      # by name
-declare -A SETUP=()                     # options
-SELF='' WORK=''                         # the name of this member, and a temporary directory
-SECRET='' CREATED_SECRET=no             # whether this machine has created the secret
-KNOWN_PASSWORD='' PASSWORD=''           # of the role postgres; PASSWORD is empty if the server has it already
-declare -a CHANGED=() MODES=()          # files, and owner, group and mode of new files
-declare -A VALUE=() DRAFT=()            # settings; new versions of configuration files
+declare -a ORDER=()            # names, in the order of the command line
+declare -A HOST=()             # by name
+declare -A SETUP=()            # options
+SELF='' WORK=''                # the name of this member, and a temporary directory
+SECRET='' CREATED_SECRET=no    # whether this machine has created the secret
+KNOWN_PASSWORD='' PASSWORD=''  # of the role postgres; PASSWORD is empty if the server has it already
+declare -a CHANGED=() MODES=() # files, and owner, group and mode of new files
+declare -A VALUE=() DRAFT=()   # settings; new versions of configuration files
 POSTGRES_SETTINGS=(listen_addresses shared_preload_libraries)
 SETTINGS=(pgraft.failover pgraft.name pgraft.initial_cluster pgraft.listen_address
-	pgraft.witness pgraft.replication_options pgraft.allow_insecure pgraft.tls_enabled pgraft.tls_cert_file pgraft.tls_key_file pgraft.tls_ca_file)
+	pgraft.witness pgraft.replication_options pgraft.allow_insecure pgraft.tls_enabled
+	pgraft.tls_cert_file pgraft.tls_key_file pgraft.tls_ca_file)
 MEMBER_FILES=/etc/pgraft # certificates
 UNITS=/etc/systemd/system
 PUBLIC=$EUID:${GROUPS[0]}:644 # owner, group and mode
-SECRET_HINT='Enter the secret that pgraft_cluster setup showed on the first machine. There, root also finds it in /etc/pgraft/secret.'
+SECRET_HINT='Enter the secret that pgraft_cluster setup showed on the first machine.'
+SECRET_HINT+=' There, root also finds it in /etc/pgraft/secret.'
 
 # read_member NAME=ADDRESS[:PORT]: an IPv6 address with a port is in brackets
 read_member() {
@@ -69,7 +71,8 @@ read_setup_options() {
 
 # ---- collect the changes ---------------------------------------------------------------------
 
-# record FILE OWNER:GROUP:MODE: records the new version of a file, which is the input. An existing file keeps its owner and mode.
+# record FILE OWNER:GROUP:MODE: records the new version of a file, which is the input. An existing file keeps its owner
+# and mode.
 record() {
 	cat >"$WORK/new"
 	if ! cmp -s "$WORK/new" "$1"; then
@@ -91,11 +94,12 @@ propose() {
 
 # choose_values: sets VALUE
 choose_values() {
-	local members name port
+	local members name port message
 	members=$(member_list)
 	# A cluster that exists has its own list. So a server that is added later changes only pg_hba.conf here.
 	! is_member || members=$(setting pgraft.initial_cluster) || members=''
-	VALUE=([pgraft.failover]=on [pgraft.name]=$SELF [pgraft.initial_cluster]=$members [pgraft.listen_address]=${HOST[$SELF]})
+	VALUE=([pgraft.failover]=on [pgraft.name]=$SELF [pgraft.initial_cluster]=$members
+		[pgraft.listen_address]=${HOST[$SELF]})
 	if [ "${SETUP[witness]}" = yes ] || [ "$(setting pgraft.witness)" = on ]; then
 		VALUE[pgraft.witness]=on
 	fi
@@ -120,12 +124,15 @@ choose_values() {
 		# Load balancers may already use this port without TLS.
 		if [ "$(setting pgraft.metrics_enabled)" != on ]; then
 			port=$(setting pgraft.metrics_port) || port=9100
+			message="Another program uses port $port."
+			message+=" Before the restart, set pgraft.metrics_port to another port in pgraft.conf."
 			! responds "${HOST[$SELF]}" "$port" ||
-				say "Another program uses port $port. Before the restart, set pgraft.metrics_port to another port in pgraft.conf."
+				say "$message"
 			VALUE[pgraft.metrics_enabled]=on
 			VALUE[pgraft.metrics_address]=${HOST[$SELF]}
 			for name in cert key; do
-				[ "${SETUP[insecure]}" = yes ] || VALUE[pgraft.metrics_tls_${name}_file]=${VALUE[pgraft.tls_${name}_file]}
+				[ "${SETUP[insecure]}" = yes ] ||
+					VALUE[pgraft.metrics_tls_${name}_file]=${VALUE[pgraft.tls_${name}_file]}
 			done
 		fi
 		for name in "${!VALUE[@]}"; do
@@ -143,9 +150,9 @@ edit() {
 	REPLY=${DRAFT[$1]}
 }
 
-# edit_value NAME: changes a setting of PostgreSQL in the line that counts, so that later changes of this line have an effect. Without a
-# line, the new one is below the commented default. A value of ALTER SYSTEM moves to the other files, because a new data directory would
-# lack it. The server would then start without pgraft, as an empty primary.
+# edit_value NAME: changes a setting of PostgreSQL in the line that counts, so that later changes of this line have an
+# effect. Without a line, the new one is below the commented default. A value of ALTER SYSTEM moves to the other files,
+# because a new data directory would lack it. The server would then start without pgraft, as an empty primary.
 edit_value() {
 	local file value=${VALUE[$1]//"'"/"''"} auto=$DATA/postgresql.auto.conf line="^[[:space:]]*$1[[:space:]=]"
 	if grep -sqiE "$line" "$auto"; then
@@ -154,8 +161,8 @@ edit_value() {
 	elif [ "$(setting "$1")" = "${VALUE[$1]}" ]; then
 		return 0
 	fi
-	file=$(quick "$SELF" "SELECT sourcefile FROM pg_file_settings WHERE name = '$1' AND sourcefile NOT LIKE '%/postgresql.auto.conf'
-		ORDER BY seqno DESC LIMIT 1") || true
+	file=$(quick "$SELF" "SELECT sourcefile FROM pg_file_settings
+		WHERE name = '$1' AND sourcefile NOT LIKE '%/postgresql.auto.conf' ORDER BY seqno DESC LIMIT 1") || true
 	edit "${file:-$CONFIG/postgresql.conf}"
 	awk -v name="$1" -v new="$1 = '$value'" '
 		{ lines[NR] = $0 }
@@ -192,7 +199,8 @@ print_settings() { # print_settings FILE: prints the new version of the file, wi
 	[ ! -e "$1" ] || other_lines "$1" | sed "/^$header\$/d"
 }
 
-# later_lines DIRECTORY FILE: prints the settings that PostgreSQL reads after DIRECTORY/pgraft.conf. FILE is postgresql.conf.
+# later_lines DIRECTORY FILE: prints the settings that PostgreSQL reads after DIRECTORY/pgraft.conf. FILE is
+# postgresql.conf.
 later_lines() {
 	local file
 	if [ "$1" != "$CONFIG" ]; then
@@ -203,19 +211,23 @@ later_lines() {
 	awk '/^[ \t]*include/ { later = ""; next } { later = later $0 "\n" } END { printf "%s", later }' "$2"
 }
 
-# check_values DIRECTORY NAME…: a later line of another file can replace a value. DIRECTORY contains the postgresql.conf to check.
+# check_values DIRECTORY NAME…: a later line of another file can replace a value. DIRECTORY contains the postgresql.conf
+# to check.
 check_values() {
-	local name
+	local name hint
 	for name in "${@:2}"; do
-		[ -z "${VALUE[$name]:-}" ] || [ "$(CONFIG=$1 setting "$name")" = "${VALUE[$name]}" ] ||
-			die "$name is set again in another file" \
-				"Move this line to the beginning of postgresql.conf. To find it, run: grep -rn $name $CONFIG $DATA/*.conf"
+		[ -z "${VALUE[$name]:-}" ] || [ "$(CONFIG=$1 setting "$name")" = "${VALUE[$name]}" ] || {
+			hint="Move this line to the beginning of postgresql.conf."
+			hint+=" To find it, run: grep -rn $name $CONFIG $DATA/*.conf"
+			die "$name is set again in another file" "$hint"
+		}
 	done
 }
 
 # propose_settings: pgraft.conf is in the last directory that postgresql.conf includes, or else next to postgresql.conf
 propose_settings() {
-	local main=$CONFIG/postgresql.conf auto=$DATA/postgresql.auto.conf directory name file include="include_if_exists = 'pgraft.conf'"
+	local main=$CONFIG/postgresql.conf auto=$DATA/postgresql.auto.conf directory name file
+	local include="include_if_exists = 'pgraft.conf'"
 	directory=$(sed -nE "s/^[[:space:]]*include_dir[[:space:]=]*'([^']+)'.*/\1/p" "$main" | tail -n 1)
 	[[ -z $directory || $directory == /* ]] || directory=$CONFIG/$directory
 	edit "$main"
@@ -230,7 +242,8 @@ propose_settings() {
 	print_settings "${DRAFT[$file]:-$file}" >"$WORK/settings"
 	DRAFT[$file]=$WORK/settings
 	# The check after the changes also covers files that these lines include.
-	{ cat "$WORK/settings" && later_lines "$directory" "${DRAFT[$main]}"; } | sed '/^[[:space:]]*include/Id' >"$WORK/postgresql.conf"
+	{ cat "$WORK/settings" && later_lines "$directory" "${DRAFT[$main]}"; } |
+		sed '/^[[:space:]]*include/Id' >"$WORK/postgresql.conf"
 	check_values "$WORK" "${SETTINGS[@]}"
 	if [ -e "$auto" ]; then
 		edit "$auto"
@@ -262,7 +275,8 @@ propose_access() {
 	)
 }
 
-# read_secret: sets SECRET. The first member creates it, unless it has been set up before. Later, each machine has it in a file.
+# read_secret: sets SECRET. The first member creates it, unless it has been set up before. Later, each machine has it in
+# a file.
 read_secret() {
 	[ -z "$SECRET" ] || return 0
 	if [ -n "${SETUP[secret]}" ]; then
@@ -289,19 +303,21 @@ password_of_secret() {
 	printf 'pgraft replication %s' "$SECRET" | sha256sum | cut -c 1-32
 }
 
-# propose_password: the password in .pgpass stays, unless setup has created it from another secret. A server that was created again gets
-# the same one.
+# propose_password: the password in .pgpass stays, unless setup has created it from another secret. A server that was
+# created again gets the same one.
 propose_password() {
 	local file answer recovery='' missing='' password=''
 	local question="SELECT pg_is_in_recovery(), rolpassword IS NULL FROM pg_authid WHERE rolname = 'postgres'"
 	file=$(password_file)
 	# a server that waits for the others is fenced
-	answer=$(quick "$SELF" "$question") || answer=$(quick "$SELF" "SET pgraft.fence_reads = off; $question") || answer=down
+	answer=$(quick "$SELF" "$question") ||
+		answer=$(quick "$SELF" "SET pgraft.fence_reads = off; $question") || answer=down
 	IFS='|' read -r recovery missing <<<"$answer"
 	[ "$recovery" != t ] || ! awaits_primary || recovery=f
 	if [ "${SETUP[new_secret]}" = no ] && [ -e "$file" ]; then
 		password=$(sed -n 's/^\*:\*:\*:postgres://p' "$file" | head -n 1 | sed 's/\\\(.\)/\1/g')
-		[ -z "$SECRET" ] || is_member || [[ ! $password =~ ^[0-9a-f]{32}$ ]] || [ "$password" = "$(password_of_secret)" ] || password=''
+		[ -z "$SECRET" ] || is_member || [[ ! $password =~ ^[0-9a-f]{32}$ ]] ||
+			[ "$password" = "$(password_of_secret)" ] || password=''
 	fi
 	KNOWN_PASSWORD=$password
 	if [ -n "$password" ]; then
@@ -333,7 +349,8 @@ is_certified() {
 }
 
 propose_certificate() {
-	command -v openssl >/dev/null || die 'certificates need openssl' 'Install openssl, or use --allow-insecure on a private network.'
+	command -v openssl >/dev/null ||
+		die 'certificates need openssl' 'Install openssl, or use --allow-insecure on a private network.'
 	if [ "${SETUP[new_secret]}" = no ] && is_certified; then
 		check_secret "$MEMBER_FILES"/{ca.crt,pgraft.crt,pgraft.key}
 		return
@@ -341,7 +358,8 @@ propose_certificate() {
 	read_secret
 	CERTIFICATES=$WORK/certificates
 	echo "$SECRET" >"$WORK/secret"
-	# If the certificates of all members expired, the database would stop. So they are valid for long, and can be renewed once.
+	# If the certificates of all members expired, the database would stop. So they are valid for long, and can be
+	# renewed once.
 	sign --days 7300 authority "$WORK/secret"
 	sign --days 3650 member "$SELF" "${HOST[$SELF]}"
 	check_secret "$CERTIFICATES"/{ca.crt,"$SELF".crt,"$SELF".key}
@@ -356,7 +374,8 @@ propose_certificate() {
 	say "$BOLD$MEMBER_FILES$PLAIN" && say "  + a certificate for $SELF at ${HOST[$SELF]}"
 }
 
-# propose_status_page: the token is the same on all machines. It must not help to guess a password that a user has chosen.
+# propose_status_page: the token is the same on all machines. It must not help to guess a password that a user has
+# chosen.
 propose_status_page() {
 	local source=$KNOWN_PASSWORD
 	[ "${SETUP[status_page]}" = yes ] || return 0
@@ -365,15 +384,18 @@ propose_status_page() {
 		read_secret
 		source=$SECRET
 	fi
-	record "$MEMBER_FILES/token" "$(stat -c %u:%g "$DATA"):600" < <(printf 'pgraft status page %s' "$source" | sha256sum | cut -c 1-32)
+	record "$MEMBER_FILES/token" "$(stat -c %u:%g "$DATA"):600" \
+		< <(printf 'pgraft status page %s' "$source" | sha256sum | cut -c 1-32)
 	say "$BOLD$MEMBER_FILES/token$PLAIN" && say '  + the password of the status page'
 }
 
-# propose_secret: a new server needs the secret of the cluster, also years later. Root can read the password of the members anyway.
+# propose_secret: a new server needs the secret of the cluster, also years later. Root can read the password of the
+# members anyway.
 propose_secret() {
 	[ -n "$SECRET" ] || return 0
 	record "$MEMBER_FILES/secret" "${PUBLIC%:*}:600" <<<"$SECRET"
-	[ "${CHANGED[-1]-}" != "$MEMBER_FILES/secret" ] || say "$BOLD$MEMBER_FILES/secret$PLAIN"$'\n''  + the secret of the cluster, which only root can read'
+	[ "${CHANGED[-1]-}" != "$MEMBER_FILES/secret" ] ||
+		say "$BOLD$MEMBER_FILES/secret$PLAIN"$'\n''  + the secret of the cluster, which only root can read'
 }
 
 # propose_service: the reasons for these lines are in docs/how-to/systemd.md
@@ -401,8 +423,9 @@ set_password() {
 	statement="SET password_encryption = 'scram-sha-256'; ALTER ROLE postgres PASSWORD $(literal "$PASSWORD");"
 	if awaits_primary; then
 		stop_standby
-		output=$(run "$BINDIR/postgres" --single -j -D "$CONFIG" -c shared_preload_libraries= -c log_statement=none -c exit_on_error=on \
-			postgres <<<"$statement" 2>&1) || die 'could not set the password of the role postgres' "$output"
+		output=$(run "$BINDIR/postgres" --single -j -D "$CONFIG" -c shared_preload_libraries= -c log_statement=none \
+			-c exit_on_error=on postgres <<<"$statement" 2>&1) ||
+			die 'could not set the password of the role postgres' "$output"
 		return
 	fi
 	session "$SELF" -f - >/dev/null <<-END || die 'could not set the password of the role postgres'
@@ -427,14 +450,16 @@ replace_files() {
 }
 
 command_setup() {
-	local answer settings
+	local answer settings message
 	read_setup_options "$@"
 	find_local_server
 	PORT[$SELF]=$(setting port)
 	SOCKETS=$(setting unix_socket_directories | cut -d , -f 1)
 	check_addresses
 	check_member
-	[ ${#ORDER[@]} -ge 3 ] || say "With ${#ORDER[@]} members, no server can take over after a failure. Add a third machine, for example as a witness."
+	message="With ${#ORDER[@]} members, no server can take over after a failure."
+	message+=" Add a third machine, for example as a witness."
+	[ ${#ORDER[@]} -ge 3 ] || say "$message"
 	check_port
 	find_missing_members
 	find_earlier_cluster

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The commands list, status and watch. list asks one member about all members. status asks each server in $DIR about itself, and is
-# the same as list for other clusters.
+# The commands list, status and watch. list asks one member about all members. status asks each server in $DIR about
+# itself, and is the same as list for other clusters.
 # With failover, both also show what the leader knows about the PostgreSQL servers. Sourced by pgraft_cluster.
 # shellcheck disable=SC2004 # the keys of POSTGRES are names
 
@@ -17,7 +17,8 @@ MEMBERS="SELECT coalesce(m.name, 'n' || m.node_id) AS member, m.node_id AS id, m
 	LEFT JOIN pgraft_log_get_replication_status() r USING (node_id)
 	LEFT JOIN pgraft_member_health() h ON h.node_id = m.node_id ORDER BY m.node_id"
 
-# The same with the state of the PostgreSQL servers, which only the leader knows. A server without a name is shown with its id.
+# The same with the state of the PostgreSQL servers, which only the leader knows. A server without a name is shown with
+# its id.
 MEMBERS_WITH_SERVERS="SELECT m.*, s.role AS postgres, s.state AS postgres_state, s.lag_bytes, s.detail
 	FROM ($MEMBERS) m LEFT JOIN pgraft_failover_status() s ON s.name IN (m.member, m.id::text) ORDER BY m.id"
 
@@ -30,7 +31,8 @@ command_list() {
 		query "$MEMBER" "SELECT worker_state || coalesce(': ' || nullif(message, ''), '') FROM pgraft_node_status()"
 		[[ $REPLY == WAITING* ]] || fail "$NOT_ACCEPTED" 'the pgraft worker of this server is not ready' \
 			'Wait a few seconds. If this does not help, run pgraft_cluster doctor.' "Its state is $REPLY."
-		fail "$NOT_ACCEPTED" "the server is not a member of a cluster" 'Connect to another server, or add this one to a cluster.' "The state of its worker is $REPLY."
+		fail "$NOT_ACCEPTED" "the server is not a member of a cluster" \
+			'Connect to another server, or add this one to a cluster.' "The state of its worker is $REPLY."
 	fi
 	query "$MEMBER" "SELECT current_setting('pgraft.failover', true) = 'on' AND pgraft_get_leader() > 0"
 	[ "$REPLY" != t ] || members=$MEMBERS_WITH_SERVERS
@@ -104,7 +106,8 @@ status_table() {
 			"${PORT[$node]}" "${RAFT_PORT[$node]}" "${state:--}" "${term:--}" "${leader_id:+n}${leader_id:--}"
 		if has_failover; then
 			IFS='|' read -r role lag postgres_state detail <<<"${POSTGRES[$node]-}"
-			printf '%-7s  %-8s %-9s %-14s %s' "${applied:--}" "${role:--}" "${lag:--}" "${postgres_state:--}" "${detail:--}"
+			printf '%-7s  %-8s %-9s %-14s %s' \
+				"${applied:--}" "${role:--}" "${lag:--}" "${postgres_state:--}" "${detail:--}"
 		else
 			printf '%s' "${applied:--}"
 		fi
@@ -121,9 +124,11 @@ status_json() {
 		jq -n --arg node "$node" --arg process "$process" --arg pid "$pid" --arg port "${PORT[$node]}" \
 			--arg raft_port "${RAFT_PORT[$node]}" --arg state "$state" --arg term "$term" \
 			--arg leader "${leader_id:+n}$leader_id" --arg applied "$applied" \
-			--arg postgres "$role" --arg postgres_state "$postgres_state" --arg lag_bytes "$lag" --arg detail "$detail" \
+			--arg postgres "$role" --arg postgres_state "$postgres_state" \
+			--arg lag_bytes "$lag" --arg detail "$detail" \
 			'$ARGS.named | map_values(if . == "" then null else . end)
-				| reduce ("pid", "port", "raft_port", "term", "applied", "lag_bytes") as $number (.; .[$number] |= if . == null then . else tonumber end)'
+				| reduce ("pid", "port", "raft_port", "term", "applied", "lag_bytes") as $number
+					(.; .[$number] |= if . == null then . else tonumber end)'
 	done | jq -cs .
 }
 

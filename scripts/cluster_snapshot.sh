@@ -23,7 +23,8 @@ set_file() {
 	if [ -z "$DSN" ]; then
 		FILE=$(absolute "$FILE")
 	elif [[ $FILE != /* ]]; then
-		usage_error "\"$FILE\" is not an absolute path" "With --dsn, specify the full path of a file on the machine of the server."
+		usage_error "\"$FILE\" is not an absolute path" \
+			"With --dsn, specify the full path of a file on the machine of the server."
 	fi
 }
 
@@ -32,7 +33,8 @@ snapshot_take() {
 	check_argument_count 1 'snapshot take' "$@"
 	local node=dsn
 	if [ $# -eq 1 ]; then
-		[ -z "$DSN" ] || usage_error "snapshot take does not accept a node with --dsn" 'Connect to the node that is to take the snapshot.'
+		[ -z "$DSN" ] || usage_error "snapshot take does not accept a node with --dsn" \
+			'Connect to the node that is to take the snapshot.'
 		find_node "$1"
 		node=$NODE
 	else

@@ -16,8 +16,8 @@ die() {
 	exit 1
 }
 
-# server_user: prints the user that runs the servers. PostgreSQL refuses to run as root. For root, the user is "postgres",
-# or "pgraft" if there is no such user; "pgraft" is created if necessary.
+# server_user: prints the user that runs the servers. PostgreSQL refuses to run as root. For root, the user is
+# "postgres", or "pgraft" if there is no such user; "pgraft" is created if necessary.
 server_user() {
 	if [ "$(id -u)" -ne 0 ]; then
 		id -un
@@ -56,8 +56,9 @@ free_port() {
 	echo "$port"
 }
 
-# scratch NAME: creates a temporary directory that all users can enter, and prints its path. The path contains the process
-# id of the script. Directories of scripts that were killed are deleted first, and servers that run there are stopped.
+# scratch NAME: creates a temporary directory that all users can enter, and prints its path. The path contains the
+# process id of the script. Directories of scripts that were killed are deleted first, and servers that run there are
+# stopped.
 scratch() {
 	local base=${TMPDIR:-/tmp}/pgraft-$1 left pid file dir
 	for left in "$base"-[0-9]*-??????; do

@@ -23,16 +23,18 @@ _pgraft_cluster_nodes() {
 	sed -n 's/^node=\([^ ]*\) .*/\1/p' "$(_pgraft_cluster_directory)/cluster.conf" 2>/dev/null
 }
 
-_pgraft_cluster_files() { # _pgraft_cluster_files OPTION-OF-COMPGEN WORD
+# _pgraft_cluster_files OPTION-OF-COMPGEN WORD
+_pgraft_cluster_files() {
 	compopt -o filenames 2>/dev/null # fails outside of a completion, as in the tests
 	mapfile -t COMPREPLY < <(compgen "$1" -- "$2")
 }
 
 _pgraft_cluster() {
-	local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]} command='' subcommand='' arguments=0 words='' i
+	local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}
+	local command='' subcommand='' arguments=0 words='' i
 	local everywhere='--dir --dsn --json --timeout'
-	local commands='setup detach init start stop restart kill status certificates psql logs destroy list watch doctor add remove replace
-		transfer snapshot switchover failover pause resume reinit history help'
+	local commands='setup detach init start stop restart kill status certificates psql logs destroy list watch doctor
+		add remove replace transfer snapshot switchover failover pause resume reinit history help'
 	local new='--nodes --failover --tls --pg-config --port --raft-port --set'
 	COMPREPLY=()
 
@@ -55,7 +57,8 @@ _pgraft_cluster() {
 
 	for ((i = 1; i < COMP_CWORD; i++)); do
 		case ${COMP_WORDS[i]} in
-			--dir | --dsn | --timeout | --mode | --nodes | --port | --raft-port | --set | --pg-config | --pgdata | --secret-file)
+			--dir | --dsn | --timeout | --mode | --nodes | --port | --raft-port | --set | --pg-config | --pgdata | \
+				--secret-file)
 				i=$((i + 1))
 				;;
 			-*) ;;
@@ -72,7 +75,10 @@ _pgraft_cluster() {
 
 	case $command in
 		'') words="$commands $everywhere --help" ;;
-		setup) words="--allow-insecure --new-secret --pgdata --secret-file --start-over --status-page --witness --yes $everywhere" ;;
+		setup)
+			words='--allow-insecure --new-secret --pgdata --secret-file --start-over --status-page --witness --yes'
+			words+=" $everywhere"
+			;;
 		init) words="$new $everywhere" ;;
 		start | restart | kill) words="$(_pgraft_cluster_nodes) $everywhere" ;;
 		stop) words="$(_pgraft_cluster_nodes) --mode $everywhere" ;;

@@ -65,7 +65,8 @@ hash_of() { # hash_of FILE…: prints a hash of the names and contents of files 
 	find "$@" -type f -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | sha256sum | cut -c 1-12
 }
 
-# build_image NAME MESSAGE DIRECTORY [OPTION…]: builds the Dockerfile in the directory, and shows the output only if it fails
+# build_image NAME MESSAGE DIRECTORY [OPTION…]: builds the Dockerfile in the directory, and shows the output only if it
+# fails
 build_image() {
 	local name=$1 message=$2 directory=$3 log
 	shift 3
@@ -89,8 +90,9 @@ find_packages() {
 		--build-arg "BASE=$base" || die "could not build $packages"
 }
 
-# builder IMAGE COMMAND FILE…: creates a container that runs the command on a copy of these sources in /src, and prints its id.
-# The container shares the local Maven repository. The variable "network" selects its network; the default is the host's.
+# builder IMAGE COMMAND FILE…: creates a container that runs the command on a copy of these sources in /src, and prints
+# its id. The container shares the local Maven repository. The variable "network" selects its network; the default is
+# the host's.
 builder() {
 	local image=$1 command=$2 container copy repository=$HOME/.m2/repository
 	shift 2
