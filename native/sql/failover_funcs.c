@@ -132,7 +132,7 @@ pgraft_reinit(PG_FUNCTION_ARGS)
 
 /* ---------- status ---------- */
 
-/* Role of a server, in the order of org.pgraft.failover.ServerStatus.Role. */
+/* Role of a server, in the order of org.pgraft.failover.status.ServerStatus.Role. */
 typedef enum Role
 {
 	ROLE_UNKNOWN = 0,

@@ -24,7 +24,7 @@ public sealed interface FailoverRequest extends Request {
         }
     }
 
-    /** Lists the servers. Response: see {@code org.pgraft.failover.ServerStatus}. */
+    /** Lists the servers. Response: see {@code org.pgraft.failover.status.ServerStatus}. */
     record Status() implements FailoverRequest {
         @Override
         public ByteBuffer encode() {

@@ -11,15 +11,16 @@ import org.pgraft.command.Responses;
 import org.pgraft.command.SqlState;
 import org.pgraft.command.WireWriter;
 import org.pgraft.common.Errors;
-import org.pgraft.failover.FailoverOverview;
-import org.pgraft.failover.FailoverOverview.Election;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Rules;
-import org.pgraft.failover.ServerStatus;
 import org.pgraft.failover.service.FailoverService;
+import org.pgraft.failover.status.FailoverOverview;
+import org.pgraft.failover.status.FailoverOverview.Election;
+import org.pgraft.failover.status.NoPrimary;
+import org.pgraft.failover.status.ServerStatus;
 import org.pgraft.lease.ChangeResult;
 import org.pgraft.peer.PeerMessage.Answer;
 import org.pgraft.peer.PeerMessage.Verdict;
@@ -45,7 +46,7 @@ final class OperatorRequestHandler {
         this.enabled = enabled;
         this.failover = failover;
         this.names = names;
-        requests = new OperatorRequests(new Rules(), names);
+        requests = new OperatorRequests(new Rules(), names, (state, cluster) -> NoPrimary.explain(state, cluster, names));
     }
 
     /** All servers: number (2), then {@link ServerStatus#encode}. Empty if failover is turned off. */

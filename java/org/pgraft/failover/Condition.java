@@ -21,11 +21,13 @@ public record Condition(ServerState state, Obstacle obstacle) {
         return new Condition(state, obstacle.of(server));
     }
 
-    void encode(WireWriter out) {
+    /** Appends the binary format: the word of the state, then the obstacle. */
+    public void encode(WireWriter out) {
         obstacle.encode(out.text(state.word()));
     }
 
-    static Condition decode(WireReader in) throws PgraftException {
+    /** Reads what {@link #encode} has written. */
+    public static Condition decode(WireReader in) throws PgraftException {
         return new Condition(ServerState.of(in.text()), Obstacle.decode(in));
     }
 }

@@ -185,7 +185,7 @@ public record FailoverState(
     }
 
     /** The epoch of the last primary; 0 if there was none. */
-    long lastEpoch() {
+    public long lastEpoch() {
         return promotions.isEmpty() ? 0 : promotions.get(promotions.size() - 1).epoch();
     }
 
@@ -283,7 +283,7 @@ public record FailoverState(
     }
 
     /** Number of servers that have each acknowledged commit, including the primary; 0 before the first primary. */
-    int copies() {
+    public int copies() {
         // While the quorum changes, several are recorded, and the primary counts by any of them.
         return quorums.stream().mapToInt(quorum -> quorum.copies() + 1).min().orElse(0);
     }
@@ -292,7 +292,7 @@ public record FailoverState(
      * Whether a standby counts for commits, so that it can take over if the primary fails. While a quorum is being
      * replaced, elections also need the old one.
      */
-    boolean isSynchronous(int node) {
+    public boolean isSynchronous(int node) {
         return !quorums.isEmpty()
                 && quorums.stream()
                         .allMatch(quorum ->

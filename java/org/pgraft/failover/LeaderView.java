@@ -18,7 +18,7 @@ import org.pgraft.command.WireWriter;
  * @param obstacle why there is no primary; {@link Obstacle#NONE} if there is one
  * @param mayRestart whether the server may restart to use its new data
  * @param servers the servers that respond
- * @param states what each server does, see {@link ServerStatus}
+ * @param states what each server does, see {@code ServerStatus}
  * @param flushed how much WAL the servers have flushed, also those that do not respond
  */
 public record LeaderView(

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.command.FailoverRequest.Order;
@@ -30,6 +31,7 @@ public final class OperatorRequests {
 
     private final Rules rules;
     private final IntFunction<String> names;
+    private final BiFunction<FailoverState, Cluster, Obstacle> noPrimary;
 
     /**
      * An accepted order.
@@ -38,10 +40,15 @@ public final class OperatorRequests {
      */
     public record Accepted(Orders orders, int node) {}
 
-    /** @param names the names of the nodes */
-    public OperatorRequests(Rules rules, IntFunction<String> names) {
+    /**
+     * @param names the names of the nodes
+     * @param noPrimary explains why there is no primary, for the detail of an error
+     */
+    public OperatorRequests(
+            Rules rules, IntFunction<String> names, BiFunction<FailoverState, Cluster, Obstacle> noPrimary) {
         this.rules = rules;
         this.names = names;
+        this.noPrimary = noPrimary;
     }
 
     /**
@@ -176,7 +183,7 @@ public final class OperatorRequests {
         if (state.epoch() == 0) {
             throw refused(
                     "there has not been a primary yet",
-                    sentence(NoPrimary.explain(state, cluster, names).cause()),
+                    sentence(noPrimary.apply(state, cluster).cause()),
                     SEE_STATUS);
         }
         if (hasPrimary(state, cluster)) {
@@ -318,7 +325,7 @@ public final class OperatorRequests {
         if (!hasPrimary(state, cluster) || !cluster.reports().containsKey(state.primary())) {
             throw refused(
                     "there is no primary",
-                    sentence(NoPrimary.explain(state, cluster, names).cause()),
+                    sentence(noPrimary.apply(state, cluster).cause()),
                     hint);
         }
     }

@@ -157,14 +157,14 @@ public final class PrimaryDecision {
     }
 
     /** If one of the servers was a primary, the others are its standbys, and only it can become the first one. */
-    static Collection<ServerReport> origins(Collection<ServerReport> servers) {
+    public static Collection<ServerReport> origins(Collection<ServerReport> servers) {
         final List<ServerReport> primaries =
                 servers.stream().filter(server -> server.ownWal() != 0).toList();
         return primaries.isEmpty() ? servers : primaries;
     }
 
     /** Whether a server knows whether it has user data, and the end of its WAL. A delayed standby is never elected. */
-    static boolean isInspected(ServerReport server) {
+    public static boolean isInspected(ServerReport server) {
         final boolean delayed = server.condition().state() == ServerState.DELAYED;
         return server.userData() != UserData.UNKNOWN && (server.ready() || delayed) && server.promised() > 0;
     }
@@ -173,7 +173,7 @@ public final class PrimaryDecision {
      * Whether servers have copies of the same database. Then at most one of them was a primary, and the others were its
      * standbys. A copy that was promoted has another timeline.
      */
-    static boolean haveSameOrigin(Collection<ServerReport> servers) {
+    public static boolean haveSameOrigin(Collection<ServerReport> servers) {
         final Optional<WalEnd> last = servers.stream().map(ServerReport::end).max(Comparator.naturalOrder());
         final List<ServerReport> primaries =
                 servers.stream().filter(server -> server.ownWal() != 0).toList();

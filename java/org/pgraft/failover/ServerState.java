@@ -43,7 +43,7 @@ public enum ServerState {
     }
 
     /** Whether the server restarts after this state. */
-    boolean endsWithRestart() {
+    public boolean endsWithRestart() {
         return this == STOPPING || this == REWINDING || this == COPYING;
     }
 

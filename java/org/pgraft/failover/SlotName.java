@@ -12,7 +12,7 @@ public final class SlotName {
     private SlotName() {}
 
     /** Whether a slot belongs to a member. */
-    static boolean isOfMember(String slot) {
+    public static boolean isOfMember(String slot) {
         return slot.startsWith(PREFIX);
     }
 

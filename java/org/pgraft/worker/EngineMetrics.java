@@ -14,8 +14,8 @@ import org.pgraft.common.EngineStatus.Counters;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.common.EngineStatus.StoreStatus;
 import org.pgraft.engine.Engine;
-import org.pgraft.failover.ServerHealth;
 import org.pgraft.failover.ServerState;
+import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.worker.PoolerPage.Pooler;
 
 /**

@@ -16,8 +16,8 @@ import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
-import org.pgraft.failover.UnusedSlot;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.status.UnusedSlot;
 
 /**
  * The interface to {@code native/failover}: what the PostgreSQL server does, and what it shall do

@@ -9,7 +9,7 @@ import org.pgraft.common.ProcessLimits;
 import org.pgraft.config.ConfigException;
 import org.pgraft.config.MetricsSettings;
 import org.pgraft.engine.Engine;
-import org.pgraft.failover.ServerHealth;
+import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.metrics.Health;
 import org.pgraft.metrics.MetricsServer;
 import org.pgraft.tls.HttpsCertificate;

@@ -45,6 +45,7 @@ final class ArchitectureTest {
             "membership",
             "backup",
             "failover",
+            "failover.status",
             "failover.offline",
             "failover.rebuild",
             "failover.service",

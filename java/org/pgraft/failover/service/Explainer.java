@@ -13,7 +13,6 @@ import org.pgraft.failover.Activity;
 import org.pgraft.failover.Condition;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.NoLeader;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.PostgresErrors;
 import org.pgraft.failover.PostgresServer;
@@ -23,6 +22,7 @@ import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerState;
 import org.pgraft.failover.rebuild.ServerRebuild;
+import org.pgraft.failover.status.NoLeader;
 
 /**
  * Finds out what does not work on this server, and reports it to the operators who connect to it.

@@ -20,15 +20,15 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.NoPrimary;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.PrimaryDecision;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
-import org.pgraft.failover.ServerStatus;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.status.NoPrimary;
+import org.pgraft.failover.status.ServerStatus;
 
 /**
  * The leader's part of failover: it receives the reports of the servers, renews the {@link PrimaryLease}, and decides

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.pgraft.failover.LeaderView.LastingState;
 import org.pgraft.failover.ServerState;
-import org.pgraft.failover.ServerStatus;
+import org.pgraft.failover.status.ServerStatus;
 
 /**
  * Since when the servers have their states. The leader finds that out, and its answers contain it. So the next leader

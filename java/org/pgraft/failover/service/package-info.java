@@ -2,7 +2,7 @@
  * Carries out failover on each node: reads the state of the PostgreSQL server, reports it to the Raft leader, renews
  * the primary lease, and sets what the server shall do. {@link org.pgraft.failover} decides.
  *
- * <p>Uses {@code failover}, {@code failover.offline}, {@code store}, {@code lease}, {@code command}, {@code config} and
+ * <p>Uses the other packages of {@code failover}, {@code store}, {@code lease}, {@code command}, {@code config} and
  * {@code common}.
  *
  * <p>Threads: one for the rounds of {@link org.pgraft.failover.service.FailoverService}. Responses and changes of the

@@ -27,6 +27,10 @@ import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Standby;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.status.FailoverOverview;
+import org.pgraft.failover.status.NoPrimary;
+import org.pgraft.failover.status.ServerHealth;
+import org.pgraft.failover.status.ServerStatus;
 
 /** What operators may order, and what they see. Three servers; n1 is the primary. */
 final class OperatorRequestsTest {
@@ -34,7 +38,7 @@ final class OperatorRequestsTest {
     private static final long CLUSTER = 7;
     private static final long MB = 1 << 20;
 
-    private final OperatorRequests requests = new OperatorRequests(new Rules(), node -> "n" + node);
+    private final OperatorRequests requests = new OperatorRequests(new Rules(), node -> "n" + node, (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node));
     private final Map<Integer, ServerReport> reports = new HashMap<>();
     private final Set<Integer> connected = new HashSet<>(Set.of(2, 3));
     private FailoverState state;

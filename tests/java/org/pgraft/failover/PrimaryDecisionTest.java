@@ -19,6 +19,7 @@ import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.status.NoPrimary;
 
 /** When a primary is elected, and which server it is. Three servers; node 1 is the first primary. */
 final class PrimaryDecisionTest {

@@ -10,8 +10,8 @@ import org.pgraft.failover.Condition;
 import org.pgraft.failover.LeaderView.LastingState;
 import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.ServerState;
-import org.pgraft.failover.ServerStatus;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.status.ServerStatus;
 
 final class StateTimesTest {
     private static final long UNKNOWN = LastingState.UNKNOWN;

@@ -1,9 +1,13 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.LeaderView;
+import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.Promotion;
 
 /**
  * What people need to know about the primary, as one node knows it. Immutable.

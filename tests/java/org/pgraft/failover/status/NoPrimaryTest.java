@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,12 +13,22 @@ import org.pgraft.command.FailoverRequest.Kind;
 import org.pgraft.command.FailoverRequest.Order;
 import org.pgraft.command.PgraftException;
 import org.pgraft.common.Errors;
+import org.pgraft.failover.Activity;
+import org.pgraft.failover.CommitQuorum;
+import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Orders.Mode;
+import org.pgraft.failover.PostgresErrors;
+import org.pgraft.failover.Rules;
+import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Member;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.ThreeServers;
+import org.pgraft.failover.WalEnd;
 
 /** Why there is no primary. Each explanation names the cause, and what an operator can do. */
 final class NoPrimaryTest {
@@ -35,7 +45,7 @@ final class NoPrimaryTest {
     private void follow(String hint) throws PgraftException {
         final Matcher call = FAILOVER.matcher(hint);
         assertTrue(call.find(), hint);
-        new OperatorRequests(new Rules(), node -> "n" + node)
+        new OperatorRequests(new Rules(), node -> "n" + node, (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node))
                 .check(new Order(Kind.FAILOVER, call.group(1), call.group(2) != null), servers.state, servers.cluster());
     }
 

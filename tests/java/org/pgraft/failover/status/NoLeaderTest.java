@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.pgraft.failover.Obstacle;
 
 /** Why no leader answers, and what an operator can do. */
 final class NoLeaderTest {

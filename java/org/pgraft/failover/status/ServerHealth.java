@@ -1,8 +1,13 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import java.util.Optional;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.PostgresServer;
+import org.pgraft.failover.Promotion;
+import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Role;
+import org.pgraft.failover.ServerState;
 
 /**
  * What load balancers and metrics need to know about the server of a node. Immutable.

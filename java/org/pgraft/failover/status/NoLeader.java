@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -7,6 +7,7 @@ import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.common.Errors;
+import org.pgraft.failover.Obstacle;
 
 /** Explains to operators why no Raft leader answers this server. Without one, there is no primary. Stateless. */
 public final class NoLeader {

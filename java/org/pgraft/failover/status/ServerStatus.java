@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -11,8 +11,18 @@ import org.pgraft.command.Responses;
 import org.pgraft.command.WireReader;
 import org.pgraft.command.WireWriter;
 import org.pgraft.common.Errors;
+import org.pgraft.failover.Activity;
+import org.pgraft.failover.Condition;
+import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView.LastingState;
+import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.Orders;
+import org.pgraft.failover.PostgresErrors;
 import org.pgraft.failover.PrimaryDecision.Cluster;
+import org.pgraft.failover.Promotion;
+import org.pgraft.failover.ServerReport;
+import org.pgraft.failover.ServerState;
+import org.pgraft.failover.WalEnd;
 
 /**
  * What operators see of a server. Immutable.

@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -7,13 +7,18 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.pgraft.common.Errors;
+import org.pgraft.failover.Activity;
+import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders.Mode;
+import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Member;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Standby;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.ThreeServers;
+import org.pgraft.failover.WalEnd;
 
 /** What the status says about servers that wait or do not respond. */
 final class ServerStatusTest {
