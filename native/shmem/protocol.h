@@ -100,7 +100,7 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_DISABLE = 5
 } PgraftFailoverOrder;
 
-/* States of a server that C needs.  org.pgraft.failover.ServerState has all. */
+/* States of a server that C needs.  org.pgraft.failover.condition.ServerState has all. */
 #define PGRAFT_STATE_STREAMING "streaming"
 #define PGRAFT_STATE_WAITING   "waiting"
 

@@ -12,10 +12,10 @@ import org.pgraft.command.SqlState;
 import org.pgraft.command.WireWriter;
 import org.pgraft.common.Errors;
 import org.pgraft.failover.FailoverState;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Rules;
+import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.service.FailoverService;
 import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.FailoverOverview.Election;
@@ -46,7 +46,8 @@ final class OperatorRequestHandler {
         this.enabled = enabled;
         this.failover = failover;
         this.names = names;
-        requests = new OperatorRequests(new Rules(), names, (state, cluster) -> NoPrimary.explain(state, cluster, names));
+        requests =
+                new OperatorRequests(new Rules(), names, (state, cluster) -> NoPrimary.explain(state, cluster, names));
     }
 
     /** All servers: number (2), then {@link ServerStatus#encode}. Empty if failover is turned off. */

@@ -1,5 +1,7 @@
 package org.pgraft.failover;
 
+import org.pgraft.failover.condition.Activity;
+
 /**
  * What a server shall do. The server compares it with what it does, and acts.
  *

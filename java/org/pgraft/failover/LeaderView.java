@@ -5,6 +5,8 @@ import java.util.Map;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;
 import org.pgraft.command.WireWriter;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.ServerState;
 
 /**
  * The leader's answer to a {@link ServerReport}. Immutable.

@@ -15,6 +15,7 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.PrimaryDecision.Cluster;
 import org.pgraft.failover.ServerReport.Role;
+import org.pgraft.failover.condition.Obstacle;
 
 /**
  * Decides whether the leader carries out what an operator orders, and chooses the server if the operator does not.

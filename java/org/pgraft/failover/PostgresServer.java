@@ -4,6 +4,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.failover.ServerReport.Fault;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Condition;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.PostgresErrors;
 
 /**
  * The PostgreSQL server of this node. It does what it was told last, and reports what it does.

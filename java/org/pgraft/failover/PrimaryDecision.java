@@ -15,6 +15,7 @@ import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.condition.ServerState;
 
 /**
  * Elects the primary. The Raft leader asks for the next change of the replicated state, and proposes it.

@@ -3,6 +3,7 @@ package org.pgraft.failover;
 import org.pgraft.failover.Desired.Action;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.condition.Activity;
 
 /**
  * Decides what the PostgreSQL server of this node shall do in the current state.

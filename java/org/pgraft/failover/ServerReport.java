@@ -6,6 +6,9 @@ import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;
 import org.pgraft.command.WireWriter;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Condition;
+import org.pgraft.failover.condition.Obstacle;
 
 /**
  * The state of a PostgreSQL server. Immutable.

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.pgraft.config.Settings;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.Expiry;
 import org.pgraft.tls.ReplicationCertificates;

@@ -30,7 +30,7 @@ import org.pgraft.config.LogLevel;
 import org.pgraft.config.Settings;
 import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.Expiry;
 import org.pgraft.worker.StatusPage.WorkerState;

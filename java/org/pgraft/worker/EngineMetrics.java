@@ -14,7 +14,7 @@ import org.pgraft.common.EngineStatus.Counters;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.common.EngineStatus.StoreStatus;
 import org.pgraft.engine.Engine;
-import org.pgraft.failover.ServerState;
+import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.worker.PoolerPage.Pooler;
 

@@ -7,9 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.failover.Activity;
 import org.pgraft.failover.CommitQuorum;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.PrimaryQuorum;
 import org.pgraft.failover.ServerReport;
@@ -17,6 +15,8 @@ import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.status.UnusedSlot;
 
 /**

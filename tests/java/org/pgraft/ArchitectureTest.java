@@ -44,6 +44,7 @@ final class ArchitectureTest {
             "proposal",
             "membership",
             "backup",
+            "failover.condition",
             "failover",
             "failover.status",
             "failover.offline",

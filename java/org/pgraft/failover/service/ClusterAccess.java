@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.pgraft.command.Request;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 
 /** How failover reaches the Raft group. Implementations are thread-safe and never block. */
 public interface ClusterAccess {

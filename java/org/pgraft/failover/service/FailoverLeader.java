@@ -20,13 +20,13 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.PrimaryDecision;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.status.NoPrimary;
 import org.pgraft.failover.status.ServerStatus;
 

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.pgraft.failover.LeaderView.LastingState;
-import org.pgraft.failover.ServerState;
+import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.status.ServerStatus;
 
 /**

@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Promotion;
+import org.pgraft.failover.condition.Obstacle;
 
 /**
  * What people need to know about the primary, as one node knows it. Immutable.

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.common.Errors;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 
 /** Explains to operators why no Raft leader answers this server. Without one, there is no primary. Stateless. */
 public final class NoLeader {

@@ -11,10 +11,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.common.Errors;
 import org.pgraft.config.FailoverSettings;
-import org.pgraft.failover.Activity;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.PrimaryDecision;
@@ -23,6 +21,8 @@ import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
 
 /** Explains to operators why there is no primary. {@link NoLeader} does so without a Raft leader. Immutable. */
 public final class NoPrimary {

@@ -7,7 +7,7 @@ import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Role;
-import org.pgraft.failover.ServerState;
+import org.pgraft.failover.condition.ServerState;
 
 /**
  * What load balancers and metrics need to know about the server of a node. Immutable.

@@ -11,18 +11,18 @@ import org.pgraft.command.Responses;
 import org.pgraft.command.WireReader;
 import org.pgraft.command.WireWriter;
 import org.pgraft.common.Errors;
-import org.pgraft.failover.Activity;
-import org.pgraft.failover.Condition;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView.LastingState;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
-import org.pgraft.failover.PostgresErrors;
 import org.pgraft.failover.PrimaryDecision.Cluster;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.ServerReport;
-import org.pgraft.failover.ServerState;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Condition;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.PostgresErrors;
+import org.pgraft.failover.condition.ServerState;
 
 /**
  * What operators see of a server. Immutable.

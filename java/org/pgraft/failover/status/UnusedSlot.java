@@ -1,7 +1,7 @@
 package org.pgraft.failover.status;
 
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.SlotName;
+import org.pgraft.failover.condition.Obstacle;
 
 /** Describes a replication slot that holds back VACUUM; see {@code native/failover/unused_slots.c}. */
 public final class UnusedSlot {

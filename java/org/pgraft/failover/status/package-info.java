@@ -2,7 +2,7 @@
  * Explains the state of failover to operators and load balancers: what each server does, and why there is no primary or
  * no leader. {@link org.pgraft.failover} decides without these classes.
  *
- * <p>Uses {@code failover}, {@code common}, {@code config} and {@code command}.
+ * <p>Uses {@code failover}, {@code failover.condition}, {@code common}, {@code config} and {@code command}.
  *
  * <p>Threads: any; everything is immutable.
  *

@@ -14,6 +14,7 @@ import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.status.NoPrimary;
 
 /**

@@ -15,6 +15,8 @@ import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.ServerState;
 
 /**
  * During an upgrade, members of a later version can send reasons and states that this one does not know. It shows them

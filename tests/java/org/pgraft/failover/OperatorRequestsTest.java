@@ -27,6 +27,9 @@ import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Standby;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.NoPrimary;
 import org.pgraft.failover.status.ServerHealth;
@@ -38,7 +41,8 @@ final class OperatorRequestsTest {
     private static final long CLUSTER = 7;
     private static final long MB = 1 << 20;
 
-    private final OperatorRequests requests = new OperatorRequests(new Rules(), node -> "n" + node, (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node));
+    private final OperatorRequests requests = new OperatorRequests(
+            new Rules(), node -> "n" + node, (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node));
     private final Map<Integer, ServerReport> reports = new HashMap<>();
     private final Set<Integer> connected = new HashSet<>(Set.of(2, 3));
     private FailoverState state;

@@ -14,6 +14,7 @@ import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.condition.Activity;
 
 /** What a standby does while node 1 is the primary of epoch 3, which began at position 500 of timeline 2. */
 final class ServerDecisionTest {

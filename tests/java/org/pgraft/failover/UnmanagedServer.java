@@ -3,6 +3,7 @@ package org.pgraft.failover;
 import java.util.List;
 import java.util.Optional;
 import org.pgraft.failover.ServerReport.Fault;
+import org.pgraft.failover.condition.Obstacle;
 
 /** A server that pgraft does not control. */
 public final class UnmanagedServer implements PostgresServer {

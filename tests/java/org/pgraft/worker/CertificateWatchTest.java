@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.config.TestSettings;
 import org.pgraft.config.TlsMode;
 import org.pgraft.config.TlsSettings;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.TestAuthority;
 

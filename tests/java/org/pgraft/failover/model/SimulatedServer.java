@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.pgraft.failover.Activity;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.PrimaryQuorum;
@@ -16,6 +15,7 @@ import org.pgraft.failover.ServerReport.Standby;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
 
 /**
  * A PostgreSQL server of the simulation. Its WAL is a list of the epochs in which the records were written. Records

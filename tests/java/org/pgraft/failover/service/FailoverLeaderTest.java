@@ -16,7 +16,6 @@ import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.PrimaryDecision;
@@ -31,6 +30,7 @@ import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Obstacle;
 
 /**
  * The primary lease, and when the leader replaces the primary. Node 1 is the primary of epoch 2. Times are in

@@ -17,7 +17,6 @@ import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.PostgresServer;
@@ -33,6 +32,7 @@ import org.pgraft.failover.ServerReport.Standby;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Obstacle;
 
 /** Which standbys the primary counts. Node 1 is the primary and counts alone. Node 2 streams from it. */
 final class FailoverPrimaryTest {

@@ -13,10 +13,10 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
+import org.pgraft.failover.condition.Obstacle;
 
 /** How long there was no primary. Times are in milliseconds. */
 final class OutageMeterTest {

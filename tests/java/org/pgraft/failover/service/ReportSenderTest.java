@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.Request;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 
 /** When reports are sent. Node 1 is the first leader. */
 final class ReportSenderTest {

@@ -9,13 +9,11 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.common.ManualScheduler;
 import org.pgraft.config.FailoverSettings;
-import org.pgraft.failover.Activity;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.Desired.Action;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Member;
 import org.pgraft.failover.ServerReport.Role;
@@ -23,6 +21,8 @@ import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
 
 /** When rounds run. Times are in milliseconds. */
 final class RoundsTest {

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.pgraft.failover.Condition;
 import org.pgraft.failover.LeaderView.LastingState;
-import org.pgraft.failover.Obstacle;
-import org.pgraft.failover.ServerState;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Condition;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.status.ServerStatus;
 
 final class StateTimesTest {

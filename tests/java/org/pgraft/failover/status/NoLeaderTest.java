@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.pgraft.failover.Obstacle;
+import org.pgraft.failover.condition.Obstacle;
 
 /** Why no leader answers, and what an operator can do. */
 final class NoLeaderTest {

@@ -13,13 +13,10 @@ import org.pgraft.command.FailoverRequest.Kind;
 import org.pgraft.command.FailoverRequest.Order;
 import org.pgraft.command.PgraftException;
 import org.pgraft.common.Errors;
-import org.pgraft.failover.Activity;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Orders.Mode;
-import org.pgraft.failover.PostgresErrors;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Member;
@@ -29,6 +26,9 @@ import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.ThreeServers;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.PostgresErrors;
 
 /** Why there is no primary. Each explanation names the cause, and what an operator can do. */
 final class NoPrimaryTest {
@@ -45,8 +45,14 @@ final class NoPrimaryTest {
     private void follow(String hint) throws PgraftException {
         final Matcher call = FAILOVER.matcher(hint);
         assertTrue(call.find(), hint);
-        new OperatorRequests(new Rules(), node -> "n" + node, (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node))
-                .check(new Order(Kind.FAILOVER, call.group(1), call.group(2) != null), servers.state, servers.cluster());
+        new OperatorRequests(
+                        new Rules(),
+                        node -> "n" + node,
+                        (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node))
+                .check(
+                        new Order(Kind.FAILOVER, call.group(1), call.group(2) != null),
+                        servers.state,
+                        servers.cluster());
     }
 
     @Test
@@ -107,7 +113,8 @@ final class NoPrimaryTest {
         assertEquals("waiting for n1, n3; n3: replaying its WAL", obstacle().cause());
         assertEquals(
                 -1, obstacle().hint().indexOf("accept_data_loss"), obstacle().hint());
-        servers.reports.computeIfPresent(3, (node, server) -> server.withCondition(Activity.REPLAYING.delayedBy("process 12")));
+        servers.reports.computeIfPresent(
+                3, (node, server) -> server.withCondition(Activity.REPLAYING.delayedBy("process 12")));
         assertEquals(
                 "waiting for n1, n3; n3: replaying its WAL, delayed by process 12",
                 obstacle().cause());

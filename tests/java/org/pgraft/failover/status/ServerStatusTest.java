@@ -7,8 +7,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.pgraft.common.Errors;
-import org.pgraft.failover.Activity;
-import org.pgraft.failover.Obstacle;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Member;
@@ -19,6 +17,8 @@ import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.ThreeServers;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
 
 /** What the status says about servers that wait or do not respond. */
 final class ServerStatusTest {
@@ -58,7 +58,8 @@ final class ServerStatusTest {
         assertEquals(List.of("", ""), List.of(hint(0), hint(1)));
         assertTrue(hint(2).startsWith("Start PostgreSQL on n3 if it is down."), hint(2));
 
-        servers.state = servers.state.withOrders(servers.state.orders().withMode(Mode.PAUSED).withCopy(2, true));
+        servers.state = servers.state.withOrders(
+                servers.state.orders().withMode(Mode.PAUSED).withCopy(2, true));
         assertEquals(
                 List.of(
                         "running failover is paused",

@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.condition;
 
 import java.util.List;
 import java.util.regex.Matcher;
@@ -104,7 +104,7 @@ public final class PostgresErrors {
     private PostgresErrors() {}
 
     /** Explains why recovery has failed. */
-    static Condition recovery(String cause, String error) {
+    public static Condition recovery(String cause, String error) {
         final String general = Activity.RECOVERY_FAILED.condition().obstacle().hint();
         return new Condition(ServerState.FAILED, new Obstacle(cause + ": " + error, hint(RECOVERY, error, general)));
     }

@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.condition;
 
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;

@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.condition;
 
 import java.util.Locale;
 import java.util.stream.Stream;

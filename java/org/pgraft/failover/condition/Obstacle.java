@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.condition;
 
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.WireReader;
@@ -22,6 +22,7 @@ public record Obstacle(String cause, String hint) {
         cause = cause.endsWith(".") ? cause.substring(0, cause.length() - 1) : cause;
     }
 
+    /** Whether everything works. */
     public boolean isNone() {
         return cause.isEmpty();
     }
@@ -36,11 +37,13 @@ public record Obstacle(String cause, String hint) {
         return hint.isEmpty() ? cause : cause + ". " + hint;
     }
 
-    void encode(WireWriter out) {
+    /** Appends the binary format: cause, hint. */
+    public void encode(WireWriter out) {
         out.text(cause).text(hint);
     }
 
-    static Obstacle decode(WireReader in) throws PgraftException {
+    /** Reads what {@link #encode} has written. */
+    public static Obstacle decode(WireReader in) throws PgraftException {
         return new Obstacle(in.text(), in.text());
     }
 }

@@ -1,6 +1,6 @@
-package org.pgraft.failover;
+package org.pgraft.failover.condition;
 
-/** What a server does or waits for, as {@link ServerDecision} decides it. */
+/** What a server does or waits for, as {@code ServerDecision} decides it. */
 public enum Activity {
     /** A primary that waits for nothing. */
     RUNNING(ServerState.RUNNING),

@@ -1,4 +1,4 @@
-package org.pgraft.failover;
+package org.pgraft.failover.condition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.ServerReport.Fault;
 
 /** The rules for all causes and hints. */
