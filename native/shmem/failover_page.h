@@ -2,7 +2,7 @@
  * failover_page.h
  *	  The part of the shared memory for failover; see shared.h.
  *
- * org.pgraft.worker.FailoverPage has the same layout.
+ * org.pgraft.shmem.FailoverPage has the same layout.
  */
 #ifndef PGRAFT_FAILOVER_PAGE_H
 #define PGRAFT_FAILOVER_PAGE_H
@@ -13,7 +13,7 @@
 #define PGRAFT_SENDERS_MAX	  1024
 #define PGRAFT_SLOT_NAME_SIZE 64
 
-/* What the server shall do, in the order of org.pgraft.worker.FailoverPage.Action. */
+/* What the server shall do, in the order of org.pgraft.failover.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
 	PGRAFT_FAILOVER_NONE = 0,

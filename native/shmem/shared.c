@@ -25,17 +25,17 @@ static shmem_request_hook_type previous_request_hook = NULL;
 static shmem_startup_hook_type previous_startup_hook = NULL;
 
 StaticAssertDecl(sizeof(PgraftShared) <= HEADER_SIZE, "the header must fit in front of the status page");
-StaticAssertDecl(sizeof(PgraftSlot) == PGRAFT_SLOT_SIZE, "the slot size must match org.pgraft.worker");
+StaticAssertDecl(sizeof(PgraftSlot) == PGRAFT_SLOT_SIZE, "the slot size must match org.pgraft.shmem");
 StaticAssertDecl(offsetof(PgraftSlot, data) == PGRAFT_SLOT_SIZE - PGRAFT_SLOT_DATA_SIZE,
-				 "the offset of slot data must match org.pgraft.worker");
-StaticAssertDecl(offsetof(PgraftStatus, message) == 39 * sizeof(int64), "the status page must match org.pgraft.worker");
+				 "the offset of slot data must match org.pgraft.shmem");
+StaticAssertDecl(offsetof(PgraftStatus, message) == 39 * sizeof(int64), "the status page must match org.pgraft.shmem");
 StaticAssertDecl(offsetof(PgraftMember, host) == 72 && sizeof(PgraftMember) == 400,
-				 "the layout of members must match org.pgraft.worker");
+				 "the layout of members must match org.pgraft.shmem");
 StaticAssertDecl(offsetof(PgraftShared, ready) == 80 &&
 					 offsetof(PgraftShared, worker_procno) == 80 + PGRAFT_SLOTS_MAX / 8,
-				 "the header must match org.pgraft.worker");
+				 "the header must match org.pgraft.shmem");
 StaticAssertDecl(offsetof(PgraftShared, watched) == 1128 && offsetof(PgraftShared, store_changed) == 1136,
-				 "the words for watches must match org.pgraft.worker");
+				 "the words for watches must match org.pgraft.shmem");
 StaticAssertDecl(sizeof(PgraftEvent) == 512, "an event must not contain padding");
 
 /* ---------- creation ---------- */

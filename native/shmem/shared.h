@@ -4,7 +4,7 @@
  *
  * The header contains the place of each part, which shared.c computes.  The engine
  * maps the area as one direct buffer.  Its view of the layout is
- * org.pgraft.worker.SharedLayout; change both together and increment
+ * org.pgraft.shmem.SharedLayout; change both together and increment
  * PGRAFT_SHARED_VERSION.  Integers are in native byte order, and each part is aligned
  * to 8 bytes.
  *

@@ -31,9 +31,17 @@ import org.pgraft.config.Settings;
 import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.LeaseWord;
+import org.pgraft.shmem.PoolerPage;
+import org.pgraft.shmem.SharedLayout;
+import org.pgraft.shmem.SharedMemory;
+import org.pgraft.shmem.SlotTable;
+import org.pgraft.shmem.StatusPage;
+import org.pgraft.shmem.StatusPage.WorkerState;
+import org.pgraft.shmem.WatchBell;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.Expiry;
-import org.pgraft.worker.StatusPage.WorkerState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,7 +115,7 @@ final class EngineHost {
 
     EngineHost(SharedMemory memory, SharedLayout layout, ServerCalls server) {
         this.server = server;
-        this.slots = new SlotTable(memory, layout, server);
+        this.slots = new SlotTable(memory, layout, server::wakeSession);
         this.page = new StatusPage(memory, layout);
         this.lease = new LeaseWord(memory, layout, server::boottimeNanos, System::currentTimeMillis);
         this.bell = new WatchBell(memory, server::wakeWorker);

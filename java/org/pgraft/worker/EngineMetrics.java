@@ -16,7 +16,9 @@ import org.pgraft.common.EngineStatus.StoreStatus;
 import org.pgraft.engine.Engine;
 import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.status.ServerHealth;
-import org.pgraft.worker.PoolerPage.Pooler;
+import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.PoolerPage;
+import org.pgraft.shmem.PoolerPage.Pooler;
 
 /**
  * The metrics of the engine, computed when Prometheus reads them. {@code docs/reference/metrics.md} describes them.

@@ -12,9 +12,12 @@ import org.pgraft.engine.Engine;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.metrics.Health;
 import org.pgraft.metrics.MetricsServer;
+import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.PoolerPage;
+import org.pgraft.shmem.StatusPage;
+import org.pgraft.shmem.StatusPage.MetricsState;
 import org.pgraft.tls.HttpsCertificate;
 import org.pgraft.tls.TokenFile;
-import org.pgraft.worker.StatusPage.MetricsState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -5,6 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.pgraft.config.Settings;
 import org.pgraft.failover.RoleCall;
 import org.pgraft.failover.service.RoleCommand;
+import org.pgraft.shmem.FailoverPage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -23,7 +23,8 @@ import org.pgraft.failover.status.FailoverOverview.Now;
 import org.pgraft.failover.status.ServerStatus;
 import org.pgraft.failover.status.ServerStatus.Role;
 import org.pgraft.metrics.Json;
-import org.pgraft.worker.PoolerPage.Pooler;
+import org.pgraft.shmem.PoolerPage;
+import org.pgraft.shmem.PoolerPage.Pooler;
 
 /**
  * The data of the status page, computed when it is read. {@code docs/reference/metrics.md} describes it. Unknown values

@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import org.pgraft.disk.DurableFile;
+import org.pgraft.shmem.SharedLayout;
+import org.pgraft.shmem.SharedMemory;
 
 /**
  * The entry points for the C part of the worker, which calls them through JNI ({@code native/worker/jvm.c}).

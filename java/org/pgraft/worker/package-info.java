@@ -1,10 +1,11 @@
 /**
- * The methods that C calls, and the engine's access to the server: shared memory, the server log, the metrics page.
+ * The methods that C calls, and the host of the engine. It connects the engine to shared memory, the server log and the
+ * metrics port.
  *
- * <p>Uses every other package. No other package depends on JNI, JNA or the layout of {@code native/shmem/shared.h}.
+ * <p>Uses every other package. No other package depends on JNI or JNA.
  *
- * <p>Threads: PostgreSQL's worker calls {@link org.pgraft.worker.Worker} on its main thread, at least every 100 ms. The
- * engine's threads write the status page, the lease and the results of requests.
+ * <p>Threads: PostgreSQL's worker calls {@link org.pgraft.worker.Worker} on its main thread, at least every 100 ms. Any
+ * thread can write to the server log.
  *
  * <p>Start reading at {@link org.pgraft.worker.Worker}, then {@link org.pgraft.worker.EngineHost}.
  */

@@ -54,6 +54,7 @@ final class ArchitectureTest {
             "ratis.transport",
             "ratis",
             "engine",
+            "shmem",
             "worker");
 
     /** The same for the folders of C. */

@@ -1,21 +1,12 @@
 package org.pgraft.worker;
 
-import java.util.ArrayList;
-import java.util.List;
-
-/** A server that records which sessions were woken. */
+/** A server that ignores all calls. */
 final class FakeServer implements ServerCalls {
-    final List<Integer> woken = new ArrayList<>();
-    Runnable onWake = () -> {};
-
     @Override
     public void wakeWorker() {}
 
     @Override
-    public void wakeSession(int procno) {
-        woken.add(procno);
-        onWake.run();
-    }
+    public void wakeSession(int procno) {}
 
     @Override
     public void log(int level, byte[] utf8) {}

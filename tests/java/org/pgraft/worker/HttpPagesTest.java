@@ -16,8 +16,13 @@ import org.pgraft.config.TestSettings;
 import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;
 import org.pgraft.failover.UnmanagedServer;
+import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.LeaseWord;
+import org.pgraft.shmem.PoolerPage;
+import org.pgraft.shmem.SharedArea;
+import org.pgraft.shmem.StatusPage;
+import org.pgraft.shmem.StatusPage.MetricsState;
 import org.pgraft.tls.TestAuthority;
-import org.pgraft.worker.StatusPage.MetricsState;
 
 /** Reloads the settings of the metrics page. */
 final class HttpPagesTest {

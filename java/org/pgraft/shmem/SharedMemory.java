@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -12,12 +12,13 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>Any thread may call the methods.
  */
-final class SharedMemory {
+public final class SharedMemory {
     private static final VarHandle LONGS = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
     private final ByteBuffer memory;
 
-    SharedMemory(ByteBuffer memory) {
+    /** Does not change the position or the byte order of the buffer. */
+    public SharedMemory(ByteBuffer memory) {
         this.memory = memory.duplicate().order(ByteOrder.nativeOrder());
     }
 

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.pgraft.worker.PoolerPage.Pooler;
+import org.pgraft.shmem.PoolerPage.Pooler;
 
 /** Reads the reports of poolers where the C code writes them. */
 final class PoolerPageTest {

@@ -1,11 +1,11 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /** Shared memory with the server's layout. Tests read and write it like the C code. */
-final class SharedArea {
+public final class SharedArea {
     /** More than 64, so that the ready bits need two words. */
     static final int SLOTS = 70;
 
@@ -24,7 +24,7 @@ final class SharedArea {
     private final int slots;
     private final int large;
 
-    SharedArea() {
+    public SharedArea() {
         status = c.size("PgraftShared") + GAP;
         leases = status + c.size("PgraftStatus") + GAP;
         members = leases + c.size("PgraftLeaseHistory") + GAP;
@@ -57,11 +57,11 @@ final class SharedArea {
         memory.putInt(c.offset("PgraftShared." + field), value);
     }
 
-    SharedLayout layout() {
+    public SharedLayout layout() {
         return SharedLayout.of(memory);
     }
 
-    SharedMemory shared() {
+    public SharedMemory shared() {
         return new SharedMemory(memory);
     }
 
@@ -78,11 +78,11 @@ final class SharedArea {
         return slots + number * c.size("PgraftSlot") + c.offset("PgraftSlot." + field);
     }
 
-    long status(String field) {
+    public long status(String field) {
         return memory.getLong(status + c.offset("PgraftStatus." + field));
     }
 
-    String statusText(String field) {
+    public String statusText(String field) {
         return text(status + c.offset("PgraftStatus." + field));
     }
 

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.time.Instant;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ import org.pgraft.failover.status.UnusedSlot;
  * {@link #servesWrites}, {@link #fencedCommits}, {@link #hasArchivingFailed} and {@link #explain}, which any thread may
  * call.
  */
-final class FailoverPage implements PostgresServer {
+public final class FailoverPage implements PostgresServer {
     /** The offsets of the fields, in the order of the struct. */
     static final class Offsets {
         static final int LEASE_EPOCH = 0;
@@ -127,7 +127,8 @@ final class FailoverPage implements PostgresServer {
     private volatile Runnable listener = () -> {};
     private long checked;
 
-    FailoverPage(SharedMemory memory, SharedLayout layout, Runnable wakeWorker) {
+    /** @param wakeWorker wakes the worker's main thread, which carries out the actions */
+    public FailoverPage(SharedMemory memory, SharedLayout layout, Runnable wakeWorker) {
         this.memory = memory;
         this.page = layout.failover();
         this.wakeWorker = wakeWorker;
@@ -274,7 +275,7 @@ final class FailoverPage implements PostgresServer {
     }
 
     /** Sets when the first certificate expires, and the warning about that. */
-    void certificates(Optional<Instant> expiry, Obstacle warning) {
+    public void certificates(Optional<Instant> expiry, Obstacle warning) {
         memory.write(
                 page + Offsets.CERTIFICATE_EXPIRY,
                 expiry.map(Instant::getEpochSecond).orElse(0L));
@@ -316,7 +317,7 @@ final class FailoverPage implements PostgresServer {
     }
 
     /** Number of commits since the start of the server that were not acknowledged, because it was fenced meanwhile. */
-    long fencedCommits() {
+    public long fencedCommits() {
         return read(Offsets.FENCED_COMMITS);
     }
 
@@ -326,7 +327,7 @@ final class FailoverPage implements PostgresServer {
     }
 
     /** Looks for progress. The worker's main thread calls this frequently. */
-    void check() {
+    public void check() {
         long found = 0;
         for (int field : PROGRESS) {
             found = 31 * found + read(field);
@@ -420,7 +421,7 @@ final class FailoverPage implements PostgresServer {
     }
 
     /** Whether this server has admitted clients as the primary, and still {@link #serves} them. */
-    boolean servesWrites(long waitNanos, long nowNanos) {
+    public boolean servesWrites(long waitNanos, long nowNanos) {
         final long epoch = read(Offsets.ADMITTED_EPOCH);
         return epoch != 0 && serves(epoch, waitNanos, nowNanos);
     }

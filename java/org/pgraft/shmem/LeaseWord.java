@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.util.function.LongSupplier;
 import org.pgraft.common.BootClock;
@@ -13,7 +13,7 @@ import org.pgraft.common.LeasePublisher;
  *
  * <p>Called by one thread at a time, see {@link LeasePublisher}.
  */
-final class LeaseWord implements LeasePublisher {
+public final class LeaseWord implements LeasePublisher {
     private static final int TERM = 5 * Long.BYTES;
     private static final int EXPIRY = 6 * Long.BYTES;
 
@@ -37,7 +37,8 @@ final class LeaseWord implements LeasePublisher {
     private long heldUntil;
     private int interval;
 
-    LeaseWord(SharedMemory memory, SharedLayout layout, BootClock clock, LongSupplier wallMillis) {
+    /** @param wallMillis the Unix time, which the history also records */
+    public LeaseWord(SharedMemory memory, SharedLayout layout, BootClock clock, LongSupplier wallMillis) {
         this.memory = memory;
         this.page = layout.status();
         this.leases = layout.leases();

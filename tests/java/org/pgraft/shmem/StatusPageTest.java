@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.pgraft.common.EngineStatus;
 import org.pgraft.common.EngineStatus.MemberStatus;
-import org.pgraft.worker.StatusPage.MetricsState;
-import org.pgraft.worker.StatusPage.WorkerState;
+import org.pgraft.shmem.StatusPage.MetricsState;
+import org.pgraft.shmem.StatusPage.WorkerState;
 
 /** The contents of the status page, at the offsets of {@code native/shmem/shared.h}. */
 final class StatusPageTest {

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -10,7 +10,7 @@ import java.util.List;
  *
  * <p>Any thread may call the methods.
  */
-final class PoolerPage {
+public final class PoolerPage {
     /** An agent reports once per second. {@code scripts/cluster_poolers.sh} has the same limit. */
     static final long SILENCE_MILLIS = 5000;
 
@@ -38,7 +38,7 @@ final class PoolerPage {
      * @param waitingClients negative if unknown
      * @param reportedMillis Unix time
      */
-    record Pooler(
+    public record Pooler(
             String name,
             String address,
             String version,
@@ -47,18 +47,19 @@ final class PoolerPage {
             long reportedMillis,
             long pid) {
         /** Whether the agent still reports, and reaches its pooler. */
-        boolean isUp(long nowMillis) {
+        public boolean isUp(long nowMillis) {
             return nowMillis - reportedMillis <= SILENCE_MILLIS && !version.isEmpty();
         }
     }
 
-    PoolerPage(SharedMemory memory, SharedLayout layout) {
+    /** Uses the reports at the offset of the layout. */
+    public PoolerPage(SharedMemory memory, SharedLayout layout) {
         this.memory = memory;
         this.page = layout.poolers();
     }
 
     /** The agents that are connected to this server, ordered by name and session. */
-    List<Pooler> read() {
+    public List<Pooler> read() {
         final List<Pooler> poolers = new ArrayList<>();
         final long count = memory.read(page + COUNT);
         for (int i = 0; i < count; i++) {

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

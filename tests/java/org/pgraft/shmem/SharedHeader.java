@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

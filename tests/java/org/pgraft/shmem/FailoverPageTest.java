@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.ServerReport.Role;
-import org.pgraft.worker.FailoverPage.Offsets;
+import org.pgraft.shmem.FailoverPage.Offsets;
 
 /** The offsets in Java are those of the C struct, and only an expired lease can be given up. */
 final class FailoverPageTest {

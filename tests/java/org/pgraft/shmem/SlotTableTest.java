@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -22,12 +22,18 @@ final class SlotTableTest {
     private static final int IN_SLOT = 8128;
 
     private final SharedArea area = new SharedArea();
-    private final FakeServer server = new FakeServer();
-    private final SlotTable table = new SlotTable(area.shared(), area.layout(), server);
+    private final List<Integer> woken = new ArrayList<>();
+    private final SlotTable table = new SlotTable(area.shared(), area.layout(), this::wake);
     private final Session session = new Session(area);
     private final List<byte[]> handled = new ArrayList<>();
     private final List<Long> deadlines = new ArrayList<>();
     private final List<CompletableFuture<ByteBuffer>> responses = new ArrayList<>();
+    private Runnable onWake = () -> {};
+
+    private void wake(int procno) {
+        woken.add(procno);
+        onWake.run();
+    }
 
     @Test
     void when_a_request_is_ready_then_it_is_taken_once_and_unchanged() {
@@ -40,7 +46,7 @@ final class SlotTableTest {
         assertArrayEquals(octets(100), handled.get(0));
         assertEquals(List.of(Session.DEADLINE), deadlines);
         assertEquals("TAKEN", session.state(3));
-        assertEquals(List.of(), server.woken, "woken without a response");
+        assertEquals(List.of(), woken, "woken without a response");
     }
 
     @Test
@@ -58,12 +64,12 @@ final class SlotTableTest {
         session.submit(3, octets(100));
         takeReady();
         final List<String> seen = new ArrayList<>();
-        server.onWake = () -> seen.add(session.state(3) + " " + session.responseLength(3));
+        onWake = () -> seen.add(session.state(3) + " " + session.responseLength(3));
 
         responses.get(0).complete(ByteBuffer.wrap(octets(200)));
 
         assertEquals(List.of("DONE 200"), seen);
-        assertEquals(List.of(Session.PROCNO + 3), server.woken);
+        assertEquals(List.of(Session.PROCNO + 3), woken);
         assertFalse(session.responseIsLarge(3));
         assertArrayEquals(octets(200), session.response(3));
         assertTrue(session.wordIsKept(3), "epoch and generation changed");
@@ -93,7 +99,7 @@ final class SlotTableTest {
             assertArrayEquals(new byte[] {(byte) slot}, session.response(slot), "slot " + slot);
             assertEquals("DONE", session.state(slot));
         }
-        assertEquals(slots.length, server.woken.size());
+        assertEquals(slots.length, woken.size());
     }
 
     @Test
@@ -105,7 +111,7 @@ final class SlotTableTest {
 
         assertEquals("FREE", session.state(3));
         assertTrue(session.wordIsKept(3), "the generation changed");
-        assertEquals(List.of(), server.woken);
+        assertEquals(List.of(), woken);
     }
 
     @Test
@@ -118,7 +124,7 @@ final class SlotTableTest {
         assertEquals("ABANDONED", session.state(3));
         responses.get(0).complete(ByteBuffer.wrap(octets(10)));
         assertEquals("FREE", session.state(3));
-        assertEquals(List.of(), server.woken);
+        assertEquals(List.of(), woken);
     }
 
     @ParameterizedTest
@@ -142,7 +148,7 @@ final class SlotTableTest {
         responses.get(0).complete(ByteBuffer.wrap(octets(10)));
 
         assertEquals("TAKEN", session.state(3));
-        assertEquals(List.of(), server.woken);
+        assertEquals(List.of(), woken);
     }
 
     @ParameterizedTest
@@ -221,7 +227,7 @@ final class SlotTableTest {
 
     private void assertRejected(int slot, String what) throws Exception {
         assertEquals("DONE", session.state(slot));
-        assertTrue(server.woken.contains(Session.PROCNO + slot));
+        assertTrue(woken.contains(Session.PROCNO + slot));
         assertEquals(
                 SqlState.LIMIT_EXCEEDED,
                 Responses.failure(ByteBuffer.wrap(session.response(slot))).sqlState());

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.lang.invoke.VarHandle;
 
@@ -8,7 +8,7 @@ import java.lang.invoke.VarHandle;
  *
  * <p>Thread-safe. Called on the apply thread after each entry.
  */
-final class WatchBell {
+public final class WatchBell {
     private static final int WATCHED = 1128;
     private static final int RUNG = 1136;
 
@@ -19,13 +19,13 @@ final class WatchBell {
      * @param memory the shared memory
      * @param wakeWorker wakes the worker's main thread, which wakes the sessions
      */
-    WatchBell(SharedMemory memory, Runnable wakeWorker) {
+    public WatchBell(SharedMemory memory, Runnable wakeWorker) {
         this.memory = memory;
         this.wakeWorker = wakeWorker;
     }
 
     /** Called when a change of the store is visible to readers. */
-    void ring() {
+    public void ring() {
         // A session registers and then reads the store. This side changes the store and then reads the registration.
         // The barrier
         // ensures that at least one of them sees the other.

@@ -1,7 +1,8 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import org.pgraft.command.Failure;
 import org.pgraft.command.Responses;
 import org.pgraft.command.SqlState;
@@ -14,10 +15,10 @@ import org.pgraft.command.SqlState;
  * <p>Threads: the worker's main thread calls {@link #takeReady}. Threads of the engine write the responses, each to a
  * different slot. There are no locks.
  */
-final class SlotTable {
+public final class SlotTable {
     /** Carries out requests. */
     @FunctionalInterface
-    interface Handler {
+    public interface Handler {
         /**
          * @param request a copy of the encoded request
          * @param deadlineNanos when the session stops waiting, on the boot clock
@@ -47,16 +48,17 @@ final class SlotTable {
 
     private final SharedMemory memory;
     private final SharedLayout layout;
-    private final ServerCalls server;
+    private final IntConsumer wakeSession;
 
-    SlotTable(SharedMemory memory, SharedLayout layout, ServerCalls server) {
+    /** @param wakeSession wakes the session with an index in PostgreSQL's process array */
+    public SlotTable(SharedMemory memory, SharedLayout layout, IntConsumer wakeSession) {
         this.memory = memory;
         this.layout = layout;
-        this.server = server;
+        this.wakeSession = wakeSession;
     }
 
     /** Takes all new requests and passes them to the handler. */
-    void takeReady(Handler handler) {
+    public void takeReady(Handler handler) {
         for (int word = 0; word * Long.SIZE < layout.slots(); word++) {
             final int offset = SharedLayout.READY + word * Long.BYTES;
             if (memory.read(offset) == 0) {
@@ -114,7 +116,7 @@ final class SlotTable {
         memory.writeInt(slot + RESPONSE_LENGTH, length);
         final int procno = memory.readInt(slot + PROCNO);
         if (memory.compareAndSet(slot, withState(ready, TAKEN), withState(ready, DONE))) {
-            server.wakeSession(procno);
+            wakeSession.accept(procno);
         } else {
             memory.compareAndSet(slot, withState(ready, ABANDONED), withState(ready, FREE));
         }

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.util.List;
 import org.pgraft.common.EngineStatus;
@@ -11,9 +11,9 @@ import org.pgraft.common.EngineStatus.MemberStatus;
  *
  * <p>The worker's main thread calls all methods, except {@link #acceptsConnections}.
  */
-final class StatusPage {
+public final class StatusPage {
     /** The states of {@code pgraft_get_worker_state()}. */
-    enum WorkerState {
+    public enum WorkerState {
         /** The worker is not running. Only the C side writes this state. */
         STOPPED,
         /** The engine is starting. */
@@ -29,7 +29,7 @@ final class StatusPage {
     }
 
     /** The state of the metrics page. */
-    enum MetricsState {
+    public enum MetricsState {
         /** Disabled. */
         OFF,
         /** Enabled and open. */
@@ -70,14 +70,15 @@ final class StatusPage {
     private final int page;
     private final int members;
 
-    StatusPage(SharedMemory memory, SharedLayout layout) {
+    /** Uses the status and the members at the offsets of the layout. */
+    public StatusPage(SharedMemory memory, SharedLayout layout) {
         this.memory = memory;
         this.page = layout.status();
         this.members = layout.members();
     }
 
     /** Writes the worker's state and a message. */
-    void state(WorkerState state, String message) {
+    public void state(WorkerState state, String message) {
         change(() -> {
             memory.writeText(page + MESSAGE, MESSAGE_BYTES, message);
             memory.write(page + STATE, state.ordinal());
@@ -85,7 +86,7 @@ final class StatusPage {
     }
 
     /** Writes the state of the metrics page and a message. */
-    void metrics(MetricsState state, String message) {
+    public void metrics(MetricsState state, String message) {
         change(() -> {
             memory.writeText(page + METRICS_MESSAGE, METRICS_MESSAGE_BYTES, message);
             memory.write(page + METRICS_STATE, state.ordinal());
@@ -93,7 +94,7 @@ final class StatusPage {
     }
 
     /** Writes the status of the engine and of the members. */
-    void engine(EngineStatus status) {
+    public void engine(EngineStatus status) {
         change(() -> {
             writeEngine(status);
             writeMembers(status.members(), status.membersAsOfNanos());
@@ -101,7 +102,7 @@ final class StatusPage {
     }
 
     /** Writes the heap usage. Readers need no consistent pair, so the sequence number does not change. */
-    void heap(long used, long max) {
+    public void heap(long used, long max) {
         memory.write(page + HEAP_USED, used);
         memory.write(page + HEAP_MAX, max);
     }
@@ -111,7 +112,7 @@ final class StatusPage {
      *
      * @param now the current time on {@link org.pgraft.common.BootClock}
      */
-    boolean acceptsConnections(long now) {
+    public boolean acceptsConnections(long now) {
         final long seen = memory.read(page + ACCEPTING);
         return seen != 0 && now - seen < ACCEPTING_NANOS;
     }

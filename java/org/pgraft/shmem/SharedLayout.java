@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.shmem;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -17,7 +17,7 @@ import java.nio.ByteOrder;
  * @param firstSlot offset of the first slot
  * @param firstLarge offset of the first large buffer
  */
-record SharedLayout(
+public record SharedLayout(
         int slots,
         int largeBuffers,
         int largeBytes,
@@ -44,7 +44,7 @@ record SharedLayout(
      *
      * @throws IllegalStateException if the layout has another version
      */
-    static SharedLayout of(ByteBuffer memory) {
+    public static SharedLayout of(ByteBuffer memory) {
         final ByteBuffer header = memory.duplicate().order(ByteOrder.nativeOrder());
         if (header.getLong(0) != MAGIC || header.getInt(8) != VERSION || header.getInt(16) != SLOT_BYTES) {
             throw new IllegalStateException("the pgraft library and its jar have different versions");
