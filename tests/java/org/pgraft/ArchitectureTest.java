@@ -55,6 +55,7 @@ final class ArchitectureTest {
             "ratis",
             "engine",
             "shmem",
+            "monitoring",
             "worker");
 
     /** The same for the folders of C. */

@@ -1,8 +1,7 @@
-package org.pgraft.worker;
+package org.pgraft.config;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
-import org.pgraft.config.ConfigException;
 
 /**
  * One reload of the settings. Each part is applied independently of the others, and the errors are collected. An error
@@ -10,17 +9,18 @@ import org.pgraft.config.ConfigException;
  *
  * <p>Called by the worker's main thread only.
  */
-final class Reload {
+public final class Reload {
     /** A part of the settings. */
     @FunctionalInterface
-    interface Part {
+    public interface Part {
         /** @throws ConfigException if the settings are invalid; the previous ones stay in use */
         void apply() throws ConfigException;
     }
 
     private final Set<String> reasons = new LinkedHashSet<>();
 
-    void apply(Part part) {
+    /** Applies a part, and records its error. */
+    public void apply(Part part) {
         try {
             part.apply();
         } catch (ConfigException e) {
@@ -29,7 +29,7 @@ final class Reload {
     }
 
     /** What was rejected, and why; empty if all settings were applied. */
-    String errors() {
+    public String errors() {
         return reasons.isEmpty() ? "" : "some settings were not applied: " + String.join(" ", reasons);
     }
 }

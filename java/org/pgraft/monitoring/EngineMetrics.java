@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.monitoring;
 
 import io.prometheus.client.Collector;
 import io.prometheus.client.CounterMetricFamily;

@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.monitoring;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -8,6 +8,7 @@ import org.pgraft.common.EngineStatus;
 import org.pgraft.common.ProcessLimits;
 import org.pgraft.config.ConfigException;
 import org.pgraft.config.MetricsSettings;
+import org.pgraft.config.Reload;
 import org.pgraft.engine.Engine;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.metrics.Health;
@@ -28,14 +29,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The worker's main thread calls {@link #open} and {@link #reload}. Any thread may call the other methods.
  */
-final class HttpPages implements AutoCloseable {
+public final class HttpPages implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpPages.class);
 
     private static final int CONNECTIONS_MAX = 128;
     private static final int DESCRIPTORS_PER_CONNECTION = 8;
 
     private MetricsSettings settings;
-    private final StatusPage page;
+    private final StatusPage sharedStatus;
     private final Engine engine;
     private final FailoverPage failover;
     private final PoolerPage poolers;
@@ -47,16 +48,17 @@ final class HttpPages implements AutoCloseable {
     private HttpsCertificate certificate;
     private boolean tried;
 
-    HttpPages(
+    /** Does not open the port yet. */
+    public HttpPages(
             MetricsSettings settings,
-            StatusPage page,
+            StatusPage sharedStatus,
             Engine engine,
             FailoverPage failover,
             PoolerPage poolers,
             CertificateWatch certificates,
             BootClock clock) {
         this.settings = settings;
-        this.page = page;
+        this.sharedStatus = sharedStatus;
         this.engine = engine;
         this.failover = failover;
         this.poolers = poolers;
@@ -65,13 +67,13 @@ final class HttpPages implements AutoCloseable {
     }
 
     /** Opens the pages, unless that was already tried. */
-    void open() {
+    public void open() {
         if (tried) {
             return;
         }
         tried = true;
         if (!settings.enabled()) {
-            page.metrics(MetricsState.OFF, "");
+            sharedStatus.metrics(MetricsState.OFF, "");
             return;
         }
         final String where = settings.address() + ":" + settings.port();
@@ -92,13 +94,14 @@ final class HttpPages implements AutoCloseable {
                     this::health,
                     new StatusData(engine, poolers)::json,
                     engine.latencies());
-            page.metrics(MetricsState.SERVING, (certificate == null ? "http://" : "https://") + where + "/metrics");
+            sharedStatus.metrics(
+                    MetricsState.SERVING, (certificate == null ? "http://" : "https://") + where + "/metrics");
         } catch (ConfigException e) {
             LOG.warn("could not open the metrics page: {}; {}", e.getMessage(), e.hint());
-            page.metrics(MetricsState.FAILED, e.getMessage());
+            sharedStatus.metrics(MetricsState.FAILED, e.getMessage());
         } catch (IOException | RuntimeException e) {
             LOG.warn("could not open the metrics page on {}: {}", where, e.toString());
-            page.metrics(MetricsState.FAILED, "could not listen on " + where + ": " + e.getMessage());
+            sharedStatus.metrics(MetricsState.FAILED, "could not listen on " + where + ": " + e.getMessage());
         }
     }
 
@@ -113,7 +116,7 @@ final class HttpPages implements AutoCloseable {
      * Reloads the certificate and the token. If one of them is invalid, the previous one stays in use. If the pages
      * could not be opened before, the next round tries again. Turning TLS on or off requires a restart.
      */
-    void reload(MetricsSettings changed, Reload reload) {
+    public void reload(MetricsSettings changed, Reload reload) {
         settings = changed;
         if (server == null) {
             tried = false;
@@ -133,7 +136,7 @@ final class HttpPages implements AutoCloseable {
     }
 
     /** Sets whether the last reload rejected some settings. */
-    void settingsRefused(boolean rejected) {
+    public void settingsRefused(boolean rejected) {
         settingsRefused = rejected;
     }
 
@@ -152,7 +155,8 @@ final class HttpPages implements AutoCloseable {
                 status.leaderId(),
                 engine.leaseRemainingNanos(now) > 0,
                 status.term(),
-                page.acceptsConnections(now) && server.map(ServerHealth::usable).orElse(true),
+                sharedStatus.acceptsConnections(now)
+                        && server.map(ServerHealth::usable).orElse(true),
                 server.map(HttpPages::server));
     }
 

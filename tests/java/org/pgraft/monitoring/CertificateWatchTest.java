@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.monitoring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

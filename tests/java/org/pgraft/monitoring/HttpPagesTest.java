@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.monitoring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.config.MetricsSettings;
+import org.pgraft.config.Reload;
 import org.pgraft.config.TestSettings;
 import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;

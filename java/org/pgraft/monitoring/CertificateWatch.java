@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.monitoring;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +21,7 @@ import org.pgraft.tls.ReplicationCertificates;
  *
  * <p>Thread-safe.
  */
-final class CertificateWatch {
+public final class CertificateWatch {
     /** The view {@code pgraft.alarm_list} and the alert for Prometheus use the same time. */
     private static final Duration NOTICE = Duration.ofDays(30);
 
@@ -29,12 +29,13 @@ final class CertificateWatch {
     private volatile List<Expiry> replication = List.of();
     private volatile List<Expiry> metrics = List.of();
 
-    CertificateWatch(Credentials credentials) {
+    /** @param credentials the certificates of the peer port */
+    public CertificateWatch(Credentials credentials) {
         this.credentials = credentials;
     }
 
     /** Reads the certificates of PostgreSQL. Called at the start and at each reload, when PostgreSQL reads them too. */
-    void read(Settings settings) {
+    public void read(Settings settings) {
         replication = ReplicationCertificates.expiries(settings);
     }
 
@@ -44,14 +45,14 @@ final class CertificateWatch {
     }
 
     /** The certificate that expires first; empty without TLS. */
-    Optional<Expiry> first() {
+    public Optional<Expiry> first() {
         return Stream.of(credentials.expiries(), replication, metrics)
                 .flatMap(List::stream)
                 .min(Comparator.comparing(Expiry::time));
     }
 
     /** Returns {@link Obstacle#NONE} if all certificates are valid for long enough. */
-    Obstacle warning(Instant now) {
+    public Obstacle warning(Instant now) {
         return first().filter(first -> first.time().isBefore(now.plus(NOTICE)))
                 .map(first -> describe(first, now))
                 .orElse(Obstacle.NONE);

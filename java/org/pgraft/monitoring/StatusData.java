@@ -1,4 +1,4 @@
-package org.pgraft.worker;
+package org.pgraft.monitoring;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
