@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -26,19 +25,13 @@ import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.PostgresServer;
-import org.pgraft.failover.PostgresServer.Action;
 import org.pgraft.failover.PostgresServer.Problem;
 import org.pgraft.failover.PrimaryDecision;
-import org.pgraft.failover.Promotion;
-import org.pgraft.failover.ReplacedFiles;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.ServerDecision;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
-import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.SlotName;
-import org.pgraft.failover.WalEnd;
-import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.failover.status.FailoverOverview;
@@ -51,9 +44,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the failover of the PostgreSQL primary on this node. In each round, it tells the local server what to do, and
- * sends the server's report to the leader. The leader's answer renews the primary lease. On the leader,
- * {@link FailoverLeader} elects the primary. Without failover, only the status of the node is reported.
+ * Runs the failover of the PostgreSQL primary on this node. In each round, {@link ServerControl} tells the local server
+ * what to do, and this class sends the server's report to the leader. The leader's answer renews the primary lease. On
+ * the leader, {@link FailoverLeader} elects the primary. Without failover, only the status of the node is reported.
  *
  * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any
  * thread.
@@ -70,12 +63,6 @@ public final class FailoverService {
     private static final long STATUS_MILLIS = 1000;
 
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    /**
-     * Application name of connections that copy data. No member has it, so they never count as standbys. See
-     * {@code sessions.c}.
-     */
-    private static final String COPY_NAME = "pgraft copy";
 
     /** How long the lag of a standby is known without an answer of the leader. An election normally takes less. */
     private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -101,10 +88,9 @@ public final class FailoverService {
 
     private final FailoverReporter reporter;
     private final Rules rules = new Rules();
-    private final ServerDecision decision;
     private final FailoverPrimary primary;
     private final FailoverLeader leader;
-    private final HandOver handOver;
+    private final ServerControl control;
     private final LeaderPlacement placement;
     private final OutageMeter outages = new OutageMeter();
     private final ClientProbe probe = new ClientProbe();
@@ -118,11 +104,9 @@ public final class FailoverService {
     /** The last state whose changes were reported; null until this node has caught up. */
     private FailoverState reported;
 
-    private Desired desired = new Desired(0, Desired.Action.NONE, Activity.STARTING);
     private CompletableFuture<ByteBuffer> proposal = CompletableFuture.completedFuture(null);
     private volatile LeaderView view = LeaderView.NONE;
     private volatile Observed observed;
-    private boolean needsRestart;
 
     /**
      * @param self the server of this node
@@ -169,14 +153,27 @@ public final class FailoverService {
         primaryHost = new PrimaryHost(settings, ownSlot, HostNames.KNOWN, rounds::request, clock);
         explainer = new Explainer(self, server, rebuild, primaryHost, group, names, clock);
         reporter = new FailoverReporter(events, names);
-        decision = new ServerDecision(rules);
         primary = new FailoverPrimary(settings, server, rules, names, clock);
-        handOver = new HandOver(
+        final HandOver handOver = new HandOver(
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
                 node -> !server.isStopping() && isBehind(node),
                 transferLeadership,
+                clock);
+        control = new ServerControl(
+                self.node(),
+                settings,
+                server,
+                rebuild,
+                restores,
+                primaryHost,
+                handOver,
+                reporter,
+                new ServerDecision(rules),
+                () -> view.mayRestart(),
+                this::isBehind,
+                this::propose,
                 clock);
         placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
         leader = new FailoverLeader(
@@ -222,7 +219,7 @@ public final class FailoverService {
                     server.report(usable ? self : self.withLowestPriority()).map(found -> found.withFault(fault));
             if (own.isPresent()) {
                 round(own.get());
-                return Rounds.isRare(own.get(), desired, state, view, isLedElsewhere())
+                return Rounds.isRare(own.get(), control.desired(), state, view, isLedElsewhere())
                         ? Rounds.RARE_MILLIS
                         : Rounds.MILLIS;
             }
@@ -243,8 +240,7 @@ public final class FailoverService {
         outages.see(seen, state, clock.nanos());
         archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
         // After a restart, the node may not have applied the latest epoch, which it may already have promised. While a
-        // snapshot is
-        // being installed, the names of the standbys are unknown.
+        // snapshot is being installed, the names of the standbys are unknown.
         if (group.isRemoved()) {
             server.leave();
         } else if (seen.version() <= state.version() && store.get().isPresent()) {
@@ -253,7 +249,7 @@ public final class FailoverService {
             act(own, seen);
         }
         final ServerReport described =
-                own.withCondition(explainer.condition(own, desired.activity(), state, primary.condition()));
+                own.withCondition(explainer.condition(own, control.desired().activity(), state, primary.condition()));
         report(described);
         coordinate(own);
         if (knowsServers()) {
@@ -290,7 +286,7 @@ public final class FailoverService {
 
     private void act(ServerReport own, LeaderView seen) {
         final FailoverState current = withoutFinishedCopy();
-        needsRestart = false;
+        control.withdrawRestart();
         primary.see(seen);
         leader.learn(state, seen);
         // While this node leaves the group or stops, the members are unknown. Their slots must remain.
@@ -298,23 +294,8 @@ public final class FailoverService {
             server.peers(ownSlot, peers(seen));
         }
         server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
-        final boolean correct = isHistoryCorrect(own, seen);
-        server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
-        final Desired next =
-                decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
-        if (!next.equals(desired)) {
-            reporter.next(next);
-            desired = next;
-        }
-        final boolean proceeds = correct && !awaitsFiles(next) && isLossCounted(current, own);
-        final Action action = proceeds ? action(next, current, own) : Action.FENCE;
-        final boolean restart = server.problem().needsRestart() && restartInTurn(true);
-        final String upstream =
-                primaryHost.connection(current.address(), own.upstream().receiving());
-        final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
-        server.catchUp(current.orders().successor() == self.node() && isBehind(self.node()));
-        server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
-        if (next.action() == Desired.Action.PROMOTE) {
+        control.apply(own, state, current, seen);
+        if (control.desired().action() == Desired.Action.PROMOTE) {
             primary.prepare(current, self.node(), group.members());
         }
         if (own.leads(current.epoch()) && current.primary() == self.node()) {
@@ -333,92 +314,6 @@ public final class FailoverService {
         final FailoverState fulfilled = state.withOrders(state.orders().withCopy(self.node(), false));
         propose(fulfilled);
         return fulfilled;
-    }
-
-    /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */
-    private boolean awaitsFiles(Desired next) {
-        final boolean replaced = next.action() == Desired.Action.COPY || next.action() == Desired.Action.REWIND;
-        return replaced
-                && !server.missingFile().isEmpty()
-                && !state.orders().copies().contains(self.node());
-    }
-
-    /**
-     * If an outdated server has won an election, the state must record that before other servers remove WAL that it
-     * lacks.
-     */
-    private boolean isHistoryCorrect(ServerReport own, LeaderView seen) {
-        final Optional<FailoverState> correction = restores.learn(own, state, seen);
-        correction.ifPresent(this::propose);
-        return correction.isEmpty() || state.primary() == self.node();
-    }
-
-    /**
-     * The commits that a failover has lost are counted before they are removed. An outdated server no longer has all of
-     * them.
-     */
-    private boolean isLossCounted(FailoverState current, ServerReport own) {
-        final Optional<Promotion> lossy = current.uncounted(own);
-        lossy.ifPresent(next -> (own.outdated()
-                        ? OptionalLong.of(Promotion.UNCOUNTABLE)
-                        : rebuild.lostCommits(
-                                own.end().epoch(),
-                                next.start().position(),
-                                own.end().position()))
-                .ifPresent(commits -> propose(current.withLostCommits(next.epoch(), commits))));
-        return lossy.isEmpty();
-    }
-
-    private Action action(Desired next, FailoverState current, ServerReport own) {
-        final String source = settings.connection(current.address(), COPY_NAME);
-        return switch (next.action()) {
-            // Clients that look for this cluster must not find other data.
-            case NONE -> {
-                if (own.role() == Role.PRIMARY && server.isStopping()) {
-                    yield handOver.forShutdown(current);
-                }
-                handOver.cancel();
-                yield next.needsOperator() ? Action.FENCE : Action.NONE;
-            }
-            case WAIT_DIVERGED -> Action.FENCE;
-            case INSPECT -> Action.INSPECT;
-            case FOLLOW -> {
-                // The mark of the new copy must remain until the order to copy is removed. Otherwise the server copies
-                // again.
-                if (own.upstream().receiving()
-                        && own.promotable()
-                        && !state.orders().copies().contains(self.node())) {
-                    rebuild.following(current);
-                }
-                yield Action.FOLLOW;
-            }
-            // Otherwise a later start would replace the data of the primary.
-            case PROMOTE -> rebuild.cancel() && restores.preparePromotion() ? Action.PROMOTE : Action.NONE;
-            case DEMOTE -> {
-                // A server that hangs does not restart, and its sessions would wait for the lease in vain.
-                server.giveUpLease(clock.nanos());
-                yield Action.RESTART;
-            }
-            // The restart that ends a switchover would never begin.
-            case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
-            case REWIND -> restartInTurn(rebuild.rewind(source, own.end(), current)) ? Action.RESTART : Action.FENCE;
-            case COPY -> {
-                final boolean restart = restartInTurn(rebuild.copy(source, ReplacedFiles.end(current, own), current));
-                yield restart
-                        ? Action.RESTART
-                        : current.isCopy(own) && current.contains(own) ? Action.NONE : Action.FENCE;
-            }
-            case RECOVER -> {
-                // As for FOLLOW. Later, the order can be repeated.
-                if (!state.orders().copies().contains(self.node())) {
-                    rebuild.cancel();
-                }
-                final boolean due = server.failedRecovery()
-                        .filter(failed -> failed.isDue(clock.nanos()))
-                        .isPresent();
-                yield restartInTurn(due) ? Action.RESTART : Action.FENCE;
-            }
-        };
     }
 
     private boolean othersSuffice() {
@@ -441,15 +336,6 @@ public final class FailoverService {
         return current != 0 && current != self.node() && lease.acquiredElsewhere();
     }
 
-    /**
-     * The engine restarts with the server, and a majority of the engines must run. So the leader decides when a server
-     * restarts.
-     */
-    private boolean restartInTurn(boolean prepared) {
-        needsRestart = prepared;
-        return prepared && view.mayRestart();
-    }
-
     private List<PostgresServer.Peer> peers(LeaderView seen) {
         final List<PostgresServer.Peer> peers = new ArrayList<>();
         for (int node : group.members()) {
@@ -465,8 +351,10 @@ public final class FailoverService {
     /** Sends the report. For the primary, the answer renews its lease from the time of sending. */
     private void report(ServerReport own) {
         final long sent = clock.nanos();
-        final WireWriter report =
-                new WireWriter().bytes(own.encode()).flag(needsRestart).i64(archive.latest());
+        final WireWriter report = new WireWriter()
+                .bytes(own.encode())
+                .flag(control.needsRestart())
+                .i64(archive.latest());
         reports.send(restores.known().encode(report).done(), servers -> answered(own, servers, sent));
     }
 
