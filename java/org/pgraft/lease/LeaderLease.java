@@ -52,9 +52,6 @@ public final class LeaderLease {
     /** Delay before a retry after an unexpected error. */
     private static final long LEASE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    /** A busy machine can delay a step by this time. */
-    private static final long LATE_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(300);
-
     /** Time between two lease requests to a voter that responds to log messages. */
     public static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -75,7 +72,7 @@ public final class LeaderLease {
     private final LeaseQuorum quorum;
     private final LeasePublisher publisher;
     private final BootClock clock;
-    private final LongSupplier wallMillis;
+    private final ClockWatch clockWatch;
     private final ScheduledExecutorService thread;
     private final LeaseEvents events;
     private final AtomicLong rounds = new AtomicLong();
@@ -95,9 +92,7 @@ public final class LeaderLease {
 
     private long electedNanos;
     private long acquireAtNanos;
-    private long lastStepNanos;
     private long requestedNanos;
-    private long clockOffsetMillis;
     private ScheduledFuture<?> steps;
 
     private volatile long heldTerm;
@@ -133,10 +128,10 @@ public final class LeaderLease {
         this.quorum = quorum;
         this.publisher = publisher;
         this.clock = clock;
-        this.wallMillis = wallMillis;
         this.thread = thread;
         this.leaseNanos = TimeUnit.MILLISECONDS.toNanos(leaseMillis);
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis);
+        this.clockWatch = new ClockWatch(clock, wallMillis, leaseNanos);
         this.events = new LeaseEvents(eventSink);
     }
 
@@ -180,8 +175,7 @@ public final class LeaderLease {
             return;
         }
         electedNanos = clock.nanos();
-        lastStepNanos = electedNanos;
-        clockOffsetMillis = offsetMillis();
+        clockWatch.step(electedNanos);
         acquireAt(electedNanos + previousLeaseNanos(quorum.lastAcquired(), self));
         final Optional<LeaderLeaseRecord> other = quorum.lastAcquired().filter(last -> last.node() != self);
         failedLeader = other.filter(last -> !last.released())
@@ -320,8 +314,7 @@ public final class LeaderLease {
         synchronized (this) {
             now = clock.nanos();
             revokeAfterJump(now);
-            lastStepNanos = now;
-            clockOffsetMillis = offsetMillis();
+            clockWatch.step(now);
             if (heldTerm != 0 && now >= heldUntil) {
                 events.expired();
             }
@@ -422,25 +415,11 @@ public final class LeaderLease {
 
     /** Revokes the lease if the measured time may be wrong. */
     private void revokeAfterJump(long now) {
-        final boolean jumped = clockJumped();
-        if (heldUntil > 0 && (jumped || wasSuspended(now))) {
+        final boolean jumped = clockWatch.hasJumped();
+        if (heldUntil > 0 && (jumped || clockWatch.wasSuspended(now, intervalNanos))) {
             LOG.info("revoking the leader lease after a {}", jumped ? "clock jump" : "pause");
             end(LeasePublisher.CLEARED, jumped ? "the clock jumped" : "the engine was suspended");
         }
-    }
-
-    /** Whether the wall clock has jumped since the last step. */
-    private boolean clockJumped() {
-        return Math.abs(offsetMillis() - clockOffsetMillis) > TimeUnit.NANOSECONDS.toMillis(leaseNanos) / 4;
-    }
-
-    /** Whether the next step is late. */
-    private boolean wasSuspended(long now) {
-        return now - lastStepNanos - intervalNanos > Math.max(leaseNanos / 8 * 3, LATE_NANOS_MIN);
-    }
-
-    private long offsetMillis() {
-        return wallMillis.getAsLong() - TimeUnit.NANOSECONDS.toMillis(clock.nanos());
     }
 
     private synchronized void acquired(long acquiring, boolean done) {
@@ -478,8 +457,8 @@ public final class LeaderLease {
         final long now = clock.nanos();
         if (stage != Stage.RENEWING
                 || !isExtension(sentNanos + leaseNanos, now)
-                || clockJumped()
-                || wasSuspended(now)
+                || clockWatch.hasJumped()
+                || clockWatch.wasSuspended(now, intervalNanos)
                 || quorum.readyTerm() != term
                 || quorum.logIsStalled()) {
             return;
