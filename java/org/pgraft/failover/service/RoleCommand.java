@@ -47,7 +47,8 @@ public final class RoleCommand {
         [ ! -e "$file.failed" ] || { cat "$file.failed" && rm "$file.failed"; }
         [ "$(<"$file")" = "$id" ] || exit 0
         output=$(exec 2>/dev/null
-          timeout --signal=KILL "$seconds" bash --norc -o pipefail -c '/bin/sh -c "$0" sh "$@" 2>&1 | cat' "$command" "$@" 2>&1 9<&- |
+          timeout --signal=KILL "$seconds" bash --norc -o pipefail \\
+            -c '/bin/sh -c "$0" sh "$@" 2>&1 | cat' "$command" "$@" 2>&1 9<&- |
             tail -c 2000)
         status=$?
         case $status in
