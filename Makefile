@@ -37,8 +37,9 @@ export PG_CONFIG
 export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
-.PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress it guard long chaos assertions mutations bench \
-	panels check check-all site demo demo-picture deb sbom dist matrix lint clean help FORCE require-server require-jdk
+.PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress \
+	it guard long chaos assertions mutations bench panels check check-all check-release matrix format lint analyze \
+	site demo demo-picture deb sbom dist clean help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -63,10 +64,12 @@ $(TARGET)/pgraft.so: $(SOURCES) $(TARGET)/configured
 
 require-server:
 	@[ -n "$(PG_MAJOR)" ] || { \
-		echo "make: PostgreSQL server headers not found; install postgresql-server-dev-NN or set PG_CONFIG=/path/to/pg_config" >&2; exit 1; }
+		echo "make: PostgreSQL server headers not found;" \
+			"install postgresql-server-dev-NN or set PG_CONFIG=/path/to/pg_config" >&2; exit 1; }
 	@[ -f "$(PG_INCLUDE)/postgres.h" ] || { \
 		echo "make: server headers of $(PG_VERSION) not found; install postgresql-server-dev-$(PG_MAJOR)" >&2; exit 1; }
-	@[ "$(PG_MAJOR)" -ge 15 ] || { echo "make: $(PG_VERSION) is not supported; pgraft needs PostgreSQL 15 or later" >&2; exit 1; }
+	@[ "$(PG_MAJOR)" -ge 15 ] || { \
+		echo "make: $(PG_VERSION) is not supported; pgraft needs PostgreSQL 15 or later" >&2; exit 1; }
 
 require-jdk:
 	@[ -n "$(JAVA_HOME)" ] || { \
@@ -76,7 +79,7 @@ require-jdk:
 install: all ## install pgraft into the PostgreSQL server (DESTDIR=DIR)
 	$(PGXS_MAKE) install
 
-# The command-line tools are installed once per machine. The commands are links to the directory with the shared scripts.
+# The command-line tools are installed once per machine. They are links to the directory with the shared scripts.
 prefix ?= /usr/local
 bindir ?= $(prefix)/bin
 datadir ?= $(prefix)/share
@@ -86,14 +89,16 @@ TOOLS := pgraft_cluster pgraft_certificates
 TOOL_FILES := $(addprefix scripts/,$(TOOLS) lib.sh find_pg_config) $(wildcard scripts/cluster_*.sh)
 
 install-tools: ## install pgraft_cluster and pgraft_certificates (prefix=/usr/local, DESTDIR=DIR)
-	install -d '$(DESTDIR)$(bindir)' '$(DESTDIR)$(datadir)/pgraft/scripts' '$(DESTDIR)$(mandir)/man1' '$(DESTDIR)$(completiondir)'
+	install -d '$(DESTDIR)$(bindir)' '$(DESTDIR)$(datadir)/pgraft/scripts' '$(DESTDIR)$(mandir)/man1' \
+		'$(DESTDIR)$(completiondir)'
 	install -m 755 $(TOOL_FILES) '$(DESTDIR)$(datadir)/pgraft/scripts/'
 	for tool in $(TOOLS); do ln -srf "$(DESTDIR)$(datadir)/pgraft/scripts/$$tool" "$(DESTDIR)$(bindir)/$$tool"; done
 	install -m 644 $(TOOLS:%=docs/man/%.1) '$(DESTDIR)$(mandir)/man1/'
 	install -m 644 scripts/completion/pgraft_cluster.bash '$(DESTDIR)$(completiondir)/pgraft_cluster'
 
 uninstall-tools: ## undo install-tools
-	rm -f $(TOOLS:%='$(DESTDIR)$(bindir)/%') $(TOOLS:%='$(DESTDIR)$(mandir)/man1/%.1') '$(DESTDIR)$(completiondir)/pgraft_cluster'
+	rm -f $(TOOLS:%='$(DESTDIR)$(bindir)/%') $(TOOLS:%='$(DESTDIR)$(mandir)/man1/%.1') \
+		'$(DESTDIR)$(completiondir)/pgraft_cluster'
 	rm -rf '$(DESTDIR)$(datadir)/pgraft/scripts'
 	-rmdir '$(DESTDIR)$(datadir)/pgraft'
 
@@ -113,10 +118,11 @@ uninstall: ## undo install
 
 ##@ Test
 
+SELECTED = $(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true)
+
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
 unit: | require-jdk ## run the unit tests (TEST=Name, FORKS=2)
-	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) $(if $(TAGS),-Dtest.groups='$(TAGS)') \
-		$(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true)
+	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) $(if $(TAGS),-Dtest.groups='$(TAGS)') $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
 	@scripts/regress
@@ -129,7 +135,7 @@ installcheck: ## run the SQL tests on a running server that preloads pgraft
 it: all ## run the tests with several servers (TEST=Name, FORKS=2)
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
 		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
-		$(if $(TEST),-Dtest.excludedGroups= -Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true,-Dtest.excludedGroups=long) \
+		-Dtest.excludedGroups=$(if $(TEST),,long) $(SELECTED) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true) $(if $(PAGE),-Dpgraft.docs.page=$(PAGE))
 
 # No other load may run on the machine.
@@ -156,8 +162,8 @@ mutations: all ## check that the fault tests detect known bugs (MUTATION=name, s
 		$(if $(MUTATION),-Dpgraft.mutation=$(MUTATION))
 
 # Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,fencing RUN_SECONDS=5 RUNS=3 OUTAGES=30
-# SETTINGS="name=value;…" WRITE_DOCS=1. For PARTS=failovers: CAUSES=kill,loaded_kill,switchover,pooled_switchover,isolation,freeze,
-# backend_crash,engine_crash,standbys_restart,pause,disk_stall,connection_reset;
+# SETTINGS="name=value;…" WRITE_DOCS=1. For PARTS=failovers: CAUSES=kill,loaded_kill,switchover,pooled_switchover,
+# isolation,freeze,backend_crash,engine_crash,standbys_restart,pause,disk_stall,connection_reset;
 # PATRONI=0 compares with Patroni's last results, without running it
 bench: all ## measure the performance, compared with etcd and Patroni (PARTS=name,name, CAUSES=name,name)
 	@scripts/bench $(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups= \
@@ -177,14 +183,26 @@ check: ## install what is missing; run the most important tests, in 10 minutes
 check-all: ## the same, and all that a change must pass: unit, regress, it, guard and the tests of FauxDB
 	@tests/check --all
 
+check-release: ## the additional tests before a release: long, matrix, assertions, chaos and mutations; several hours
+	@tests/check --release
+
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" scripts/matrix
 
+format: | require-jdk ## format Java, C and the scripts
+	@tests/style --fix
+
+analyze: | require-server require-jdk ## run the static analysis of Java and C
+	@tests/analyze
+
 # The files cluster_*.sh are checked with pgraft_cluster, because they share its variables. Man pages must not cause
 # warnings in man, nor in mandoc if it is installed.
-lint: ## check the scripts and the man pages
-	shellcheck -x -P scripts $(filter-out scripts/cluster_%.sh scripts/completion,$(wildcard scripts/*)) scripts/completion/* \
-		.ci/run tests/check tests/docs/servers tests/docs/systemctl tests/container/build tests/container/package tests/container/images.sh tests/pooler/pgbench packaging/container/entrypoint \
+lint: | require-jdk ## check the layout of all sources, the scripts and the man pages
+	tests/style
+	shellcheck -x -P scripts $(filter-out scripts/cluster_%.sh scripts/completion,$(wildcard scripts/*)) \
+		scripts/completion/* .ci/run packaging/container/entrypoint \
+		$(addprefix tests/,analyze check style docs/servers docs/systemctl pooler/pgbench) \
+		$(addprefix tests/container/,build package images.sh) \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
 	shellcheck -x -a -P scripts scripts/pgraft_cluster
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
@@ -230,5 +248,5 @@ clean: ## delete all build results
 help: ## show this help
 	@echo "Usage: make [PG_CONFIG=/path/to/pg_config] [TARGET]"
 	@echo "Server: $(or $(PG_VERSION),not found)"
-	@awk -F '##@? ' '/^##@ / { printf "\n%s:\n", $$2 } /^[a-z-]+:.*## / { sub(/:.*/, "", $$1); printf "  %-17s%s\n", $$1, $$2 }' \
-		$(firstword $(MAKEFILE_LIST))
+	@awk -F '##@? ' '/^##@ / { printf "\n%s:\n", $$2 } \
+		/^[a-z-]+:.*## / { sub(/:.*/, "", $$1); printf "  %-17s%s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))

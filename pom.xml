@@ -58,13 +58,15 @@
     <surefire.plugin.version>3.5.4</surefire.plugin.version>
     <spotless.plugin.version>3.10.3</spotless.plugin.version>
     <formatter.version>2.101.0</formatter.version>
+    <!-- the last version for Java 17 -->
+    <errorprone.version>2.42.0</errorprone.version>
 
     <!-- set by the Makefile -->
     <pgraft.build.directory>${project.basedir}/target</pgraft.build.directory>
     <pgraft.libjvm>libjvm.so</pgraft.libjvm>
     <pgraft.liblmdb>/usr/lib/x86_64-linux-gnu/liblmdb.so.0</pgraft.liblmdb>
 
-    <!-- which tests run; the Makefile's targets "it", "guard", "chaos", "mutations", "bench" and "panels" pick others -->
+    <!-- which tests run; targets of the Makefile such as "it" and "chaos" pick others -->
     <test.groups/>
     <test.excludedGroups>cluster,guard,chaos,mutations,bench,panels</test.excludedGroups>
     <!-- With one, Java before 25 starts a thread for each asynchronous call. Many calls of the tests wait. -->
@@ -260,7 +262,10 @@
             </configurationParameters>
           </properties>
           <!-- the flags the worker gives its JVM for lmdbjava, and the number of threads for asynchronous calls -->
-          <argLine>--add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism} ${test.options}</argLine>
+          <argLine>
+            --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
+            -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism} ${test.options}
+          </argLine>
           <!-- the engine's own SLF4J provider writes to a PostgreSQL log that is not there in a test -->
           <systemPropertyVariables>
             <slf4j.provider>org.slf4j.simple.SimpleServiceProvider</slf4j.provider>
@@ -455,6 +460,33 @@
       <properties>
         <test.parallelism>100</test.parallelism>
       </properties>
+    </profile>
+    <profile>
+      <!-- static analysis with Error Prone, by "make analyze" -->
+      <id>analyze</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-Xlint:-processing</arg>
+                <arg>-Xplugin:ErrorProne ${errorprone.options}</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>
