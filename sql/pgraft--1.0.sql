@@ -1393,7 +1393,8 @@ SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synch
   FROM pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
-    'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, rewinding, copying, failed or unreachable';
+    'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, '
+    'rewinding, copying, failed or unreachable';
 COMMENT ON COLUMN pgraft.failover_status.since IS 'since when the server has this state';
 COMMENT ON COLUMN pgraft.failover_status.detail IS 'explanation of the state; null if there is nothing to report';
 COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if there is nothing to do';

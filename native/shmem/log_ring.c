@@ -41,6 +41,7 @@ copy_in(const void *from, int len)
 {
 	Assert(write_pos - read_pos + len <= RING_BYTES);
 	for (int i = 0; i < len; i++)
+		/* NOLINTNEXTLINE(clang-analyzer-core.uninitialized.Assign): it cannot read the bytes of a struct */
 		ring[write_pos++ % RING_BYTES] = ((const char *) from)[i];
 }
 

@@ -76,7 +76,7 @@
 
 typedef enum PgraftOp
 {
-#define PGRAFT_OP_CODE(name, text, code) PGRAFT_OP_##name = code,
+#define PGRAFT_OP_CODE(name, text, code) PGRAFT_OP_##name = (code),
 	PGRAFT_OPS(PGRAFT_OP_CODE)
 #undef PGRAFT_OP_CODE
 } PgraftOp;

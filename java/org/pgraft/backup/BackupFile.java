@@ -158,7 +158,7 @@ public final class BackupFile {
 
     private static ByteBuffer readHeader(FileChannel in, Path file) throws PgraftException, IOException {
         final ByteBuffer magic = read(in, (int) Math.min(MAGIC.length, in.size()), file);
-        if (!Arrays.equals(magic.array(), 0, magic.limit(), MAGIC, 0, magic.limit()) || in.size() == 0) {
+        if (!magic.equals(ByteBuffer.wrap(MAGIC, 0, magic.limit())) || in.size() == 0) {
             throw new PgraftException(
                     SqlState.CORRUPTION,
                     "\"" + file + "\" is not a pgraft backup",

@@ -319,8 +319,7 @@ public final class Membership {
                         .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
                         .handle((nothing, failure) -> ChangeResult.ofVoters(failure)));
         // A node that never registered gets an entry first. Otherwise nothing would record its membership if this
-        // leader
-        // fails.
+        // leader fails.
         return table.apply(id).isPresent()
                 ? change.get()
                 : log.append(entry, timeoutNanos)

@@ -31,7 +31,6 @@ import org.pgraft.tls.Credentials;
 public final class PeerClients implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_MILLIS = 1000;
     private static final int FAILURES_BEFORE_RECONNECT = 5;
-    private static final Supplier<ConnectionFailure> NO_FAILURE = () -> null;
 
     static {
         PeerNameResolver.install();
@@ -155,7 +154,7 @@ public final class PeerClients implements AutoCloseable {
          * Why the last request has failed; null if it has not. Found out on demand and only once, because that can take
          * milliseconds.
          */
-        private volatile Supplier<ConnectionFailure> failure = NO_FAILURE;
+        private volatile Supplier<ConnectionFailure> failure = () -> null;
 
         private PeerStream peerStream;
 
@@ -182,7 +181,7 @@ public final class PeerClients implements AutoCloseable {
          * replaced.
          */
         private void count(Throwable cause) {
-            failure = cause == null ? NO_FAILURE : Suppliers.memoize(() -> ConnectionFailure.of(cause));
+            failure = cause == null ? () -> null : Suppliers.memoize(() -> ConnectionFailure.of(cause));
             if (cause == null) {
                 failuresInARow.set(0);
             } else if (failuresInARow.incrementAndGet() % FAILURES_BEFORE_RECONNECT == 0) {

@@ -149,7 +149,7 @@ final class ConsoleSocket implements Closeable {
         while (body.get() != 0) {
             // up to the terminating NUL
         }
-        return new String(body.array(), begin, body.position() - 1 - begin, UTF_8);
+        return new String(body.array(), body.arrayOffset() + begin, body.position() - 1 - begin, UTF_8);
     }
 
     private ByteBuffer receive(int length) throws IOException {

@@ -23,6 +23,7 @@ public final class MemberChangeException extends Exception {
 
     /** Only the cause, for the log. */
     @Override
+    @SuppressWarnings("OverrideThrowableToString")
     public String toString() {
         return getMessage();
     }

@@ -57,8 +57,7 @@ final class CommittedBatches implements Iterator<Store.Entry> {
         try {
             final LogEntryProto entry = open.get(index);
             // Checked last: a snapshot raises the commit index before the log is purged, and the log can contain
-            // entries that were
-            // never committed.
+            // entries that were never committed.
             return entry != null && entry.hasStateMachineLogEntry() && applying.getAsBoolean() ? entry : null;
         } catch (RaftLogIOException | IllegalStateException e) {
             // The log cannot be read, or is closed. Ratis reads the entry again, and handles the error.

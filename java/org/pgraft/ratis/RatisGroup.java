@@ -294,8 +294,7 @@ final class RatisGroup implements RaftGroup {
         }
         if (!reply.isSuccess()) {
             // LeaderNotReadyException means that the entry is not in the log. NotLeaderException is ambiguous: if the
-            // leader
-            // stepped down after it had appended the entry, the next leader may still commit it.
+            // leader stepped down after it had appended the entry, the next leader may still commit it.
             return reply.getLeaderNotReadyException() != null ? ProposalResult.NOT_APPENDED : ProposalResult.UNKNOWN;
         }
         try {

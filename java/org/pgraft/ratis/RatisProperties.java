@@ -107,8 +107,7 @@ public final class RatisProperties {
                 properties, TimeDuration.valueOf(GrowingElectionTimeout.MILLIS_MAX, TimeUnit.MILLISECONDS));
         RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
         // A leader that has lost the majority requests votes after its second election timeout, so that members with a
-        // better
-        // connection can be elected first.
+        // better connection can be elected first.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, min.multiply(2));
         RaftServerConfigKeys.setStagingCatchupGap(properties, CATCH_UP_GAP);
         RaftServerConfigKeys.setStagingTimeout(

@@ -27,8 +27,7 @@ public final class WatchBell {
     /** Called when a change of the store is visible to readers. */
     public void ring() {
         // A session registers and then reads the store. This side changes the store and then reads the registration.
-        // The barrier
-        // ensures that at least one of them sees the other.
+        // The barrier ensures that at least one of them sees the other.
         VarHandle.fullFence();
         if (memory.read(WATCHED) != 0) {
             memory.write(RUNG, 1);

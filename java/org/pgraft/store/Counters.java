@@ -65,7 +65,7 @@ public final class Counters {
     /**
      * Reads all values.
      *
-     * @throws CorruptFileException if a value is missing or the layout is not supported
+     * @throws java.io.UncheckedIOException if a value is missing or the layout is not supported
      */
     public void load(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
         for (Counter counter : ALL) {
@@ -82,7 +82,7 @@ public final class Counters {
     /**
      * Reads one value.
      *
-     * @throws CorruptFileException if it is missing
+     * @throws java.io.UncheckedIOException if it is missing
      */
     static long read(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta, Counter counter) {
         final ByteBuffer found = meta.get(txn, KEYS[counter.ordinal()]);

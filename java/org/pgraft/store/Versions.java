@@ -127,7 +127,7 @@ final class Versions implements AutoCloseable {
     /**
      * Loads the record at a position.
      *
-     * @throws CorruptFileException if it does not exist
+     * @throws java.io.UncheckedIOException if it does not exist
      */
     void load(long atRev, int atSub) {
         if (!records.get(scratch.position(atRev, atSub), GetOp.MDB_SET_KEY)) {

@@ -127,8 +127,7 @@ public final class Offline {
             return plan.withoutFirst();
         }
         // A killed pg_rewind leaves files that cannot be used. So the recorded plan is to start without data. It
-        // applies from now on,
-        // although pg_rewind first only reads, because its first change cannot be awaited.
+        // applies from now on, although pg_rewind first only reads, because its first change cannot be awaited.
         final Plan withoutData = Plan.startEmpty(files.unused(Kind.EMPTY, WalEnd.EMPTY));
         withoutData.write(files, changes);
         final Path control = folder.resolve("global/pg_control");

@@ -41,6 +41,7 @@ public record SourceServer(Path programs, String connection) {
             SKIPPED + "|^/pg_wal/|/[.]s[.]PGSQL[.][0-9]+$|^/pg_tblspc/[0-9]+/(?!PG_)[^/]";
 
     /** Reads the first byte of each file. The parameters are what is neither entered nor read. */
+    @SuppressWarnings("InlineFormatString")
     private static final String READ_FILES = "WITH RECURSIVE entries(path, isdir, size) AS ("
             + "SELECT name, f.isdir, f.size FROM pg_ls_dir('.', true, false) name, pg_stat_file(name, true) f"
             + " UNION ALL SELECT path || '/' || name, f.isdir, f.size"

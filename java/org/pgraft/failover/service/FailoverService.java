@@ -274,6 +274,7 @@ public final class FailoverService {
     }
 
     /** What happened before this node has started and caught up is not reported again. */
+    @SuppressWarnings("ReferenceEquality") // each change of the state is a new object, and this runs in each round
     private void reportChange(LeaderView seen) {
         final FailoverState current = state;
         if (seen != LeaderView.NONE && seen.version() <= current.version() && reported != current) {

@@ -30,14 +30,14 @@ final class OutageMeter {
      *
      * @param state the current state
      */
+    @SuppressWarnings("ReferenceEquality") // two answers can be equal
     void see(LeaderView answer, FailoverState state, long nowNanos) {
         if (epoch != state.epoch()) {
             epoch = state.epoch();
             epochVersion = state.version();
         }
         // An earlier answer is about the last primary. During a switchover, its lease has not expired yet. A later
-        // answer can be about the
-        // next primary. It counts when this node has the same version.
+        // answer can be about the next primary. It counts when this node has the same version.
         if (answer == last
                 || !answer.served()
                 || answer.version() < epochVersion

@@ -112,7 +112,7 @@ public record ServerStatus(
                     UNKNOWN);
         }
         final ServerReport primary = cluster.reports().get(state.primary());
-        final boolean leads = server == primary && server.leads(state.epoch());
+        final boolean leads = node == state.primary() && server.leads(state.epoch());
         final Condition condition = noPrimary.isNone() || server.hasOwnObstacle()
                 ? condition(server, primary, state, names).of(name)
                 : new Condition(

@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -72,7 +73,7 @@ public final class LogSegments {
     public TermIndex open(Path log, long snapshot) throws IOException {
         directory = log;
         Files.deleteIfExists(log.resolve(NEW_SEGMENT));
-        final TreeMap<Long, Path> starts = starts();
+        final NavigableMap<Long, Path> starts = starts();
         for (Map.Entry<Long, Path> segment : List.copyOf(starts.entrySet())) {
             final Long next = starts.higherKey(segment.getKey());
             if (next != null && isOpen(segment.getValue())) {
@@ -88,8 +89,8 @@ public final class LogSegments {
         return last;
     }
 
-    private TreeMap<Long, Path> starts() throws IOException {
-        final TreeMap<Long, Path> starts = new TreeMap<>();
+    private NavigableMap<Long, Path> starts() throws IOException {
+        final NavigableMap<Long, Path> starts = new TreeMap<>();
         for (Path file : DurableFile.list(directory)) {
             Stream.of(OPEN, CLOSED)
                     .map(pattern -> pattern.matcher(file.getFileName().toString()))
@@ -104,7 +105,7 @@ public final class LogSegments {
     }
 
     /** Ratis purges the last segment first. So an interrupted purge leaves the oldest segments, followed by a gap. */
-    private static void removeInterruptedPurge(TreeMap<Long, Path> starts, long snapshot) throws IOException {
+    private static void removeInterruptedPurge(NavigableMap<Long, Path> starts, long snapshot) throws IOException {
         long needed = -1;
         for (Map.Entry<Long, Path> segment : starts.entrySet()) {
             final Map.Entry<Long, Path> before = starts.lowerEntry(segment.getKey());
@@ -119,7 +120,7 @@ public final class LogSegments {
         starts.headMap(needed).clear();
     }
 
-    private static TermIndex read(TreeMap<Long, Path> starts, long snapshot) throws IOException {
+    private static TermIndex read(NavigableMap<Long, Path> starts, long snapshot) throws IOException {
         TermIndex last = TermIndex.valueOf(0, -1);
         long next = starts.isEmpty() ? 0 : Math.min(starts.firstKey(), snapshot + 1);
         for (Map.Entry<Long, Path> segment : starts.entrySet()) {

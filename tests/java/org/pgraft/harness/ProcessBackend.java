@@ -102,8 +102,7 @@ final class ProcessBackend implements Backend {
     /** Stops the servers and poolers whose directories are below a directory. */
     private static void stopServers(Path directory) {
         // The PID in the file may belong to another process now, so the command line must contain the directory.
-        // SIGQUIT
-        // stops the server and its children.
+        // SIGQUIT stops the server and its children.
         String script = """
             for file in "$1"/*/data/postmaster.pid; do
               [ -f "$file" ] || continue

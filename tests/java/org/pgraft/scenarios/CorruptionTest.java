@@ -33,8 +33,7 @@ final class CorruptionTest extends ClusterTest {
     // Snapshots end in an index of at least two digits, which distinguishes them from their checksum files.
 
     // Expected result of each kind of corruption at startup. A node keeps copies of its vote and configuration, because
-    // a failed
-    // write in Ratis leaves an empty file.
+    // a failed write in Ratis leaves an empty file.
     private static final String AFTER_A_CLEAN_STOP = """
         file                          TRUNCATED  FLIPPED   ZEROED    EMPTIED   DELETED
         identity                      refuses    refuses   -         refuses   refuses

@@ -130,8 +130,7 @@ final class LogSegmentsTest {
     @Test
     void when_removed_entries_reappear_after_a_power_failure_then_they_are_removed_again() throws IOException {
         // Entry 10 belongs to an earlier leader. The segment was truncated after entry 9 and closed, and the next one
-        // starts
-        // with another entry 10.
+        // starts with another entry 10.
         make("log_inprogress_0", 0, 10);
         make("log_inprogress_10", 10, 11);
         assertEquals(TermIndex.valueOf(1, 11), segments.open(log, NO_SNAPSHOT));
