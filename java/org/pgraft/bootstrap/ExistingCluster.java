@@ -88,7 +88,7 @@ public final class ExistingCluster {
 
     /** Whether the answer is known: a cluster was detected, or this node has listened for long enough. */
     public boolean isDecided() {
-        return isKnown() || listening && clock.nanos() - listeningSince >= contactNanos;
+        return isKnown() || (listening && clock.nanos() - listeningSince >= contactNanos);
     }
 
     /** Why this node must not create a cluster; empty if it may. */

@@ -56,7 +56,7 @@ public record Handshake(
      */
     public boolean excludes(PresentedDirectory mine) {
         return member
-                && (!listed || record.isPresent() && !record.get().directory().equals(mine.directory()));
+                && (!listed || (record.isPresent() && !record.get().directory().equals(mine.directory())));
     }
 
     /**
@@ -67,7 +67,7 @@ public record Handshake(
      */
     public boolean isFrom(Optional<MemberRecord> registered) {
         final Optional<MemberRecord> current = registered.filter(known -> !known.removed());
-        return current.isPresent() && directory.isPresent() ? !current.get().isAnother(directory.get()) : member;
+        return (current.isPresent() && directory.isPresent()) ? !current.get().isAnother(directory.get()) : member;
     }
 
     /**

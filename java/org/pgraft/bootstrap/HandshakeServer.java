@@ -80,7 +80,7 @@ public final class HandshakeServer {
                 && !recorded.directory().equals(shown.directory())
                 && registered
                         .filter(known ->
-                                known.removed() && !listed || known.directory().equals(shown.directory()))
+                                (known.removed() && !listed) || known.directory().equals(shown.directory()))
                         .isPresent();
         final boolean binding = identity.identity().member() && !replaced;
         final Optional<KnownDirectory> objection = participates

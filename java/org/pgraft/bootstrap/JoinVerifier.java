@@ -168,7 +168,7 @@ public final class JoinVerifier {
 
     private boolean enough() {
         return member
-                ? majorityOf(remembered()) || !learned.isEmpty() && majorityOf(learned)
+                ? majorityOf(remembered()) || (!learned.isEmpty() && majorityOf(learned))
                 : bootstraps() && answered.containsAll(others(initial)) && (initial.size() > 1 || existing.isDecided());
     }
 
@@ -230,7 +230,7 @@ public final class JoinVerifier {
 
     /** What this node waits for before it participates; empty if it does not wait for responses. */
     public synchronized Optional<String> waitReason() {
-        if (granted() || !member && !bootstraps()) {
+        if (granted() || (!member && !bootstraps())) {
             return Optional.empty();
         }
         if (!member && initial.size() == 1) {

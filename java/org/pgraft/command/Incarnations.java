@@ -14,7 +14,7 @@ public final class Incarnations {
 
     /** A number for the run after the given one (0 if there was none). */
     public static long after(long run, RandomGenerator random) {
-        return start(run) + 1 << RANDOM_BITS | random.nextInt(1 << RANDOM_BITS);
+        return (start(run) + 1) << RANDOM_BITS | random.nextInt(1 << RANDOM_BITS);
     }
 
     /** The count of starts in a run's number. */

@@ -45,7 +45,7 @@ public record HostPort(String host, int port) {
         final int colon = trimmed.lastIndexOf(':');
         final boolean bracketed = trimmed.startsWith("[");
         final boolean bareIpv6 = !bracketed && trimmed.indexOf(':') != colon;
-        if (bareIpv6 || colon < 0 || bracketed && trimmed.endsWith("]")) {
+        if (bareIpv6 || colon < 0 || (bracketed && trimmed.endsWith("]"))) {
             return new HostPort(host(trimmed, text, setting), 0);
         }
         return new HostPort(

@@ -316,7 +316,7 @@ final class Replica {
     /** A leader without its lease may be isolated, so it contacts the others, too. */
     private void contactWithoutLeader() {
         final int leader = raft.leader();
-        if ((leader == 0 || leader == self && !access.lease().isHeld()) && raft.isMember()) {
+        if ((leader == 0 || (leader == self && !access.lease().isHeld())) && raft.isMember()) {
             knownPeers.contactMembers();
         } else {
             knownPeers.endContact();

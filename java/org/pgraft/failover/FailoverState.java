@@ -279,7 +279,7 @@ public record FailoverState(
         return server.systemId() == systemId
                 && (server.ownWal() == 0
                         || server.end().epoch() >= first.epoch()
-                        || server.ownWal() == firstWal && server.end().equals(first.start()));
+                        || (server.ownWal() == firstWal && server.end().equals(first.start())));
     }
 
     /** Number of servers that have each acknowledged commit, including the primary; 0 before the first primary. */

@@ -113,9 +113,9 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
         return state.promotions().stream()
                 .filter(promotion -> !promotion.mayLackCommits())
                 .filter(promotion -> lacks(promotion, of(promotion.node()), state)
-                        || promotion.lostCommits() == 0
+                        || (promotion.lostCommits() == 0
                                 && isNext(promotion, of(QUORUM), state)
-                                && lacks(promotion, of(QUORUM), state))
+                                && lacks(promotion, of(QUORUM), state)))
                 .findFirst()
                 .map(promotion -> state.with(promotion.asOutdated()));
     }

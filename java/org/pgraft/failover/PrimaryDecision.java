@@ -289,7 +289,7 @@ public final class PrimaryDecision {
                     .findFirst()
                     .map(winner -> state.grantAlone(winner, cluster.nowMillis(), Reason.FORCED, Promotion.UNKNOWN));
         }
-        final boolean stay = orders.paused() || !afterShutdown && orders.successor() == 0;
+        final boolean stay = orders.paused() || (!afterShutdown && orders.successor() == 0);
         final boolean failed = !orders.paused() && state.failedPromotions(state.lastPrimary()) > 0;
         final int preferred = stay && !failed ? state.lastPrimary() : orders.successor();
         // After a crash, its recovery can take long.
@@ -323,7 +323,7 @@ public final class PrimaryDecision {
         final boolean paused = state.orders().paused();
         final Stream<ServerReport> standbys = copies(state, cluster)
                 .filter(server -> server.role() == Role.STANDBY)
-                .filter(server -> server.promotable() && !server.outdated() || !isReady(server, state));
+                .filter(server -> (server.promotable() && !server.outdated()) || !isReady(server, state));
         final boolean allReady = ready.size() == electable(standbys.toList()).size();
         final int restarts = ready.stream()
                 .mapToInt(server -> restarts(server, state, cluster))
@@ -352,18 +352,18 @@ public final class PrimaryDecision {
     private Optional<ServerReport> mostAdvanced(
             FailoverState state, Cluster cluster, List<ServerReport> servers, int preferred) {
         final ServerReport last = cluster.reports().get(state.lastPrimary());
-        final boolean stopped = cluster.primaryExpired() || last != null && isComplete(last, state);
+        final boolean stopped = cluster.primaryExpired() || (last != null && isComplete(last, state));
         final WalEnd written = cluster.written();
         return best(state, electable(servers), preferred)
                 .filter(winner -> isComplete(winner, state)
-                        || stopped
+                        || (stopped
                                 && written.epoch() == state.lastEpoch()
-                                && rules.mayLose(state.lossMax(), written.position() - state.commonWith(winner.end())));
+                                && rules.mayLose(state.lossMax(), written.position() - state.commonWith(winner.end()))));
     }
 
     /** Whether a server has everything that the last primary has written, and that one writes nothing more. */
     private static boolean isComplete(ServerReport server, FailoverState state) {
-        return server.role() == Role.STANDBY && server.upstream().ended() == state.lastEpoch()
+        return (server.role() == Role.STANDBY && server.upstream().ended() == state.lastEpoch())
                 || hasReturned(server, state);
     }
 

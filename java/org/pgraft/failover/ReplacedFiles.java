@@ -37,10 +37,10 @@ public final class ReplacedFiles {
             return false;
         }
         return state.contains(end)
-                || state.knowsElectionsAfter(end.epoch())
+                || (state.knowsElectionsAfter(end.epoch())
                         && state.promotions().stream()
                                 .filter(promotion -> promotion.epoch() > end.epoch())
                                 .allMatch(promotion ->
-                                        promotion.reason() != Reason.CREATED && promotion.lostCommits() == 0);
+                                        promotion.reason() != Reason.CREATED && promotion.lostCommits() == 0));
     }
 }

@@ -94,7 +94,7 @@ public final class ServerDecision {
     private Desired granted(FailoverState state, ServerReport server) {
         final Promotion promotion = state.promotion(state.epoch()).orElseThrow();
         final boolean current =
-                !server.outdated() || promotion.reason() == Promotion.Reason.FORCED && !promotion.hasServed();
+                !server.outdated() || (promotion.reason() == Promotion.Reason.FORCED && !promotion.hasServed());
         return server.ready()
                         && current
                         && state.isElected(server)

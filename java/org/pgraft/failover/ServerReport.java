@@ -242,7 +242,7 @@ public record ServerReport(
 
     /** Whether the server itself has a problem, also if there is no primary. The others may wait for it. */
     public boolean hasOwnObstacle() {
-        return role == Role.FAILED || ready && !promotable;
+        return role == Role.FAILED || (ready && !promotable);
     }
 
     /** Returns the same report with another condition. */

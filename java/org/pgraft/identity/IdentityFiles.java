@@ -88,7 +88,7 @@ public final class IdentityFiles {
      * be reused, for example after a wrong setting was corrected.
      */
     private static boolean mayChange(Identity stored, Path directory, String clusterId, int nodeId) throws IOException {
-        if (stored.member() || stored.nodeId() == nodeId && stored.clusterId().equals(clusterId)) {
+        if (stored.member() || (stored.nodeId() == nodeId && stored.clusterId().equals(clusterId))) {
             return false;
         }
         return DurableFile.list(new DataDirectory(directory).raft()).isEmpty();

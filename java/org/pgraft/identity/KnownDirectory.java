@@ -28,8 +28,8 @@ public record KnownDirectory(UUID directory, long run, boolean removed) {
             return !removed && !shown.predecessor().equals(Optional.of(directory));
         }
         return removed
-                || run != shown.run()
+                || (run != shown.run()
                         && run != shown.previous()
-                        && Incarnations.start(run) >= Incarnations.start(shown.previous());
+                        && Incarnations.start(run) >= Incarnations.start(shown.previous()));
     }
 }

@@ -362,7 +362,7 @@ public final class LeaderLease {
         }
         final Set<Integer> asked = new HashSet<>();
         quorum.configurations().forEach(asked::addAll);
-        asked.removeIf(node -> node == self || confirmations.takeResponded(node) && !all);
+        asked.removeIf(node -> node == self || (confirmations.takeResponded(node) && !all));
         return asked;
     }
 

@@ -231,7 +231,7 @@ public final class PeerStatusTable {
         if (report != null && since != null && report.receivedNanos() - since >= 0) {
             return silentMillis <= reachableNanos / 1_000_000;
         }
-        return since == null || nowNanos - since <= reachableNanos ? null : Boolean.FALSE;
+        return (since == null || nowNanos - since <= reachableNanos) ? null : Boolean.FALSE;
     }
 
     /** The members of the configuration, with unknown status. */

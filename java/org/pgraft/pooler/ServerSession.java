@@ -51,7 +51,7 @@ final class ServerSession {
                 log.change(e.getMessage());
             }
             for (long waited = 0;
-                    waited == 0 || waited < RETRY_MILLIS && router.hasPrimary();
+                    waited == 0 || (waited < RETRY_MILLIS && router.hasPrimary());
                     waited += URGENT_RETRY_MILLIS) {
                 Thread.sleep(URGENT_RETRY_MILLIS);
             }

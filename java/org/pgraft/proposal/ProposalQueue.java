@@ -167,7 +167,7 @@ public final class ProposalQueue {
             expiryScheduled = true;
             thread.schedule(this::expireWaiting, EXPIRY_CHECK_NANOS);
         }
-        if (closed || !inFlight && delay == null) {
+        if (closed || (!inFlight && delay == null)) {
             awaitMore(1);
         } else {
             awaitMore(inFlight ? Integer.MAX_VALUE : groupCommit.expected() - waiting.size());

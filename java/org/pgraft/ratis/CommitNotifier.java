@@ -78,7 +78,7 @@ public final class CommitNotifier {
          * removed member has ended, often before it could send the last commit index.
          */
         boolean needsNotification() {
-            return appender.isRunning() && isBehind(Long.MAX_VALUE) || isCatchingUp();
+            return (appender.isRunning() && isBehind(Long.MAX_VALUE)) || isCatchingUp();
         }
     }
 

@@ -80,7 +80,7 @@ final class SnapshotSchedule implements Snapshots {
     void grown(int entryBytes, Store store, TermIndex position) {
         bytesSince += entryBytes;
         final boolean due = position.getIndex() - indexOfLast >= interval
-                || bytesSince > LOG_BYTES_MIN && bytesSince > store.fileBytes();
+                || (bytesSince > LOG_BYTES_MIN && bytesSince > store.fileBytes());
         if (due && running.get() == null) {
             bytesSince = 0;
             indexOfLast = position.getIndex();

@@ -94,7 +94,7 @@ public final class SlotTable {
         final int length = memory.readInt(slot + REQUEST_LENGTH);
         final boolean inLarge = (memory.readInt(slot + IN_LARGE) & LARGE_REQUEST) != 0;
         final int large = memory.readInt(slot + LARGE);
-        if (length < 0 || length > (inLarge ? layout.largeBytes() : DATA_BYTES) || inLarge && !isLarge(large)) {
+        if (length < 0 || length > (inLarge ? layout.largeBytes() : DATA_BYTES) || (inLarge && !isLarge(large))) {
             return null;
         }
         return ByteBuffer.wrap(memory.bytes(inLarge ? largeAt(large) : slot + DATA, length));
@@ -139,6 +139,6 @@ public final class SlotTable {
     }
 
     private static long withState(long word, int state) {
-        return word & ~STATE_MASK | state;
+        return (word & ~STATE_MASK) | state;
     }
 }

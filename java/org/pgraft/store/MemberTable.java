@@ -85,7 +85,7 @@ final class MemberTable {
      */
     boolean retired(int node, long start) {
         final MemberRecord known = members.get(node);
-        return known != null && (start == known.retiredStart() || known.removed() && start == known.start());
+        return known != null && (start == known.retiredStart() || (known.removed() && start == known.start()));
     }
 
     /**

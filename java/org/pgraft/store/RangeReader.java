@@ -31,7 +31,7 @@ final class RangeReader {
         boolean truncated = false;
         for (boolean found = versions.first(query.keys(), query.revision()); found; found = versions.next()) {
             count++;
-            if (truncated || query.countOnly() || query.limit() > 0 && count > query.limit()) {
+            if (truncated || query.countOnly() || (query.limit() > 0 && count > query.limit())) {
                 continue;
             }
             final int valueLength = query.keysOnly() ? 0 : versions.valueLength();

@@ -64,7 +64,7 @@ final class HandshakeFailure {
 
     private static boolean isClosed(Throwable cause, String message) {
         return cause instanceof ClosedChannelException
-                || cause instanceof IOException && CLOSED.matcher(message).find()
+                || (cause instanceof IOException && CLOSED.matcher(message).find())
                 || message.contains(PLAINTEXT_ALERT);
     }
 }

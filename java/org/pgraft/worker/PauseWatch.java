@@ -106,7 +106,7 @@ final class PauseWatch {
     }
 
     boolean isWarningDue(long millis, long now) {
-        if (millis < LONG_MILLIS || warnedAt != 0 && now - warnedAt < WARNING_INTERVAL_NANOS) {
+        if (millis < LONG_MILLIS || (warnedAt != 0 && now - warnedAt < WARNING_INTERVAL_NANOS)) {
             return false;
         }
         warnedAt = now;

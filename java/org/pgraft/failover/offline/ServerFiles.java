@@ -165,7 +165,7 @@ public record ServerFiles(Path data) {
     /** Whether files that are moved to a folder can be deleted later without an administrator. */
     static boolean mayBeDeleted(String name) {
         return name.startsWith(Kind.EMPTY.prefix())
-                || name.startsWith(Kind.OLD.prefix()) && end(name).epoch() != 0;
+                || (name.startsWith(Kind.OLD.prefix()) && end(name).epoch() != 0);
     }
 
     /** Deletes all folders of a kind. */

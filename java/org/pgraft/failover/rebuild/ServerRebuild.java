@@ -268,7 +268,7 @@ public final class ServerRebuild implements AutoCloseable {
         // An election can have been found to have lost no commits.
         final boolean changed = !current.promotions().equals(state.promotions());
         state = current;
-        if (!clean || changed && task.isDone()) {
+        if (!clean || (changed && task.isDone())) {
             replaceTask(CLEAN, CLEAN, this::clean);
             clean = true;
         }

@@ -103,7 +103,7 @@ public final class ArchivedTimelines implements AutoCloseable {
      * @param known a timeline that is in use. Only later ones are searched
      */
     void round(long known, long nowNanos) {
-        if (command.isEmpty() || dueNanos != 0 && nowNanos - dueNanos < 0) {
+        if (command.isEmpty() || (dueNanos != 0 && nowNanos - dueNanos < 0)) {
             return;
         }
         dueNanos = nowNanos + INTERVAL_NANOS;

@@ -196,7 +196,7 @@ final class Explainer {
         }
         final String delay = server.delayedBy();
         if (!delay.isEmpty()
-                && (desired == Activity.PROMOTING || desired == Activity.AWAITING_ELECTION && !own.ready())) {
+                && (desired == Activity.PROMOTING || (desired == Activity.AWAITING_ELECTION && !own.ready()))) {
             return (desired == Activity.PROMOTING ? desired : Activity.REPLAYING).delayedBy(delay);
         }
         final String upstream = names.apply(state.primary());

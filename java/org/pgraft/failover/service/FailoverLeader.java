@@ -296,7 +296,7 @@ final class FailoverLeader {
         final boolean known = state.lossMax() == FailoverSettings.NO_LOSS
                 ? !silent.contains(state.orders().successor())
                 : silent.isEmpty();
-        return known && fresh(now).size() > members.size() / 2 || now - termNanos > reportNanos;
+        return (known && fresh(now).size() > members.size() / 2) || now - termNanos > reportNanos;
     }
 
     /**
@@ -318,7 +318,7 @@ final class FailoverLeader {
         final ServerReport last = fresh(now).get(state.lastPrimary());
         return reason == Reason.LOST
                 || reason == Reason.UNUSABLE
-                || reason == Reason.RESTARTED && (last == null || last.role() == Role.PRIMARY);
+                || (reason == Reason.RESTARTED && (last == null || last.role() == Role.PRIMARY));
     }
 
     /**
@@ -328,7 +328,7 @@ final class FailoverLeader {
      */
     synchronized boolean knowsServers(Set<Integer> members, long ledNanos) {
         return ledNanos > REPORT_NANOS_MIN
-                || ledNanos > 0 && fresh(clock.nanos()).keySet().containsAll(members);
+                || (ledNanos > 0 && fresh(clock.nanos()).keySet().containsAll(members));
     }
 
     /** What is known about the servers now. */

@@ -199,7 +199,7 @@ final class FailoverPrimary {
     /** After a switchover or a normal shutdown, only a server that has everything may take over. */
     private long lossMax(FailoverState state) {
         final boolean waits = settings.lossMax() == FailoverSettings.NO_LOSS;
-        return waits || state.orders().successor() == 0 && !server.isStopping() ? settings.lossMax() : 0;
+        return waits || (state.orders().successor() == 0 && !server.isStopping()) ? settings.lossMax() : 0;
     }
 
     /** Called when a change was proposed. It can be applied until the state has its version. */

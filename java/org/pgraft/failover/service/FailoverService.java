@@ -419,7 +419,7 @@ public final class FailoverService {
         final long now = clock.nanos();
         final long held = lease.heldTerm(now);
         // The timeline of the first primary can be in the archive already, for example after a restore.
-        if (held == 0 || state.epoch() == 0 && !archive.hasSearched()) {
+        if (held == 0 || (state.epoch() == 0 && !archive.hasSearched())) {
             return;
         }
         leader.archived(archive.latest());

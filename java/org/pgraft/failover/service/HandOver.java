@@ -110,7 +110,7 @@ final class HandOver {
 
     private boolean mayBegin(FailoverState state, int wanted, long patienceNanos) {
         // A new leader does not know the other members at first. That must not interrupt the handover.
-        begun = begun && epoch == state.epoch() && successor == wanted || isReady(state, wanted, patienceNanos);
+        begun = (begun && epoch == state.epoch() && successor == wanted) || isReady(state, wanted, patienceNanos);
         return begun;
     }
 

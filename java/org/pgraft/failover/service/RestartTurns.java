@@ -47,7 +47,7 @@ final class RestartTurns {
         final long others = running.stream()
                 .filter(other -> other != node && members.contains(other))
                 .count();
-        if (!free || others <= members.size() / 2 && now - since < PATIENCE_NANOS) {
+        if (!free || (others <= members.size() / 2 && now - since < PATIENCE_NANOS)) {
             return false;
         }
         if (current != node) {

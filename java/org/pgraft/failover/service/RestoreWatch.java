@@ -70,7 +70,7 @@ public final class RestoreWatch implements AutoCloseable {
 
     /** Returns the report of this server, marked if it is outdated. */
     ServerReport check(ServerReport own, FailoverState state) {
-        if (backup == Backup.UNKNOWN && (own.role() == Role.PRIMARY || own.ready() && own.promised() > 0)) {
+        if (backup == Backup.UNKNOWN && (own.role() == Role.PRIMARY || (own.ready() && own.promised() > 0))) {
             backup = Files.exists(label) ? Backup.YES : Backup.NO;
         }
         final ServerReport checked = known.check(own, state, rules);

@@ -63,7 +63,7 @@ public final class NoPrimary {
                     responding(server -> server.ready() && server.promised() == state.epoch() && canWin(server)));
         }
         final ServerReport primary = cluster.reports().get(state.primary());
-        if (!cluster.primaryExpired() || primary != null && primary.promoting() == state.epoch()) {
+        if (!cluster.primaryExpired() || (primary != null && primary.promoting() == state.epoch())) {
             return Obstacle.NONE;
         }
         if (state.stopped()) {
@@ -315,7 +315,7 @@ public final class NoPrimary {
                             ? Activity.OTHER_DATA.condition().obstacle()
                             : REPLACED;
         }
-        if (server.role() == Role.FAILED || !server.condition().isNormal() && !server.promotable()) {
+        if (server.role() == Role.FAILED || (!server.condition().isNormal() && !server.promotable())) {
             return server.condition().obstacle();
         }
         if (server.promotable() && server.outdated()) {

@@ -150,7 +150,7 @@ final class SegmentScan {
                 }
             }
         }
-        if (hasFlippedBitInLength() || !endIsMissing() && !hasZeroSector()) {
+        if (hasFlippedBitInLength() || (!endIsMissing() && !hasZeroSector())) {
             throw new CorruptFileException(file, "entry " + missing + " at byte " + end + " has a wrong checksum");
         }
     }

@@ -350,7 +350,7 @@ public final class NettyLogAppender extends LogAppenderBase {
         for (long index = first; index < end; index++) {
             final LogEntryProto entry = getRaftLog().get(index);
             bytes += entry == null ? 0 : entry.getSerializedSize();
-            if (entry == null || !entries.isEmpty() && bytes > entriesBytesMax) {
+            if (entry == null || (!entries.isEmpty() && bytes > entriesBytesMax)) {
                 break;
             }
             entries.add(entry);
@@ -448,13 +448,13 @@ public final class NettyLogAppender extends LogAppenderBase {
          */
         boolean acceptsEntries() {
             return unanswered.isEmpty()
-                    || answered
+                    || (answered
                             && unanswered.size() < UNANSWERED_MAX
                             && unanswered.values().stream()
                                             .mapToLong(Unanswered::bytes)
                                             .sum()
                                     < UNANSWERED_BYTES_MAX
-                            && entries.isWritable();
+                            && entries.isWritable());
         }
 
         @Override

@@ -193,7 +193,7 @@ public final class Values {
         }
         double x = a.doubleValue();
         double y = b.doubleValue();
-        if (x != y || a instanceof Double && b instanceof Double) {
+        if (x != y || (a instanceof Double && b instanceof Double)) {
             return x < y ? -1 : x > y ? 1 : 0;
         }
         BigDecimal first = decimal(a);

@@ -45,7 +45,7 @@ final class Concerns {
         if (w instanceof Number count && count.longValue() > members) {
             return Replies.describe(Code.UnsatisfiableWriteConcern.error("Not enough data-bearing nodes"));
         }
-        boolean tag = w instanceof Document || w instanceof String && !w.equals("majority");
+        boolean tag = w instanceof Document || (w instanceof String && !w.equals("majority"));
         return tag
                 ? Replies.describe(Code.UnknownReplWriteConcern.error(
                         "No write concern mode named '" + w + "' found in replica set configuration"))

@@ -112,7 +112,7 @@ public final class Dispatcher {
                 && reply.get("ok").equals(1.0)
                 && !reply.containsKey("writeConcernError")
                 && (request.name().equals("commitTransaction")
-                        || !request.inTransaction() && writes(Commands.of(request), request));
+                        || (!request.inTransaction() && writes(Commands.of(request), request)));
         return new Result(
                 reply == null ? null : Replies.complete(request, reply, now),
                 waits ? Concerns.awaitWriteConcern(services, request, version, start) : null);
@@ -215,8 +215,8 @@ public final class Dispatcher {
                         return reply;
                     }
                 } catch (SqlFailure e) {
-                    boolean again = e.isConflict() && attempt < MAX_ATTEMPTS || optimistic && e.isDocumentError();
-                    if (e.lostConnection() || !again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError())) {
+                    boolean again = (e.isConflict() && attempt < MAX_ATTEMPTS) || (optimistic && e.isDocumentError());
+                    if (e.lostConnection() || (!again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError()))) {
                         throw e;
                     }
                     if (!again) {

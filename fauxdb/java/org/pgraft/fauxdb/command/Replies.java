@@ -82,7 +82,7 @@ public final class Replies {
             // transaction.
             if (request.inTransaction()
                     && !reply.containsKey("writeConcernError")
-                    && (ABORTED.contains(number) || !ends && RETRYABLE.contains(number))) {
+                    && (ABORTED.contains(number) || (!ends && RETRYABLE.contains(number)))) {
                 reply.put("errorLabels", List.of("TransientTransactionError"));
             } else if (request.body().containsKey("txnNumber")
                     && (ends || !request.inTransaction())

@@ -264,7 +264,7 @@ final class Writes {
         boolean remove = fields.flag("remove", false);
         boolean upsert = fields.flag("upsert", false);
         boolean returnNew = fields.flag("new", false);
-        if (remove == fields.has("update") || remove && (upsert || returnNew)) {
+        if (remove == fields.has("update") || (remove && (upsert || returnNew))) {
             throw Code.FailedToParse.error(
                     "Either an update or remove=true must be specified, and remove=true excludes upsert=true and"
                             + " new=true");

@@ -148,7 +148,7 @@ public final class Arithmetic {
         if (base instanceof Double
                 || exponent instanceof Double
                 || Math.abs(power) > 0x1p64
-                || number(exponent).longValue() < 0 && Math.abs(power) < 1) {
+                || (number(exponent).longValue() < 0 && Math.abs(power) < 1)) {
             return power;
         }
         BigDecimal exact = Math.abs(power) <= 1

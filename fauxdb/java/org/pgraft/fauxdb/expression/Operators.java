@@ -221,7 +221,7 @@ public final class Operators {
                 most,
                 values -> values.stream()
                                 .dropWhile(value ->
-                                        value instanceof Number || value instanceof Instant && name.equals("$add"))
+                                        value instanceof Number || (value instanceof Instant && name.equals("$add")))
                                 .limit(1)
                                 .anyMatch(Operators::isNull)
                         ? null

@@ -43,7 +43,7 @@ final class Strings {
         String text = lenient(values.get(0));
         int start = Operators.integer(codePoints ? values.get(1) : whole(values.get(1)));
         int length = Operators.integer(codePoints ? values.get(2) : whole(values.get(2)));
-        if (start < 0 || codePoints && length < 0) {
+        if (start < 0 || (codePoints && length < 0)) {
             throw Code.BadValue.error("the start and the length of a substring must not be negative");
         }
         if (codePoints) {

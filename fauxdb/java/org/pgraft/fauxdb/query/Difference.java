@@ -69,7 +69,7 @@ public final class Difference {
         List<String> kept = before.keySet().stream().filter(after::containsKey).toList();
         return kept.equals(after.keySet().stream().limit(kept.size()).toList())
                 && Stream.concat(before.keySet().stream(), after.keySet().stream())
-                        .allMatch(name -> !name.isEmpty() && !name.contains(".")
+                        .allMatch(name -> (!name.isEmpty() && !name.contains("."))
                                 || isIdentical(before.getOrMissing(name), after.getOrMissing(name)));
     }
 

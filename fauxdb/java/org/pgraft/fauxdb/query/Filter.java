@@ -97,8 +97,8 @@ public sealed interface Filter {
         @Override
         public boolean accepts(Object value) {
             Rank rank = Values.rank(bound);
-            if (Values.rank(value) != rank && rank != Rank.MIN_KEY && rank != Rank.MAX_KEY
-                    || Values.isNaN(value) != Values.isNaN(bound) && rank == Rank.NUMBER) {
+            if ((Values.rank(value) != rank && rank != Rank.MIN_KEY && rank != Rank.MAX_KEY)
+                    || (Values.isNaN(value) != Values.isNaN(bound) && rank == Rank.NUMBER)) {
                 return false;
             }
             int order = Values.compare(value, bound);

@@ -73,8 +73,8 @@ final class JsonSchema {
                 BigDecimal divisor = Values.decimal(number(name));
                 require(divisor != null && divisor.signum() > 0, name, "must have a positive value");
                 yield value -> !(value instanceof Number number)
-                        || Values.decimal(number) != null
-                                && Values.decimal(number).remainder(divisor).signum() == 0;
+                        || (Values.decimal(number) != null
+                                && Values.decimal(number).remainder(divisor).signum() == 0);
             }
 
             case "minLength", "maxLength" -> size(name, String.class, text -> text.codePointCount(0, text.length()));

@@ -72,9 +72,9 @@ public record Path(List<String> steps) {
     private boolean anyValue(Object value, int step, Yield what, Predicate<Object> test) {
         if (step == steps.size()) {
             return test.test(value)
-                    || what == Yield.VALUES_AND_ELEMENTS
+                    || (what == Yield.VALUES_AND_ELEMENTS
                             && value instanceof List<?> list
-                            && list.stream().anyMatch(test);
+                            && list.stream().anyMatch(test));
         }
         if (!(value instanceof List<?> list)) {
             return anyValue(

@@ -121,9 +121,9 @@ public final class Projection implements UnaryOperator<Document> {
 
     private static boolean isSlice(Object operand) {
         return operand instanceof Number
-                || operand instanceof List<?> pair
+                || (operand instanceof List<?> pair
                         && pair.size() == 2
-                        && pair.stream().allMatch(Number.class::isInstance);
+                        && pair.stream().allMatch(Number.class::isInstance));
     }
 
     private static List<?> slice(List<?> list, Object operand) {

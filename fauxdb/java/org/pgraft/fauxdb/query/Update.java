@@ -112,7 +112,7 @@ public final class Update implements UnaryOperator<Document> {
         for (Map.Entry<Path, Modifier> change : changes) {
             change.getValue().apply(changed, change.getKey());
         }
-        boolean allowsDollar = !stages.isEmpty() || inserting && replacement == null;
+        boolean allowsDollar = !stages.isEmpty() || (inserting && replacement == null);
         for (String name : changed.keySet()) {
             if (name.startsWith("$") && !old.containsKey(name) && !Path.isReferenceField(name) && !allowsDollar) {
                 throw Code.DollarPrefixedFieldName.error(

@@ -243,7 +243,7 @@ public final class Collection {
             }
             if (after != null
                     && (!"moderate".equals(definition.options().get("validationLevel"))
-                            || validator != null && validator.matches(before))) {
+                            || (validator != null && validator.matches(before)))) {
                 validate(after);
             }
             Prepared next = after == null ? null : encode(after, bson);

@@ -18,8 +18,8 @@ public final class History {
         public boolean overlaps(Scope other) {
             return database == null
                     || other.database == null
-                    || database.equals(other.database)
-                            && (collection == null || other.collection == null || collection.equals(other.collection));
+                    || (database.equals(other.database)
+                            && (collection == null || other.collection == null || collection.equals(other.collection)));
         }
     }
 

@@ -54,7 +54,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
                 new Document("v", 2).append("key", fields.document("key")).append("name", fields.string("name"));
         List<Sort.Key> keys = new ArrayList<>();
         fields.document("key").forEach((name, kind) -> {
-            if (name.contains("$**") || kind instanceof String && !kind.equals("hashed")) {
+            if (name.contains("$**") || (kind instanceof String && !kind.equals("hashed"))) {
                 throw Code.CannotCreateIndex.error(
                         "FauxDB does not support indexes of the type " + (kind instanceof String ? kind : "wildcard"));
             }
@@ -230,7 +230,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
         // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
         boolean collated = isUnique() && !collation().isSimple();
-        boolean second = collated || isUnique() && (sparse || keys.size() == MAX_FIELDS);
+        boolean second = collated || (isUnique() && (sparse || keys.size() == MAX_FIELDS));
         // The last column is null for documents with arrays, so that they are never duplicates here.
         definitions.add(
                 isUnique() && !second

@@ -44,7 +44,7 @@ public record Namespace(String database, String collection) {
     static String truncate(String name, int bytes) {
         String start = name.substring(0, Math.min(name.length(), bytes));
         while (bytes(start) > bytes
-                || !start.isEmpty() && Character.isHighSurrogate(start.charAt(start.length() - 1))) {
+                || (!start.isEmpty() && Character.isHighSurrogate(start.charAt(start.length() - 1)))) {
             start = start.substring(0, start.length() - 1);
         }
         return start;

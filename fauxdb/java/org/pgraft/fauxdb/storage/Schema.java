@@ -165,7 +165,7 @@ public final class Schema {
             boolean sameKey = Values.equal(
                     other.specification().get("key"), index.specification().get("key"));
             boolean sameName = other.name().equals(index.name());
-            if (sameKey && (other == Index.ID || sameName && other.isEquivalent(index))) {
+            if (sameKey && (other == Index.ID || (sameName && other.isEquivalent(index)))) {
                 if (other == Index.ID
                         && Stream.of("unique", "sparse", "expireAfterSeconds", "partialFilterExpression")
                                 .anyMatch(index.specification()::containsKey)) {

@@ -56,7 +56,7 @@ final class Select {
                         .filter(collection::isIndexed)
                         .limit(MAX_SPLITS)
                         .toList();
-        indexed = !splits.isEmpty() || !byId && filtered.stream().anyMatch(collection::hasIndexBelow);
+        indexed = !splits.isEmpty() || (!byId && filtered.stream().anyMatch(collection::hasIndexBelow));
         for (int branch = 0; branch <= splits.size(); branch++) {
             conditions.add(condition(branch));
         }

@@ -30,10 +30,10 @@ public final class SqlFailure extends RuntimeException {
 
     /** Whether the connection is gone, or its server is handing over. The outcome of a commit is then unknown. */
     public boolean lostConnection() {
-        return state.startsWith("08") && !state.equals("08P01")
+        return (state.startsWith("08") && !state.equals("08P01"))
                 || state.startsWith("57P")
                 || isFenced()
-                || details != null && "FATAL".equals(details.getSeverity()) && !state.startsWith("28");
+                || (details != null && "FATAL".equals(details.getSeverity()) && !state.startsWith("28"));
     }
 
     /**
@@ -46,9 +46,9 @@ public final class SqlFailure extends RuntimeException {
 
     /** Whether another session was in the way, so that a new attempt can succeed. */
     public boolean isConflict() {
-        return CONFLICTS.contains(state) && !isFenced()
+        return (CONFLICTS.contains(state) && !isFenced())
                 || SCHEMA_RACES.contains(state)
-                || state.equals("23505") && "pg_catalog".equals(details.getSchema());
+                || (state.equals("23505") && "pg_catalog".equals(details.getSchema()));
     }
 
     public boolean isLockTimeout() {

@@ -81,7 +81,7 @@ public final class ChangeStream {
         this.request = request;
         Fields options = request.options.allow(OPTIONS);
         boolean cluster = options.flag("allChangesForCluster", false);
-        if (cluster != request.database.equals("admin") || cluster && request.collection != null) {
+        if (cluster != request.database.equals("admin") || (cluster && request.collection != null)) {
             throw Code.InvalidOptions.error(
                     "a change stream on the database 'admin' needs allChangesForCluster, and no other stream can have"
                             + " it");
@@ -179,7 +179,7 @@ public final class ChangeStream {
                     : new Token(change.position(), ends(change) ? Kind.ENDING : Kind.CHANGE);
             byte[] event = encode(
                     pipeline, next, change == null ? header(next, "invalidate") : event(next, change, work, catalog));
-            if (event != null && (events.size() >= count || !events.isEmpty() && bytes + event.length > BATCH_BYTES)) {
+            if (event != null && (events.size() >= count || (!events.isEmpty() && bytes + event.length > BATCH_BYTES))) {
                 wake();
                 return new Batch(events, token);
             }

@@ -37,7 +37,7 @@ public record Token(long position, Kind kind) {
 
     /** A position as a time of MongoDB. Its counter has the nanoseconds. */
     public static BsonTimestamp clusterTime(long position) {
-        return new BsonTimestamp((position / NANOS << 32) + position % NANOS);
+        return new BsonTimestamp(((position / NANOS) << 32) + position % NANOS);
     }
 
     Document toDocument() {

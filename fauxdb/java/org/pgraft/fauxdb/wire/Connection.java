@@ -95,7 +95,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void startMessage() {
         int length = header.getIntLE(0);
         if (!Message.isValidHeader(length, header.getIntLE(12))
-                || length > Budget.SMALL && !server.allowsLargeMessages(client)) {
+                || (length > Budget.SMALL && !server.allowsLargeMessages(client))) {
             close("invalid message header, or a large message before the login");
         } else {
             message = Unpooled.buffer(Math.min(length, Budget.SMALL), length).writeBytes(header, 0, Message.HEADER);

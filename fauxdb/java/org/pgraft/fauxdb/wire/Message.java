@@ -94,7 +94,7 @@ record Message(byte[] bytes) {
         Document body = Bson.decode(document(buffer.position(buffer.position() + 8)));
         Request request = new Request(body.get("$query") instanceof Document wrapped ? wrapped : body, Map.of());
         if (!namespace.endsWith(".$cmd")
-                || !request.isHello() && !request.name().startsWith("sasl")) {
+                || (!request.isHello() && !request.name().startsWith("sasl"))) {
             throw Code.UnsupportedOpQueryCommand.error(
                     "FauxDB supports OP_QUERY only for hello and the login; the driver may need an upgrade");
         }
