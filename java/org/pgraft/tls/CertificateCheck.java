@@ -20,7 +20,6 @@ import org.pgraft.config.TlsSettings;
  * @param own certificate and key of this node
  * @param authorities certificate authorities that the members trust
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
 record CertificateCheck(KeyAndChain own, X509Certificate[] authorities, TlsSettings settings) {
     private static final String ANY_KEY_EXCHANGE = "UNKNOWN";
 

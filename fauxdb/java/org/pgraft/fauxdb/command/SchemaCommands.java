@@ -103,7 +103,7 @@ final class SchemaCommands {
         change.allow(Set.of("name", "keyPattern", "expireAfterSeconds"));
         Index index = requireIndex(
                 schema.require(), change.has("name") ? change.string("name") : change.required("keyPattern"));
-        if (index == Index.ID) {
+        if (index.isId()) {
             throw Code.InvalidOptions.error("the index on _id cannot be a TTL index");
         }
         long seconds = change.count("expireAfterSeconds");
@@ -204,7 +204,7 @@ final class SchemaCommands {
                     ? all.stream().skip(1).map(Index::name).toList()
                     : chosen instanceof List<?> list ? list : List.of(chosen)) {
                 Index index = requireIndex(definition, name);
-                if (index == Index.ID) {
+                if (index.isId()) {
                     throw Code.InvalidOptions.error("cannot drop _id index");
                 }
                 schema.dropIndex(index);

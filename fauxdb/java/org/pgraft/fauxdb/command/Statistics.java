@@ -109,7 +109,7 @@ final class Statistics {
                 options.has("storageStats")
                         ? storage(call, Fields.of("storageStats", options.get("storageStats")))
                         : null);
-        result.putIfNotNull("count", options.has("count") ? number(collection.count(Query.of(Filter.ALL))) : null);
+        result.putIfNotNull("count", options.has("count") ? number(collection.count(Query.of(Filter.all()))) : null);
         return result;
     }
 

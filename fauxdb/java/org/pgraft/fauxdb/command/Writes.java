@@ -198,6 +198,7 @@ final class Writes {
                 variables);
     }
 
+    @SuppressWarnings("ReferenceEquality") // an update that changes nothing returns the same object
     private Updated update(Fields statement) {
         Variables variables = call.variables(statement);
         Query query = call.query(statement, "q", variables);

@@ -69,6 +69,7 @@ final class Conversions {
         }
     }
 
+    @SuppressWarnings("TypeParameterUnusedInFormals") // it never returns
     private static <T> T fail() {
         throw new IllegalArgumentException();
     }

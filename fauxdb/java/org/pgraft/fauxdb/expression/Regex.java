@@ -22,7 +22,8 @@ public final class Regex {
             throw Code.BadValue.error("regular expression is longer than " + MAX_LENGTH + " characters");
         }
         int flags = Pattern.UNICODE_CASE | Pattern.UNIX_LINES;
-        for (char option : options.toCharArray()) {
+        for (int i = 0; i < options.length(); i++) {
+            char option = options.charAt(i);
             flags |= switch (option) {
                 case 'i' -> Pattern.CASE_INSENSITIVE;
                 case 'm' -> Pattern.MULTILINE;

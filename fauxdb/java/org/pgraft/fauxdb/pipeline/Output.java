@@ -55,7 +55,7 @@ public final class Output {
             Collection target =
                     context.catalog().findOrCreate(context.work(), namespace).validating(validate);
             if (out) {
-                target.deleteAll(Filter.ALL);
+                target.deleteAll(Filter.all());
             }
             while (result.nextLength() > 0) {
                 Document document = Bson.decode(result.next());

@@ -62,7 +62,7 @@ public final class Pipeline {
     private final Context context;
     private final List<Map.Entry<String, Object>> sources;
     private final List<Stage> stages = new ArrayList<>();
-    private Query query = Query.of(Filter.ALL);
+    private Query query = Query.of(Filter.all());
     /** The number of stages that {@link #query} covers. */
     private int leading;
 

@@ -10,7 +10,10 @@ import org.pgraft.fauxdb.expression.Regex;
 
 /** A parsed query filter. It can test a document in memory, and {@code FilterSql} translates it to SQL. Immutable. */
 public sealed interface Filter {
-    Filter ALL = new And(List.of());
+    /** Matches every document. As a constant, it could cause a deadlock while two threads initialize the classes. */
+    static Filter all() {
+        return new And(List.of());
+    }
 
     /** @param root a document, or an element of an array for a filter with an empty path */
     boolean matches(Object root);

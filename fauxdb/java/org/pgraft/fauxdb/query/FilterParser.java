@@ -87,8 +87,8 @@ public final class FilterParser {
                                 case "$or" -> new Filter.Or(documents(name, value));
                                 case "$nor" -> new Filter.Not(new Filter.Or(documents(name, value)));
                                 case "$expr" -> expr(value);
-                                case "$comment", "$alwaysTrue" -> Filter.ALL;
-                                case "$alwaysFalse" -> new Filter.Not(Filter.ALL);
+                                case "$comment", "$alwaysTrue" -> Filter.all();
+                                case "$alwaysFalse" -> new Filter.Not(Filter.all());
                                 case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
                                 case "$where", "$text", "$sampleRate" ->
                                     throw Code.unsupported("the query operator " + name);
@@ -153,7 +153,7 @@ public final class FilterParser {
                 Values.isTrue(operand) ? new Filter.Exists(path) : new Filter.Not(new Filter.Exists(path));
             case "$elemMatch" -> elemMatch(path, operand);
             case "$regex" -> regex(path, operand, siblings.get("$options"));
-            case "$options" -> siblings.containsKey("$regex") ? Filter.ALL : fail("$options needs a $regex");
+            case "$options" -> siblings.containsKey("$regex") ? Filter.all() : fail("$options needs a $regex");
             case "$not" ->
                 isOperators(operand) || operand instanceof BsonRegularExpression
                         ? new Filter.Not(field(path, operand))

@@ -24,6 +24,8 @@ final class JsonSchema {
     private static final Map<String, String> JSON_TYPES = Map.of(
             "object", "object", "array", "array", "number", "number", "boolean", "bool", "string", "string", "null",
             "null");
+
+    @SuppressWarnings("UnnecessaryLambda")
     private static final Predicate<Object> ANY = value -> true;
 
     private final Fields schema;

@@ -53,7 +53,7 @@ final class Push {
         if (!(sort instanceof Document fields) || fields.isEmpty()) {
             return direction(sort);
         }
-        Comparator<Object> order = (a, b) -> 0;
+        Comparator<Object> order = (unused, unusedToo) -> 0;
         for (Map.Entry<String, Object> field : fields.entrySet()) {
             Path path = Path.of(field.getKey());
             if (path.steps().contains("")) {

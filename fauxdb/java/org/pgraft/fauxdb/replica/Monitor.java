@@ -49,6 +49,7 @@ public final class Monitor {
     }
 
     /** Completes when the version is no longer the given one, or after the time. */
+    @SuppressWarnings("CollectionUndefinedEquality") // it removes the same object
     public CompletableFuture<Void> awaitChange(long version, long millis) {
         CompletableFuture<Void> change = new CompletableFuture<>();
         waiting.add(change);

@@ -131,7 +131,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         List<Filter> parts = new ArrayList<>(List.of(filter));
         if (specification.containsKey("partialFilterExpression")) {
             // An upsert takes no values from a disjunction.
-            parts.add(new Filter.Or(List.of(partial, new Filter.Not(Filter.ALL))));
+            parts.add(new Filter.Or(List.of(partial, new Filter.Not(Filter.all()))));
         }
         if (specification.containsKey("sparse")) {
             parts.add(new Filter.Or(keys.stream()
@@ -169,6 +169,12 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         } else if (filter instanceof Filter.Or or) {
             or.parts().forEach(part -> collectPaths(part, paths));
         }
+    }
+
+    /** Whether this is the index on _id that each collection has. */
+    @SuppressWarnings("ReferenceEquality") // a client can request an equal one
+    public boolean isId() {
+        return this == ID;
     }
 
     boolean isUnique() {

@@ -148,7 +148,8 @@ public final class Schema {
     }
 
     /**
-     * Makes a unique index a multikey index, if it still exists. @param part the name of one of its indexes in
+     * Makes a unique index a multikey index, if it still exists.
+ * @param part the name of one of its indexes in
      * PostgreSQL
      */
     public void allowArrays(String part) {
@@ -165,13 +166,13 @@ public final class Schema {
             boolean sameKey = Values.equal(
                     other.specification().get("key"), index.specification().get("key"));
             boolean sameName = other.name().equals(index.name());
-            if (sameKey && (other == Index.ID || (sameName && other.isEquivalent(index)))) {
-                if (other == Index.ID
+            if (sameKey && (other.isId() || (sameName && other.isEquivalent(index)))) {
+                if (other.isId()
                         && Stream.of("unique", "sparse", "expireAfterSeconds", "partialFilterExpression")
                                 .anyMatch(index.specification()::containsKey)) {
                     throw Code.InvalidIndexSpecificationOption.error("an index on _id cannot have options");
                 }
-                if (other != Index.ID
+                if (!other.isId()
                         && require().parts().values().stream()
                                         .filter(owner -> owner.name().equals(other.name()))
                                         .count()
