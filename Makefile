@@ -134,7 +134,7 @@ installcheck: ## run the SQL tests on a running server that preloads pgraft
 # With TEST=MachinePagesTest, PAGE=upgrade selects guides.
 it: all ## run the tests with several servers (TEST=Name, FORKS=2)
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
-		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
+		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' -Dpgraft.test.lateCompilation=true \
 		-Dtest.excludedGroups=$(if $(TEST),,long) $(SELECTED) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true) $(if $(PAGE),-Dpgraft.docs.page=$(PAGE))
 
