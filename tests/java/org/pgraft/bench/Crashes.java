@@ -17,7 +17,8 @@ final class Crashes {
         long worker = primary.worker();
         // pg_rewind of a former primary can have an older one
         long backend = primary.number("""
-            SELECT pid FROM pg_stat_activity WHERE application_name = 'PostgreSQL JDBC Driver' ORDER BY backend_start LIMIT 1\
+            SELECT pid FROM pg_stat_activity WHERE application_name = 'PostgreSQL JDBC Driver'
+            ORDER BY backend_start LIMIT 1\
             """);
         primary.signal(backend, "KILL");
         awaitRestart(primary, worker);

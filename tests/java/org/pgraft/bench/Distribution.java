@@ -34,9 +34,11 @@ record Distribution(String name, String title, Map<String, Map<String, List<Doub
     private static final int HEIGHTS = 5;
 
     private static final String HEAD = """
-        <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="13" role="img" aria-label="%s">
+        <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="13" \
+        role="img" aria-label="%s">
         <style>
-          .back { fill: #ffffff } .text { fill: #1f2328 } .line { stroke: #d0d7de } .median { stroke: #1f2328; stroke-width: 2 }
+          .back { fill: #ffffff } .text { fill: #1f2328 } .line { stroke: #d0d7de } \
+        .median { stroke: #1f2328; stroke-width: 2 }
           .point { fill-opacity: 0.5 } .software0 { fill: #0969da } .software1 { fill: #bc4c00 }
           @media (prefers-color-scheme: dark) {
             .back { fill: #0d1117 } .text { fill: #e6edf3 } .line { stroke: #30363d } .median { stroke: #e6edf3 }

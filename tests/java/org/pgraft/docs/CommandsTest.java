@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Test;
  * commands ("run by"), or a reason ("not run").
  */
 final class CommandsTest {
-    private static final Pattern COMMAND = Pattern.compile("(?:sudo"
-        + " )?(?:make|git|psql|pgraft_\\w+|scripts/\\S+|apt|systemctl|docker|curl|cp|install|SELECT|CREATE|ALTER|GRANT|SET)"
-        + " .*");
+    private static final Pattern COMMAND = Pattern.compile("(?:sudo )?"
+            + "(?:make|git|psql|pgraft_\\w+|scripts/\\S+|apt|systemctl|docker|curl|cp|install"
+            + "|SELECT|CREATE|ALTER|GRANT|SET) .*");
 
     private static List<String> each(Function<Document.Block, String> check) {
         List<String> wrong = new ArrayList<>();

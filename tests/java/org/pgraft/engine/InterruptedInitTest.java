@@ -181,9 +181,8 @@ final class InterruptedInitTest extends EngineFixture {
     }
 
     @Test
-    void
-            when_a_node_stops_after_any_durable_step_of_a_restore_then_it_has_the_backup_at_the_next_start_or_can_be_restored()
-                    throws Exception {
+    void when_a_node_stops_after_any_durable_step_of_a_restore_then_it_starts_with_the_backup_or_can_be_restored()
+            throws Exception {
         final Path backup = temp.resolve("backup");
         final TestEngine source = withoutCluster(directory("source"), 1, TestEngine.freePorts(1)[0], SHORT_ELECTION);
         start(source);
@@ -260,9 +259,8 @@ final class InterruptedInitTest extends EngineFixture {
     }
 
     @Test
-    void
-            when_a_member_stops_after_any_durable_step_of_an_addition_then_the_same_call_completes_it_after_the_next_start()
-                    throws Exception {
+    void when_a_member_stops_after_any_durable_step_of_an_addition_then_the_same_call_completes_it_after_a_restart()
+            throws Exception {
         boolean interrupted = true;
         for (int steps = 0; interrupted; steps++) {
             final int[] ports = TestEngine.freePorts(2);

@@ -344,7 +344,9 @@ public class FailoverCluster {
                     Thread.sleep(pauseMillis);
                     try (Session session = connect()) {
                         return session.text("""
-                            SELECT coalesce(string_agg(concat_ws(' ', application_name, state, sync_state), ', '), 'none') FROM pg_stat_replication
+                            SELECT coalesce(string_agg(concat_ws(' ', application_name, state, sync_state), ', '),
+                                            'none')
+                            FROM pg_stat_replication
                             """);
                     }
                 },
@@ -390,7 +392,8 @@ public class FailoverCluster {
             StringBuilder found = new StringBuilder();
             for (List<String> table : session.rows("""
                 SELECT c.oid::regclass FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-                WHERE c.relkind = 'r' AND c.relpersistence = 'p' AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1\
+                WHERE c.relkind = 'r' AND c.relpersistence = 'p'
+                  AND n.nspname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1\
                 """)) {
                 String name = table.get(0);
                 found.append(name)

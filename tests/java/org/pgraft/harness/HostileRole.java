@@ -17,7 +17,8 @@ public final class HostileRole {
 
     /** A superuser can have turned off the log. */
     private static final String TRAP = """
-        CREATE FUNCTION public.trap(what pg_catalog.text) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog AS $$
+        CREATE FUNCTION public.trap(what pg_catalog.text) RETURNS boolean
+        LANGUAGE plpgsql SET search_path = pg_catalog AS $$
         BEGIN
           IF current_setting('is_superuser') = 'on' THEN
             PERFORM set_config('log_min_messages', 'warning', false);
@@ -46,12 +47,14 @@ public final class HostileRole {
                AND NOT EXISTS (SELECT FROM pg_proc WHERE proname = p.proname AND pronamespace = 'public'::regnamespace)
             UNION ALL
             SELECT format('CREATE FUNCTION public.operator_%s(%s, %s) RETURNS %s ' || body
-                            || '; CREATE OPERATOR public.%5$s (FUNCTION = public.operator_%1$s, LEFTARG = %2$s, RIGHTARG = %3$s)',
+                            || '; CREATE OPERATOR public.%5$s '
+                            || '(FUNCTION = public.operator_%1$s, LEFTARG = %2$s, RIGHTARG = %3$s)',
                           oid, oprleft::regtype, oprright::regtype, oprresult::regtype, oprname)
               FROM pg_operator WHERE oprkind = 'b' AND oprnamespace = 'pg_catalog'::regnamespace
                AND NOT EXISTS (SELECT FROM pg_type WHERE oid IN (oprleft, oprright, oprresult) AND typtype = 'p')
             UNION ALL
-            SELECT format('CREATE VIEW public.%I AS SELECT * FROM %1$I WHERE public.trap(%1$L); GRANT SELECT ON public.%1$I TO PUBLIC',
+            SELECT format('CREATE VIEW public.%I AS SELECT * FROM %1$I WHERE public.trap(%1$L); '
+                            || 'GRANT SELECT ON public.%1$I TO PUBLIC',
                           relname)
               FROM pg_class WHERE relnamespace = 'pg_catalog'::regnamespace AND relkind IN ('r', 'v')
                AND NOT EXISTS (SELECT FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid

@@ -100,7 +100,8 @@ final class ArchiveTest extends ClusterTest {
         primary.host().run("touch", failure).orFail("touch");
         completeFiles(cluster, 1);
         Await.until("it is reported", () -> primary.truth("""
-            SELECT (SELECT state = 'running' AND hint LIKE '%archive_command%' FROM pgraft.failover_status WHERE role = 'primary')
+            SELECT (SELECT state = 'running' AND hint LIKE '%archive_command%'
+                      FROM pgraft.failover_status WHERE role = 'primary')
                AND EXISTS (SELECT FROM pgraft.alarm_list WHERE alarm = 'ARCHIVE')\
             """));
 

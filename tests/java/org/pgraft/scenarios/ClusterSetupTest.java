@@ -44,10 +44,12 @@ final class ClusterSetupTest {
         running_primary() { :; }
         responds() { [ "$2" = "$(cat "$directory/used_port" 2>/dev/null)" ]; }
         find_local_server() {
-        	DATA=$directory CONFIG=$directory BINDIR=/nowhere RUN_USER=$(id -un) UNIT=orders.service RESTART='systemctl restart orders'
+        	DATA=$directory CONFIG=$directory BINDIR=/nowhere RUN_USER=$(id -un)
+        	UNIT=orders.service RESTART='systemctl restart orders'
         }
         setting() {
-        	{ sed -nE "s/^$1 = '(.*)'.*/\\1/p" "$CONFIG"/{postgresql,pgraft,conf.d/*,postgresql.auto,later}.conf 2>/dev/null || true; } |
+        	{ sed -nE "s/^$1 = '(.*)'.*/\\1/p" \\
+        		"$CONFIG"/{postgresql,pgraft,conf.d/*,postgresql.auto,later}.conf 2>/dev/null || true; } |
         		tail -n 1 | grep . || [[ $1 != pgraft.* ]]
         }
         quick() {
@@ -362,7 +364,13 @@ final class ClusterSetupTest {
                 """
                 . "$1/lib.sh"
                 for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
-                getent() { case $2 in localhost) echo 127.0.0.1 STREAM ;; *.256 | *.invalid) return 2 ;; *) echo "$2" STREAM ;; esac; }
+                getent() {
+                	case $2 in
+                		localhost) echo 127.0.0.1 STREAM ;;
+                		*.256 | *.invalid) return 2 ;;
+                		*) echo "$2" STREAM ;;
+                	esac
+                }
                 ip() { echo '192.0.2.1 via 10.0.0.1 dev eth0'; }
                 SELF=n1
                 for member in $2; do read_member "$member"; done

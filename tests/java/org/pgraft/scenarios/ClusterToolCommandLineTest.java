@@ -150,7 +150,8 @@ final class ClusterToolCommandLineTest {
                     begin_jobs
                     identify_servers
                     echo "${SERVERS[@]}"
-                    OUTPUT=(['the settings of db1']='pgraft.fence_wait|5s' ['the settings of the witness n3']='pgraft.fence_wait|3s')
+                    OUTPUT=(['the settings of db1']='pgraft.fence_wait|5s'
+                            ['the settings of the witness n3']='pgraft.fence_wait|3s')
                     check_settings "${SERVERS[@]}"
                     """));
     }
@@ -163,7 +164,8 @@ final class ClusterToolCommandLineTest {
                         "archive_command is a on n1, but false on n3",
                         "  Set it to the same value on all nodes. On n3, use ALTER SYSTEM, which has set it there."),
                 doctor("""
-                    OUTPUT=(['the settings of n1']='archive_command|a' ['the settings of n3']=$'archive_command|false\\nown archive_command|yes')
+                    OUTPUT=(['the settings of n1']='archive_command|a'
+                            ['the settings of n3']=$'archive_command|false\\nown archive_command|yes')
                     compare_settings archive_command n1 n3
                     """));
     }
@@ -310,7 +312,8 @@ final class ClusterToolCommandLineTest {
         assertEquals(
                 "  DETAIL: unrecognized configuration parameter \"a\" in file \"b\" line 1",
                 stopped(log, """
-                    echo '2026-01-01 00:00:00 GMT [1] LOG:  unrecognized configuration parameter "a" in file "b" line 1' >&2
+                    echo '2026-01-01 00:00:00 GMT [1] LOG:  unrecognized configuration parameter "a" \
+                    in file "b" line 1' >&2
                     echo '2026-01-01 00:00:00 GMT [1] FATAL:  configuration file "b" contains errors' >&2
                     exit 1
                     """).get(1));
@@ -378,7 +381,8 @@ final class ClusterToolCommandLineTest {
                     	case $1:$2 in
                     		n1:*) echo 'test ! -f /archive/%f && cp %p /archive/%f' ;;
                     		n2:*) echo 'cmp -s %p /archive/%f || { test ! -f /archive/%f && cp %p /archive/%f; }' ;;
-                    		n3:*) echo 'case %f in *.history) ;; *) test ! -f /archive/%f || exec cmp %p /archive/%f ;; esac; cp %p /archive/%f' ;;
+                    		n3:*) echo 'case %f in *.history) ;; *) test ! -f /archive/%f \
+                    || exec cmp %p /archive/%f ;; esac; cp %p /archive/%f' ;;
                     		n4:*restore_command*) echo t ;;
                     	esac
                     }
@@ -447,7 +451,8 @@ final class ClusterToolCommandLineTest {
                         "  Start n1."),
                 doctor("""
                     quick() { printf '%s\\n' "$1|running|t|failover is paused|Resume it." 'n2|streaming|t||' \\
-                        '3|copying|t|copying the primary, 10 %|Wait.' 'n4|unreachable|t|does not respond|Start it.' 'n5|voting|t||'; }
+                        '3|copying|t|copying the primary, 10 %|Wait.' \\
+                        'n4|unreachable|t|does not respond|Start it.' 'n5|voting|t||'; }
                     check_servers n1
                     quick() { printf '%s\\n' "n"{2,3}'|waiting|f|no primary: waiting for n1|Start n1.'; }
                     check_servers n2
@@ -465,7 +470,8 @@ final class ClusterToolCommandLineTest {
                 doctor("""
                     lines() { :; }
                     DSN=host=a
-                    facts=$(printf '%s\\n' pgraft on on off n1 'no primary: waiting for n2' 'Start n2.' 'recovery has failed' 'Free disk space.')
+                    facts=$(printf '%s\\n' pgraft on on off n1 'no primary: waiting for n2' 'Start n2.' \\
+                        'recovery has failed' 'Free disk space.')
                     remember n1 "$facts"
                     ! check_server n1 "$facts"
                     """));
@@ -479,7 +485,8 @@ final class ClusterToolCommandLineTest {
                         "  Free disk space."),
                 doctor("""
                     sql() {
-                    	printf '%s\\n' 'psql: error: FATAL:  the database system is starting up' 'DETAIL:  No space left.' 'HINT:  Free disk space.' >&2
+                    	printf '%s\\n' 'psql: error: FATAL:  the database system is starting up' \\
+                    		'DETAIL:  No space left.' 'HINT:  Free disk space.' >&2
                     	return 2
                     }
                     DSN=host=a
@@ -496,7 +503,8 @@ final class ClusterToolCommandLineTest {
                                 + " because the standbys use it."),
                 doctor("""
                     sql() {
-                    	echo 'psql: error: connection to server at "db1", port 5432 failed: FATAL:  password authentication failed for user "postgres"' >&2
+                    	echo 'psql: error: connection to server at "db1", port 5432 failed: \
+                    FATAL:  password authentication failed for user "postgres"' >&2
                     	return 2
                     }
                     DSN=host=a
@@ -561,7 +569,8 @@ final class ClusterToolCommandLineTest {
                     		*cgroup*) echo postgresql@17-main.service ;;
                     		other:*) printf '%s\\n' '[Service]' ExecStart=/usr/sbin/other ;;
                     		n1:*) printf '%s\\n' '[Unit]' '[Service]' PIDFile=/run/postgresql/%i.pid ;;
-                    		*) printf '%s\\n' '[Service]' PIDFile=/run/postgresql/%i.pid Restart=always '' '[Service]' "Restart = $1" ;;
+                    		*) printf '%s\\n' '[Service]' PIDFile=/run/postgresql/%i.pid Restart=always '' \\
+                    			'[Service]' "Restart = $1" ;;
                     	esac
                     }
                     DSN=host=a

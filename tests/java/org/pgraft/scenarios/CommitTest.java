@@ -507,7 +507,8 @@ final class CommitTest extends ClusterTest {
         primary.signal(primary.number("SELECT pid FROM pg_stat_activity WHERE application_name = 'restarted'"), "KILL");
         assertEquals(CONNECTION_LOST, commit.get());
         Await.until("the election waits only for the standbys", () -> primary.truth("""
-            SELECT count(*) > 0 FROM pgraft_failover_status() WHERE detail ~ 'no primary: waiting for [^ ]+, [^ ;]+(;|$)'\
+            SELECT count(*) > 0 FROM pgraft_failover_status()
+            WHERE detail ~ 'no primary: waiting for [^ ]+, [^ ;]+(;|$)'\
             """));
         try (Session reader = primary.connect()) {
             signalReceivers(receivers, "TERM");

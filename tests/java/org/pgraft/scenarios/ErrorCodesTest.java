@@ -154,17 +154,20 @@ final class ErrorCodesTest extends ClusterTest {
             // Calls every C function with arguments that pass its own checks.
             List<List<String>> calls = session.rows("""
                 SELECT format('SELECT %s(%s)', p.oid::regproc,
-                              (SELECT string_agg(CASE t WHEN 'text'::regtype
-                                                               THEN quote_literal(CASE p.proargnames[n] WHEN 'consistency' THEN 'local'
-                                                                                                        WHEN 'rights' THEN 'read' WHEN 'right' THEN 'read'
-                                                                                                        ELSE '/a' END) || '::text'
-                                                        WHEN 'bytea'::regtype THEN quote_literal('a') || '::bytea'
-                                                        WHEN 'jsonb'::regtype THEN quote_literal('[]') || '::jsonb'
-                                                        WHEN 'text[]'::regtype THEN 'ARRAY[' || quote_literal('a') || ']'
-                                                        WHEN 'boolean'::regtype THEN 'true'
-                                                        WHEN 'interval'::regtype THEN quote_literal('2 s') || '::interval'
-                                                        WHEN 'name'::regtype THEN quote_literal('public') || '::name'
-                                                        ELSE n || '::' || t::regtype END, ', ' ORDER BY n)
+                              (SELECT string_agg(
+                                        CASE t WHEN 'text'::regtype
+                                                 THEN quote_literal(CASE p.proargnames[n]
+                                                                      WHEN 'consistency' THEN 'local'
+                                                                      WHEN 'rights' THEN 'read'
+                                                                      WHEN 'right' THEN 'read'
+                                                                      ELSE '/a' END) || '::text'
+                                               WHEN 'bytea'::regtype THEN quote_literal('a') || '::bytea'
+                                               WHEN 'jsonb'::regtype THEN quote_literal('[]') || '::jsonb'
+                                               WHEN 'text[]'::regtype THEN 'ARRAY[' || quote_literal('a') || ']'
+                                               WHEN 'boolean'::regtype THEN 'true'
+                                               WHEN 'interval'::regtype THEN quote_literal('2 s') || '::interval'
+                                               WHEN 'name'::regtype THEN quote_literal('public') || '::name'
+                                               ELSE n || '::' || t::regtype END, ', ' ORDER BY n)
                                  FROM unnest(p.proargtypes) WITH ORDINALITY a(t, n)))
                   FROM pg_proc p
                   JOIN pg_depend d ON d.objid = p.oid AND d.classid = 'pg_proc'::regclass AND d.deptype = 'e'

@@ -47,9 +47,10 @@ final class FormationTest extends ClusterTest {
      */
     private static String settings(TestNode node) throws Exception {
         return node.text("""
-            SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings WHERE sourcefile LIKE '%/test.conf' AND name NOT IN
-              ('cluster_name', 'fsync', 'listen_addresses', 'log_line_prefix', 'max_connections', 'port', 'shared_buffers',
-               'unix_socket_directories')\
+            SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings
+            WHERE sourcefile LIKE '%/test.conf' AND name NOT IN
+              ('cluster_name', 'fsync', 'listen_addresses', 'log_line_prefix', 'max_connections', 'port',
+               'shared_buffers', 'unix_socket_directories')\
             """);
     }
 

@@ -110,7 +110,8 @@ final class LiveStatusTest extends ClusterTest {
                     + " => 7)");
             assertEquals(view(node, """
                 SELECT json_agg(to_jsonb(p) || jsonb_build_object('reported_at',
-                  to_char(reported_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')) ORDER BY name) FROM pgraft.poolers p\
+                  to_char(reported_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')) ORDER BY name)
+                FROM pgraft.poolers p\
                 """), without("up", read(node).getAsJsonArray("poolers")));
         }
     }
@@ -130,7 +131,8 @@ final class LiveStatusTest extends ClusterTest {
         Await.until(
                 node + " shows the same servers as SQL",
                 () -> without("health", read(node).getAsJsonArray("members")).equals(view(node, """
-                    SELECT json_agg(to_jsonb(s) || jsonb_build_object('since', to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))
+                    SELECT json_agg(to_jsonb(s) || jsonb_build_object('since',
+                      to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))
                       ORDER BY name) FROM pgraft.failover_status s\
                     """)));
         Await.until(
@@ -138,7 +140,8 @@ final class LiveStatusTest extends ClusterTest {
                 () -> without("happened_at", read(node).getAsJsonArray("elections"))
                         .equals(view(node, """
                             SELECT json_agg(h ORDER BY epoch DESC) FROM (
-                              SELECT epoch, old_primary, new_primary, reason, timeline, fork_lsn, outage_seconds, lost_commits
+                              SELECT epoch, old_primary, new_primary, reason, timeline, fork_lsn,
+                                outage_seconds, lost_commits
                               FROM pgraft.failover_history) h\
                             """)));
     }

@@ -63,7 +63,8 @@ final class OperatorTest extends ClusterTest {
         awaitReason(target, "no primary: waiting for " + primary.name());
         Await.until("the log explains it", () -> target.logged(explanation) > before);
         assertTrue(target.truth("""
-            SELECT lsn = pg_last_wal_replay_lsn() AND timeline = (SELECT max(epoch) FROM pgraft.failover_history) AND priority = 100
+            SELECT lsn = pg_last_wal_replay_lsn() AND timeline = (SELECT max(epoch) FROM pgraft.failover_history)
+              AND priority = 100
             FROM pgraft.failover_status WHERE name = ?\
             """, target.name()), "operators can compare the servers");
         SQLException refused = refusal(target);
@@ -95,7 +96,8 @@ final class OperatorTest extends ClusterTest {
             Await.value(
                     "the status names the lost servers",
                     () -> session.rows("""
-                        SELECT name, role, state, replace(detail, ': pgraft does not listen there (connection refused)', ''),
+                        SELECT name, role, state,
+                          replace(detail, ': pgraft does not listen there (connection refused)', ''),
                           hint LIKE 'Start PostgreSQL on %'
                         FROM pgraft.failover_status ORDER BY state, name\
                         """),
@@ -111,7 +113,8 @@ final class OperatorTest extends ClusterTest {
                             Arrays.asList(lost.get(0).name(), null, null, null, null),
                             Arrays.asList(lost.get(1).name(), null, null, null, null))::equals);
             assertTrue(session.truth("""
-                SELECT lsn = pg_last_wal_replay_lsn() AND timeline IS NOT NULL FROM pgraft.failover_status WHERE name = ?\
+                SELECT lsn = pg_last_wal_replay_lsn() AND timeline IS NOT NULL
+                FROM pgraft.failover_status WHERE name = ?\
                 """, last.name()));
         }
 
@@ -205,7 +208,8 @@ final class OperatorTest extends ClusterTest {
                 "the data directory is new",
                 () -> standby.truth("SELECT (pg_stat_file('base/old_file', true)).size IS NULL"));
         Await.until("an event reports the new copy", () -> standby.truth("""
-            SELECT count(*) = 1 FROM pgraft.events WHERE kind = 'server_rebuilt' AND happened_at > pg_postmaster_start_time()\
+            SELECT count(*) = 1 FROM pgraft.events
+            WHERE kind = 'server_rebuilt' AND happened_at > pg_postmaster_start_time()\
             """));
         assertEquals("7MB", standby.text("SHOW work_mem"));
         standby.rows("ALTER SYSTEM RESET work_mem");

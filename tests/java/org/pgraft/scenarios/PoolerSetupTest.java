@@ -37,7 +37,8 @@ final class PoolerSetupTest extends ClusterTest {
                     List.of(List.of("pgraft_pooler_password"), List.of("pgraft_pooler_poll")),
                     admin.rows("""
                         SELECT proname FROM pg_proc
-                         WHERE has_function_privilege(?, oid, 'EXECUTE') AND NOT has_function_privilege('public', oid, 'EXECUTE') ORDER BY 1\
+                         WHERE has_function_privilege(?, oid, 'EXECUTE')
+                           AND NOT has_function_privilege('public', oid, 'EXECUTE') ORDER BY 1\
                         """, TestPooler.ROLE));
             if (pooler.preparesStatements()) {
                 admin.run("CREATE DATABASE later");

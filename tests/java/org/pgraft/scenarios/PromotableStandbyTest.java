@@ -138,8 +138,10 @@ final class PromotableStandbyTest extends ClusterTest {
         try (Session backup = primary.connect()) {
             backup.run("SELECT pg_backup_start('copy', true)");
             String label = backup.text("""
-                SELECT format(E'START WAL LOCATION: %s (file %s)\nCHECKPOINT LOCATION: %s\nBACKUP METHOD: streamed\nBACKUP FROM: primary\n'
-                  'START TIME: now\nLABEL: copy\nSTART TIMELINE: %s\n', redo_lsn, redo_wal_file, checkpoint_lsn, timeline_id)
+                SELECT format(E'START WAL LOCATION: %s (file %s)\nCHECKPOINT LOCATION: %s\n\
+                BACKUP METHOD: streamed\nBACKUP FROM: primary\n'
+                  'START TIME: now\nLABEL: copy\nSTART TIMELINE: %s\n',
+                  redo_lsn, redo_wal_file, checkpoint_lsn, timeline_id)
                 FROM pg_control_checkpoint()\
                 """);
             cluster.awaitReplay();

@@ -69,8 +69,8 @@ final class RejoinTest extends ClusterTest {
             session.run("CREATE ROLE replicator LOGIN REPLICATION PASSWORD 'secret' IN ROLE pg_read_all_stats,"
                     + " pg_checkpoint");
             session.run("""
-                GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
-                  pg_read_binary_file(text, bigint, bigint, boolean) TO replicator\
+                GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean),
+                  pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO replicator\
                 """);
         }
     }
@@ -251,7 +251,8 @@ final class RejoinTest extends ClusterTest {
         cluster.awaitStreaming();
         long copies = second.logged(COPIED);
         assertTrue(second.truth("""
-            SELECT timeline_id < ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int FROM pg_control_checkpoint()
+            SELECT timeline_id < ('x' || substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8))::bit(32)::int
+            FROM pg_control_checkpoint()
             """), "its last checkpoint is older than its promotion");
         assertEquals(second, killWithOwnCommit(cluster));
         cluster.start(second);

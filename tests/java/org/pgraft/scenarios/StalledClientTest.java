@@ -374,7 +374,8 @@ final class StalledClientTest extends ClusterTest {
                 DO $$ BEGIN
                   LOOP
                     INSERT INTO item VALUES (0);
-                    EXECUTE 'CREATE TEMPORARY TABLE dropped (n int' || repeat(', CHECK (n > 0)', 50) || ') ON COMMIT DROP';
+                    EXECUTE 'CREATE TEMPORARY TABLE dropped (n int' || repeat(', CHECK (n > 0)', 50)
+                      || ') ON COMMIT DROP';
                     SET LOCAL client_min_messages = debug2;
                     COMMIT;
                   END LOOP;

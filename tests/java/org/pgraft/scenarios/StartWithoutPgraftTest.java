@@ -190,7 +190,8 @@ final class StartWithoutPgraftTest extends ClusterTest {
                           [ "$(ask "$@" 'SELECT pg_is_in_recovery()')" != f ] || break
                           sleep 0.2
                         done
-                        ask "$@" "INSERT INTO item VALUES (2); SELECT sum(number), (SELECT count(*) FROM pg_replication_slots),
+                        ask "$@" "INSERT INTO item VALUES (2); SELECT sum(number), \
+                        (SELECT count(*) FROM pg_replication_slots),
                           current_setting('shared_preload_libraries') || current_setting('listen_addresses'),
                           current_setting('archive_mode'), current_setting('max_logical_replication_workers') FROM item"
                         "$1/pg_ctl" -D "$2" -s -m immediate stop

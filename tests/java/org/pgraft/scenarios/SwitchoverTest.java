@@ -51,8 +51,10 @@ final class SwitchoverTest extends ClusterTest {
         // PostgreSQL writes the position of the fork to the history file of the timeline
         List<String> last = Await.value(
                 "the time without a primary is recorded", () -> target.rows("""
-                    SELECT old_primary, new_primary, reason, (timeline = epoch)::text, (outage_seconds BETWEEN 0 AND 60)::text,
-                      (strpos(pg_read_file('pg_wal/' || lpad(upper(to_hex(timeline)), 8, '0') || '.history'), fork_lsn::text) > 0)::text,
+                    SELECT old_primary, new_primary, reason, (timeline = epoch)::text,
+                      (outage_seconds BETWEEN 0 AND 60)::text,
+                      (strpos(pg_read_file('pg_wal/' || lpad(upper(to_hex(timeline)), 8, '0') || '.history'),
+                              fork_lsn::text) > 0)::text,
                       (happened_at BETWEEN pg_postmaster_start_time() AND now())::text
                     FROM pgraft.failover_history ORDER BY epoch DESC LIMIT 1\
                     """).get(0), row -> row.get(4) != null);

@@ -54,9 +54,9 @@ final class DateStrings {
             "(?<month>" + String.join("|", MONTHS)
                     + "|january|february|march|april|june|july|august|sept|september|october|november|december)",
             'T',
-            "(?:(?:t|"
-                + " +)(?<hour>\\d\\d?)(?::(?<minute>\\d\\d?)(?::(?<second>\\d\\d?)(?:\\.(?<fraction>\\d+))?)?|(?<=t\\d\\d)|(?="
-                + " ?[ap]m))(?: ?(?<half>[ap]m)(?= |$))?)?",
+            "(?:(?:t| +)(?<hour>\\d\\d?)"
+                    + "(?::(?<minute>\\d\\d?)(?::(?<second>\\d\\d?)(?:\\.(?<fraction>\\d+))?)?"
+                    + "|(?<=t\\d\\d)|(?= ?[ap]m))(?: ?(?<half>[ap]m)(?= |$))?)?",
             'Z',
             "(?: *(?:(?<zone>" + String.join("|", ZONES.keySet())
                     + ")|(?:gmt)?(?<sign>[-+])(?<hours>\\d\\d??)(?::?(?<minutes>\\d\\d))?))?");

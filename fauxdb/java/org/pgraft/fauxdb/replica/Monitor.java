@@ -29,7 +29,8 @@ public final class Monitor {
     private static final String QUERY = """
         SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END,
                CASE WHEN NOT pg_is_in_recovery() THEN now()
-                    WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
+                    WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()
+                         AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
                     ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
                to_regproc('fauxdb.read_changes') IS NOT NULL\
         """;

@@ -33,8 +33,11 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
             ELSIF pg_typeof(NEW.doc) <> 'jsonb'::regtype THEN
                 RAISE 'column "doc" is not of type jsonb' USING ERRCODE = 'datatype_mismatch';
             END IF;
-            SELECT ARRAY(SELECT e FROM (SELECT OLD.doc, fauxdb.id(OLD.doc) COLLATE "C" AS key WHERE TG_OP <> 'INSERT') d, %2$s),
-                   ARRAY(SELECT e FROM (SELECT NEW.doc, fauxdb.id(NEW.doc) COLLATE "C" AS key WHERE TG_OP <> 'DELETE') d, %2$s) INTO before, after;
+            SELECT ARRAY(SELECT e FROM (SELECT OLD.doc, fauxdb.id(OLD.doc) COLLATE "C" AS key
+                                         WHERE TG_OP <> 'INSERT') d, %2$s),
+                   ARRAY(SELECT e FROM (SELECT NEW.doc, fauxdb.id(NEW.doc) COLLATE "C" AS key
+                                         WHERE TG_OP <> 'DELETE') d, %2$s)
+              INTO before, after;
             IF before = after THEN
                 RETURN NULL;
             END IF;
@@ -44,7 +47,8 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
                     IF NOT FOUND THEN
                         -- The key table is newer than the snapshot.
                         RAISE 'could not find the keys of a document' USING ERRCODE = 'serialization_failure',
-                            HINT = 'Retry the transaction. If the error persists, drop the unique indexes and create them again.';
+                            HINT = 'Retry the transaction. If the error persists, \
+        drop the unique indexes and create them again.';
                     END IF;
                 END LOOP;
             END IF;

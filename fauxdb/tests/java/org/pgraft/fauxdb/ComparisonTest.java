@@ -273,8 +273,10 @@ final class ComparisonTest extends WithServer {
     @Test
     void expressions_and_stages() throws IOException {
         BsonArray values = BsonArray.parse("""
-            [null, 0, 1, 2, -3, 2.5, -7.75, NumberLong(5), 2147483647, NumberDecimal('1.50'), '', 'a', ' Ab c ', '12', '$v1', '\\u00e9b', true, [], [1, 2, 2], ['a', null, [3]],
-             {k: 'a', v: 1}, [{k: 'a', v: 1}], ISODate('2024-02-29T13:04:05.678Z'), ObjectId('65e0805500000000000000ff')]\
+            [null, 0, 1, 2, -3, 2.5, -7.75, NumberLong(5), 2147483647, NumberDecimal('1.50'),
+             '', 'a', ' Ab c ', '12', '$v1', '\\u00e9b', true, [], [1, 2, 2], ['a', null, [3]],
+             {k: 'a', v: 1}, [{k: 'a', v: 1}],
+             ISODate('2024-02-29T13:04:05.678Z'), ObjectId('65e0805500000000000000ff')]\
             """);
         BsonDocument fields = json("{_id: -1}");
         values.forEach(value -> fields.put("v" + (fields.size() - 1), value));

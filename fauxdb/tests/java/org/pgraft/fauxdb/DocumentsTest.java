@@ -31,8 +31,10 @@ import org.pgraft.fauxdb.harness.WithServer;
 /** Writing and reading documents, with a driver and with SQL. */
 final class DocumentsTest extends WithServer {
     private static final String ALL_TYPES = """
-        {_id: 1, z: NumberLong(1), y: 1.0, x: NumberDecimal('1.50'), w: BinData(128, 'AQ=='), v: UUID('00112233-4455-6677-8899-aabbccddeeff'), u: /a/i,
-         t: Timestamp(1, 2), s: ISODate('2024-01-01T00:00:00.001Z'), r: ObjectId('000000000000000000000001'), q: MinKey, p: {$code: 'f', $scope: {a: 1}},
+        {_id: 1, z: NumberLong(1), y: 1.0, x: NumberDecimal('1.50'), w: BinData(128, 'AQ=='),
+         v: UUID('00112233-4455-6677-8899-aabbccddeeff'), u: /a/i,
+         t: Timestamp(1, 2), s: ISODate('2024-01-01T00:00:00.001Z'), r: ObjectId('000000000000000000000001'),
+         q: MinKey, p: {$code: 'f', $scope: {a: 1}},
          o: {$undefined: true}, n: 'a\\u0000b', m: NaN, l: [{b: 1, a: 2}], count: 0}\
         """;
 
@@ -201,8 +203,10 @@ final class DocumentsTest extends WithServer {
         database.getCollection("shops", BsonDocument.class)
                 .insertOne(json("{_id: 'a', since: ISODate('2024-02-29T00:00:00Z'), note: '$5'}"));
         items.aggregate(pipeline("""
-            {$match: {price: {$gt: 0}}}, {$group: {_id: '$shop', mean: {$avg: '$price'}}}, {$lookup: {from: 'shops', localField: '_id', foreignField: '_id', as: 's'}},
-            {$unwind: '$s'}, {$project: {mean: 1, day: {$dayOfWeek: '$s.since'}, note: {$toString: '$s.note'}}}, {$merge: 'report'}\
+            {$match: {price: {$gt: 0}}}, {$group: {_id: '$shop', mean: {$avg: '$price'}}},
+            {$lookup: {from: 'shops', localField: '_id', foreignField: '_id', as: 's'}},
+            {$unwind: '$s'}, {$project: {mean: 1, day: {$dayOfWeek: '$s.since'}, note: {$toString: '$s.note'}}},
+            {$merge: 'report'}\
             """)).toCollection();
         assertEquals(
                 documents("{_id: 'a', mean: NumberDecimal('0.15'), day: 5, note: '$5'}"),

@@ -126,7 +126,8 @@ final class DriverExpectationsTest extends WithServer {
         String schema = """
             {$jsonSchema: {required: ['name'], additionalProperties: false, properties: {_id: {},
               name: {bsonType: 'string', minLength: 2, pattern: '^[a-z]'},
-              age: {type: 'number', minimum: 0, exclusiveMinimum: true, multipleOf: 0.5}, tags: {uniqueItems: true, items: {enum: ['a', {x: 1, y: 2}]}},
+              age: {type: 'number', minimum: 0, exclusiveMinimum: true, multipleOf: 0.5},
+              tags: {uniqueItems: true, items: {enum: ['a', {x: 1, y: 2}]}},
               code: {oneOf: [{bsonType: 'int'}, {type: 'number'}]}}, dependencies: {code: ['age']}}}\
             """;
         run("{create: 'items', validator: " + schema + "}");

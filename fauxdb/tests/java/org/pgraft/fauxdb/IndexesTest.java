@@ -48,7 +48,8 @@ final class IndexesTest extends WithServer {
     void queries_read_only_the_rows_that_they_return() {
         items.insertMany(IntStream.range(0, 3000)
                 .mapToObj(i -> json("""
-                    {_id: %1$d, n: %1$d, shop: %2$d, at: new Date(%1$d), owner: {name: 'u%1$d'}, tags: ['all', 't%1$d'], lines: [{sku: %1$d}], code: %1$d, open: true}\
+                    {_id: %1$d, n: %1$d, shop: %2$d, at: new Date(%1$d), owner: {name: 'u%1$d'},
+                     tags: ['all', 't%1$d'], lines: [{sku: %1$d}], code: %1$d, open: true}\
                     """.formatted(i, i % 3)))
                 .toList());
         assertTrue(rowsRead("{n: 7}", "{}", 0) >= 2999);
@@ -270,9 +271,10 @@ final class IndexesTest extends WithServer {
     void row_security_does_not_hide_documents_from_a_unique_index() {
         unique("{a: 1}", new IndexOptions());
         items.insertOne(json("{a: 1, b: [1], hidden: true}"));
-        POSTGRES.sql(
-                "ALTER TABLE %1$s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY p ON %1$s USING (doc->'hidden' IS NULL)"
-                        .formatted(table));
+        POSTGRES.sql("""
+            ALTER TABLE %1$s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+            CREATE POLICY p ON %1$s USING (doc->'hidden' IS NULL)\
+            """.formatted(table));
         unique("{b: 1}", new IndexOptions());
         assertRefused(11000, "{a: [1], b: 2}", "{a: 2, b: 1}");
         assertEquals(0, items.countDocuments());

@@ -35,10 +35,11 @@ final class ProjectionTest extends WithServer {
     @Test
     void fields_of_all_types_can_be_kept_and_removed() {
         BsonDocument document = json("""
-            {double: 1.5, string: 'ä', document: {a: 1}, array: [1], binary: {$binary: {base64: 'AQI=', subType: '80'}}, undefined: {$undefined: true},
-             id: ObjectId('65e0805500000000000000ff'), bool: true, date: {$date: 1}, null: null, regex: /a/i, code: {$code: 'f'}, symbol: {$symbol: 's'},
-             scope: {$code: 'f', $scope: {a: 1}}, int: 1,
-             time: {$timestamp: {t: 1, i: 2}}, long: NumberLong(1), decimal: NumberDecimal('1.0'), min: {$minKey: 1}, max: {$maxKey: 1}}\
+            {double: 1.5, string: 'ä', document: {a: 1}, array: [1], binary: {$binary: {base64: 'AQI=', subType: '80'}},
+             undefined: {$undefined: true}, id: ObjectId('65e0805500000000000000ff'), bool: true, date: {$date: 1},
+             null: null, regex: /a/i, code: {$code: 'f'}, symbol: {$symbol: 's'}, scope: {$code: 'f', $scope: {a: 1}},
+             int: 1, time: {$timestamp: {t: 1, i: 2}}, long: NumberLong(1), decimal: NumberDecimal('1.0'),
+             min: {$minKey: 1}, max: {$maxKey: 1}}\
             """)
                 .append("pointer", new BsonDbPointer("a.b", new ObjectId()))
                 .append("n".repeat(300), LARGE)

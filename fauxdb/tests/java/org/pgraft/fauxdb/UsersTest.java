@@ -64,8 +64,10 @@ final class UsersTest extends WithServer {
         tls = SSLContext.getInstance("TLS");
         tls.init(null, trust.getTrustManagers(), null);
         POSTGRES.sql("""
-            CREATE ROLE alice LOGIN PASSWORD 'secret'; CREATE ROLE bob LOGIN PASSWORD 'secret'; CREATE ROLE not_granted LOGIN PASSWORD 'secret';
-            CREATE ROLE expired LOGIN PASSWORD 'secret' VALID UNTIL '2000-01-01'; CREATE ROLE no_login PASSWORD 'secret';
+            CREATE ROLE alice LOGIN PASSWORD 'secret'; CREATE ROLE bob LOGIN PASSWORD 'secret';
+            CREATE ROLE not_granted LOGIN PASSWORD 'secret';
+            CREATE ROLE expired LOGIN PASSWORD 'secret' VALID UNTIL '2000-01-01';
+            CREATE ROLE no_login PASSWORD 'secret';
             GRANT alice, bob, expired, no_login TO fauxdb; GRANT CREATE ON DATABASE fauxdb TO alice\
             """);
         server = new TestFauxdb(
@@ -187,7 +189,8 @@ final class UsersTest extends WithServer {
     void no_function_takes_the_type_of_a_variable_from_the_search_path_of_its_caller() {
         assertEquals(List.of(), POSTGRES.sql("""
             SELECT proname || ': ' || variable[1]
-              FROM pg_proc, regexp_matches(substring(prosrc FROM 'DECLARE(.*?)BEGIN'), '^ +(\\w+ (?!pg_catalog\\.|boolean|int\\M|bigint)\\w+)', 'gn') variable
+              FROM pg_proc, regexp_matches(substring(prosrc FROM 'DECLARE(.*?)BEGIN'),
+                                           '^ +(\\w+ (?!pg_catalog\\.|boolean|int\\M|bigint)\\w+)', 'gn') variable
              WHERE pronamespace = 'fauxdb'::regnamespace AND coalesce(proconfig::text, '') NOT LIKE '%search_path%'\
             """));
     }

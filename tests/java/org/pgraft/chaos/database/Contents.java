@@ -51,7 +51,8 @@ record Contents(
         }
         List<String> wrong = session.rows("""
             SELECT id, balance FROM chaos.accounts WHERE balance <> ? + (
-              SELECT coalesce(sum(CASE id WHEN payee THEN amount ELSE -amount END), 0) FROM chaos.writes WHERE id IN (payer, payee))\
+              SELECT coalesce(sum(CASE id WHEN payee THEN amount ELSE -amount END), 0)
+              FROM chaos.writes WHERE id IN (payer, payee))\
             """, BALANCE).stream()
                 .map(row -> "account " + row.get(0) + ": " + row.get(1))
                 .toList();

@@ -83,9 +83,8 @@ final class FailoverTest {
 
     @Test
     @Tag("long")
-    void
-            when_the_machine_of_the_primary_is_silent_then_applications_continue_after_their_timeout_and_each_write_happens_once()
-                    throws IOException {
+    void when_the_primary_machine_is_silent_then_applications_time_out_and_each_write_happens_once()
+            throws IOException {
         survive(Collections.nCopies(10, Fault.FREEZE_BOTH));
     }
 

@@ -20,10 +20,14 @@ import org.pgraft.fauxdb.bson.Bson;
 public final class Examples {
     private static final List<BsonValue> COMMON = BsonArray.parse("[null, 0, 1, 2, 3, 'a', 'ab', 'b', true]");
     private static final List<BsonValue> RARE = BsonArray.parse("""
-        [-1, -10, -9.5, 1.0, 2.5, 10, 1e300, 5e-324, -0.0, NaN, Infinity, -Infinity, NumberLong(2), NumberLong('9007199254740993'), 9007199254740992.0,
-         NumberDecimal('2.50'), NumberDecimal('-1E+400'), '', 'B', 'a\\u0000', 'a\\u0001', '\\u00e9', '\\uffff', '\\ud83d\\ude00', "o'; --\\\\", '$a', false,
-         ISODate('2020-01-01T00:00:00Z'), ISODate('1960-01-01T00:00:00.001Z'), {$date: {$numberLong: '-99999999999999'}}, {$date: {$numberLong: '999999999999999'}},
-         ObjectId('000000000000000000000001'), ObjectId('ff0000000000000000000000'), BinData(0, 'AQ=='), BinData(128, 'AQ=='), BinData(0, 'AAA='),
+        [-1, -10, -9.5, 1.0, 2.5, 10, 1e300, 5e-324, -0.0, NaN, Infinity, -Infinity,
+         NumberLong(2), NumberLong('9007199254740993'), 9007199254740992.0,
+         NumberDecimal('2.50'), NumberDecimal('-1E+400'),
+         '', 'B', 'a\\u0000', 'a\\u0001', '\\u00e9', '\\uffff', '\\ud83d\\ude00', "o'; --\\\\", '$a', false,
+         ISODate('2020-01-01T00:00:00Z'), ISODate('1960-01-01T00:00:00.001Z'),
+         {$date: {$numberLong: '-99999999999999'}}, {$date: {$numberLong: '999999999999999'}},
+         ObjectId('000000000000000000000001'), ObjectId('ff0000000000000000000000'),
+         BinData(0, 'AQ=='), BinData(128, 'AQ=='), BinData(0, 'AAA='),
          UUID('00112233-4455-6677-8899-aabbccddeeff'), Timestamp(1, 2), Timestamp(2, 1)]\
         """);
     private static final List<String> NAMES = List.of("a", "b", "c");
