@@ -2,99 +2,20 @@ package org.pgraft.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.ServerReport.Fault;
-import org.pgraft.failover.ServerReport.Member;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.status.NoPrimary;
 
-/** When a primary is elected, and which server it is. Three servers; node 1 is the first primary. */
-final class PrimaryDecisionTest {
-    private static final Set<Integer> ALL = Set.of(1, 2, 3);
-    private static final long CLUSTER = 7;
-
-    private final PrimaryDecision decision = new PrimaryDecision(new Rules(), true);
-    private final Map<Integer, ServerReport> reports = new HashMap<>();
-    private FailoverState state = FailoverState.INITIAL;
-    private boolean primaryExpired;
-
-    /** What is known about the WAL of the last primary. */
-    private WalEnd written = WalEnd.EMPTY;
-
-    /** The latest timeline in the WAL archive. */
-    private long archived;
-
-    /** Servers with priority 0. */
-    private final Set<Integer> excluded = new HashSet<>();
-
-    /** Servers that have replayed all of their WAL, but need more to be consistent. */
-    private final Set<Integer> incomplete = new HashSet<>();
-
-    @BeforeEach
-    void createCluster() {
-        ALL.forEach(node -> report(node, Role.STANDBY, new WalEnd(1, 100), Upstream.NONE));
-        decide();
-        state = state.withQuorums(Set.of(new CommitQuorum(ALL, 1))).withOutage(0);
-        report(1, Role.PRIMARY, new WalEnd(2, 500), Upstream.NONE);
-        report(2, Role.STANDBY, new WalEnd(2, 500), Upstream.NONE);
-        report(3, Role.STANDBY, new WalEnd(2, 400), Upstream.NONE);
-    }
-
-    private void report(int node, Role role, WalEnd end, Upstream upstream) {
-        reports.put(
-                node,
-                new ServerReport(
-                        new Member(node, "10.0.0." + node + ":5432", excluded.contains(node) ? 0 : 100),
-                        CLUSTER,
-                        0,
-                        UserData.NONE,
-                        role,
-                        Math.max(state.epoch(), 1),
-                        true,
-                        !incomplete.contains(node),
-                        end,
-                        upstream,
-                        Serving.NONE));
-    }
-
-    private PrimaryDecision.Cluster cluster() {
-        return cluster(0);
-    }
-
-    /** All elections were so many milliseconds ago. */
-    private PrimaryDecision.Cluster cluster(long ageMillis) {
-        final Map<Long, Long> ages =
-                state.promotions().stream().collect(Collectors.toMap(Promotion::epoch, promotion -> ageMillis));
-        return new PrimaryDecision.Cluster(ALL, reports, primaryExpired, 0, ages, written, archived);
-    }
-
-    /** Applies the next decision. Returns false if there is none. */
-    private boolean decide() {
-        final Optional<FailoverState> next = decision.next(state, cluster());
-        next.ifPresent(changed -> state = changed);
-        return next.isPresent();
-    }
-
-    /** All standbys promise the current epoch. */
-    private void promise() {
-        List.copyOf(reports.values()).stream()
-                .filter(server -> server.role() == Role.STANDBY)
-                .forEach(server -> report(server.node(), Role.STANDBY, server.end(), server.upstream()));
-    }
-
+/** When a primary is elected, and which server it is. */
+final class PrimaryDecisionTest extends PrimaryDecisionFixture {
     @Test
     void when_the_lease_of_the_primary_is_valid_then_nothing_happens() {
         assertEquals(false, decide());
@@ -243,61 +164,6 @@ final class PrimaryDecisionTest {
     }
 
     @Test
-    void when_commits_do_not_wait_then_the_most_advanced_server_wins_unless_it_lacks_too_much() {
-        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
-        reports.remove(1);
-        primaryExpired = true;
-        assertEquals(false, decide(), "nothing is known about the primary");
-        written = new WalEnd(2, 551);
-        assertEquals(false, decide());
-        assertEquals(
-                "waiting for n1; the others may lack more than pgraft.maximum_lag",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
-
-        written = new WalEnd(2, 550);
-        decide();
-        promise();
-        decide();
-
-        assertEquals(2, state.primary());
-        assertEquals(Set.of(new CommitQuorum(Set.of(2), 0)), state.quorums());
-    }
-
-    @Test
-    void when_an_earlier_primary_returns_then_the_commits_that_only_it_has_do_not_make_up_for_those_that_it_lacks() {
-        state = state.withLossMax(50)
-                .openElection(Reason.LOST, 0)
-                .grantAlone(reports.get(2), 0, Reason.LOST, Promotion.UNKNOWN);
-        reports.clear();
-        report(1, Role.STANDBY, new WalEnd(2, 600), Upstream.NONE);
-        primaryExpired = true;
-        written = new WalEnd(3, 551);
-        assertEquals(false, decide(), "n2 has continued at 500");
-
-        written = new WalEnd(3, 550);
-        decide();
-        promise();
-        decide();
-
-        assertEquals(1, state.primary());
-    }
-
-    @Test
-    void when_commits_do_not_wait_then_the_election_does_not_wait_for_an_excluded_server() {
-        state = state.withLossMax(50);
-        written = new WalEnd(2, 500);
-        excluded.add(3);
-        report(3, Role.STANDBY, new WalEnd(2, 400), Upstream.NONE);
-        reports.remove(1);
-        primaryExpired = true;
-        decide();
-        report(2, Role.STANDBY, new WalEnd(2, 500), Upstream.NONE);
-        decide();
-
-        assertEquals(2, state.primary(), "n3 still replays its WAL");
-    }
-
-    @Test
     void when_recovery_has_failed_then_the_server_counts_as_one_that_does_not_respond() {
         final FailoverState before = state;
         report(3, Role.FAILED, new WalEnd(2, 400), Upstream.NONE);
@@ -311,36 +177,6 @@ final class PrimaryDecisionTest {
         promise();
         decide();
         assertEquals(2, state.primary(), "the election does not wait for n3");
-    }
-
-    @Test
-    void when_commits_do_not_wait_and_the_primary_restarts_then_the_election_waits_for_its_data() {
-        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
-        written = new WalEnd(2, 510);
-        primaryExpired = true;
-        report(1, Role.STANDBY, new WalEnd(2, 510), Upstream.NONE);
-        decide();
-        assertEquals(Optional.of(Reason.RESTARTED), state.electing());
-        report(2, Role.STANDBY, new WalEnd(2, 500), Upstream.NONE);
-        report(3, Role.STANDBY, new WalEnd(2, 400), Upstream.NONE);
-        assertEquals(false, decide());
-
-        promise();
-        decide();
-
-        assertEquals(1, state.primary());
-    }
-
-    /** The primary, node 1, crashes and returns, and a primary is elected. Node 3 has nothing that is new. */
-    private void crash(long lag) {
-        written = new WalEnd(state.epoch(), 510);
-        report(1, Role.STANDBY, written, Upstream.NONE);
-        report(2, Role.STANDBY, new WalEnd(state.epoch(), 510 - lag), Upstream.NONE);
-        decide();
-        assertEquals(Optional.of(Reason.RESTARTED), state.electing());
-        promise();
-        decide();
-        state = state.withOutage(0);
     }
 
     @Test
@@ -359,26 +195,6 @@ final class PrimaryDecisionTest {
         decide();
 
         assertEquals(3, state.primary());
-    }
-
-    @Test
-    void when_commits_do_not_wait_and_the_primary_crashes_again_then_it_is_replaced_by_a_server_with_all_data() {
-        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
-        crash(0);
-        assertEquals(1, state.primary(), "the first time");
-        crash(0);
-        assertEquals(2, state.primary());
-    }
-
-    @Test
-    void when_commits_do_not_wait_and_only_the_crashed_primary_has_all_data_then_it_continues_three_times() {
-        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
-        for (int crashes = 1; crashes <= 3; crashes++) {
-            crash(10);
-            assertEquals(1, state.primary());
-        }
-        crash(10);
-        assertEquals(2, state.primary());
     }
 
     @Test
