@@ -2,23 +2,17 @@ package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.Output;
 
@@ -27,140 +21,7 @@ import org.pgraft.harness.Output;
  * uses the command on real ones.
  */
 @Tag("slow")
-final class ClusterSetupTest {
-    private static final String MEMBERS = "n1=10.0.0.1 n2=10.0.0.2:7002 n3=[fd00::3]:7003";
-
-    /** Replaces the functions that need a server, root or a network. The server stores its password in a file. */
-    private static final String SERVER = """
-        . "$1/lib.sh"
-        for part in output nodes local servers certificates machine setup; do . "$1/cluster_$part.sh"; done
-        directory=$2 MEMBER_FILES=$2/pgraft UNITS=$2/units
-        shift 2
-        begin_output
-        check_addresses() { :; }
-        check_port() { :; }
-        find_missing_members() { :; }
-        check_secret() { :; }
-        running_primary() { :; }
-        responds() { [ "$2" = "$(cat "$directory/used_port" 2>/dev/null)" ]; }
-        find_local_server() {
-        	DATA=$directory CONFIG=$directory BINDIR=/nowhere RUN_USER=$(id -un)
-        	UNIT=orders.service RESTART='systemctl restart orders'
-        }
-        setting() {
-        	{ sed -nE "s/^$1 = '(.*)'.*/\\1/p" \\
-        		"$CONFIG"/{postgresql,pgraft,conf.d/*,postgresql.auto,later}.conf 2>/dev/null || true; } |
-        		tail -n 1 | grep . || [[ $1 != pgraft.* ]]
-        }
-        quick() {
-        	local name=${2#*name = ?}
-        	if [[ $2 == *sourcefile* ]]; then
-        		grep -ls "^${name%%[^a-z_]*} = " "$CONFIG"/{postgresql,pgraft,conf.d/*,later}.conf | tail -n 1
-        	elif [[ $2 == *datallowconn* ]]; then
-        		[ ! -e "$directory/unlogged" ] || echo '%61|a'
-        	elif [[ $2 == *rolpassword* ]]; then
-        		if [ -e "$directory/password" ]; then echo 'f|f'; else echo 'f|t'; fi
-        	fi
-        }
-        sql() { cat "$directory/unlogged"; }
-        run() { echo "$*" >>"$directory/commands"; }
-        password_file() { echo "$directory/pgpass"; }
-        set_password() { echo "$PASSWORD" >"$directory/password"; }
-        systemctl() { :; }
-        command_setup "$@"
-        """;
-
-    @TempDir
-    Path parent;
-
-    @BeforeEach
-    void createServers() throws Exception {
-        for (String name : List.of("n1", "n2")) {
-            Path server = Files.createDirectory(parent.resolve(name));
-            Files.writeString(server.resolve("postgresql.conf"), """
-                port = '5432'
-                unix_socket_directories = '/run/postgresql'
-                hba_file = '%s/pg_hba.conf'
-                listen_addresses = 'localhost'
-                shared_preload_libraries = 'pg_stat_statements'\
-                """.formatted(server));
-            Files.writeString(server.resolve("pg_hba.conf"), "local all all peer\n");
-            Files.writeString(
-                    server.resolve("postgresql.auto.conf"),
-                    "# Do not edit\nlisten_addresses = 'localhost'\nwork_mem = '8MB'\n");
-        }
-    }
-
-    private List<String> command(String name, String... options) {
-        List<String> command = new ArrayList<>(List.of(
-                "bash",
-                "-euo",
-                "pipefail",
-                "-c",
-                SERVER,
-                "pgraft_cluster",
-                Path.of("scripts").toAbsolutePath().toString(),
-                parent.resolve(name).toString(),
-                name));
-        command.addAll(List.of(MEMBERS.split(" ")));
-        command.addAll(List.of(options));
-        return command;
-    }
-
-    private Output setup(String name, String... options) {
-        return Command.run(command(name, options));
-    }
-
-    /** The secret in the output of the first machine. */
-    private static String secret(String shown) {
-        return shown.lines()
-                .filter(line -> line.matches("  [0-9a-f]{32}"))
-                .findFirst()
-                .orElseThrow()
-                .strip();
-    }
-
-    /** Runs the command in a terminal, and answers its questions, one per line. */
-    private Output answer(String answers, String name) {
-        List<String> command = new ArrayList<>(List.of("bash", "-c", """
-            printf '%s\n' "$1" | SHELL=$BASH script -qec "$(printf '%q ' "${@:2}")" /dev/null
-            """, "bash", answers));
-        command.addAll(command(name));
-        return Command.run(command);
-    }
-
-    /** As {@link #answer}, but presses Ctrl+C at the last question. */
-    private Output interrupt(String name) {
-        List<String> command = new ArrayList<>(List.of(
-                "timeout",
-                "60",
-                "bash",
-                "-c",
-                """
-                { until grep -qs 'y/N' "$1"; do sleep 0.05; done; printf '\\003'; } |
-                    SHELL=$BASH script -qfec "$(printf '%q ' "${@:2}")" "$1"
-                """,
-                "bash",
-                parent.resolve("typescript").toString()));
-        command.addAll(command(name));
-        return Command.run(command);
-    }
-
-    private String read(String file) throws Exception {
-        return Files.readString(parent.resolve(file));
-    }
-
-    /** The contents of all files of a server. */
-    private Map<String, String> files(String name) throws Exception {
-        Map<String, String> files = new TreeMap<>();
-        try (Stream<Path> all = Files.walk(parent.resolve(name))) {
-            for (Path file : all.filter(Files::isRegularFile).toList()) {
-                files.put(file.toString(), Files.readString(file));
-            }
-        }
-        return files;
-    }
-
+final class ClusterSetupTest extends ClusterSetupFixture {
     @Test
     void when_setup_is_repeated_then_it_changes_nothing() throws Exception {
         String shown = setup("n1", "--yes").orFail("setup").text();
@@ -218,43 +79,6 @@ final class ClusterSetupTest {
     }
 
     @Test
-    void when_machines_have_the_same_secret_then_they_trust_each_other() throws Exception {
-        String secret = secret(setup("n1", "--yes").orFail("setup").text());
-        Output without = setup("n2", "--yes");
-        assertEquals(2, without.status());
-        assertTrue(without.text().contains("--secret-file"), without.text());
-        assertFalse(Files.exists(parent.resolve("n2/pgraft.conf")), "nothing was changed");
-
-        Path file = Files.writeString(parent.resolve("secret"), secret + "\n");
-        setup("n2", "--yes", "--secret-file", file.toString()).orFail("setup");
-        assertEquals(read("n1/password"), read("n2/password"));
-        assertEquals("*:*:*:postgres:" + read("n2/password"), read("n2/pgpass"));
-        Command.run(List.of(
-                        "openssl", "verify", "-CAfile", parent + "/n1/pgraft/ca.crt", parent + "/n2/pgraft/pgraft.crt"))
-                .orFail("verify");
-        String years = Integer.toString(9 * 365 * 24 * 3600);
-        Command.run(List.of("openssl", "x509", "-in", parent + "/n2/pgraft/pgraft.crt", "-noout", "-checkend", years))
-                .orFail("expiry");
-
-        // the secret may be needed years later
-        Path stored = parent.resolve("n2/pgraft/secret");
-        assertEquals(secret + "\n", Files.readString(stored));
-        assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(stored)));
-        Files.delete(parent.resolve("n2/pgraft/pgraft.crt"));
-        setup("n2", "--yes").orFail("setup without the secret");
-        Command.run(List.of(
-                        "openssl", "verify", "-CAfile", parent + "/n1/pgraft/ca.crt", parent + "/n2/pgraft/pgraft.crt"))
-                .orFail("verify");
-
-        // a certificate must be renewed with the same secret
-        Files.delete(parent.resolve("n2/pgraft/pgraft.crt"));
-        Files.writeString(file, "00112233445566778899aabbccddeeff");
-        Output other = setup("n2", "--yes", "--secret-file", file.toString());
-        assertEquals(1, other.status());
-        assertTrue(other.text().contains("the secret does not belong to the authority"), other.text());
-    }
-
-    @Test
     void when_a_server_is_added_later_then_the_members_admit_it_without_a_restart() throws Exception {
         setup("n1", "--yes").orFail("setup");
         assertFalse(Files.exists(parent.resolve("n1/commands")), "a reload before the restart logs errors");
@@ -277,28 +101,6 @@ final class ClusterSetupTest {
     }
 
     @Test
-    void when_a_server_was_created_again_then_it_gets_its_old_password() throws Exception {
-        setup("n1", "--yes").orFail("setup");
-        String password = read("n1/password");
-        Files.delete(parent.resolve("n1/password"));
-        setup("n1", "--yes").orFail("setup");
-        assertEquals(password, read("n1/password"));
-    }
-
-    @Test
-    void when_a_machine_has_the_password_of_another_secret_then_it_is_replaced() throws Exception {
-        setup("n1", "--yes").orFail("setup");
-        String old = read("n1/password");
-        for (String file : List.of("pgraft/ca.crt", "pgraft/pgraft.crt")) {
-            Files.delete(parent.resolve("n1/" + file));
-        }
-        Path secret = Files.writeString(parent.resolve("secret"), "00112233445566778899aabbccddeeff\n");
-        setup("n1", "--yes", "--secret-file", secret.toString()).orFail("setup");
-        assertNotEquals(old, read("n1/password"), "the members need the same one");
-        assertEquals("*:*:*:postgres:" + read("n1/password"), read("n1/pgpass"));
-    }
-
-    @Test
     void when_the_question_is_not_confirmed_then_nothing_is_changed() throws Exception {
         Map<String, String> before = files("n1");
         Output canceled = answer("n", "n1");
@@ -316,15 +118,6 @@ final class ClusterSetupTest {
         Output canceled = interrupt("n1");
         assertTrue(canceled.text().contains("canceled; nothing was changed"), canceled::text);
         assertEquals(before, files("n1"));
-    }
-
-    @Test
-    void when_setup_needs_the_secret_then_it_asks_before_it_shows_the_changes() {
-        String secret = secret(setup("n1", "--yes").orFail("setup").text());
-        String shown = answer(secret + "\ny", "n2").orFail("setup").text();
-        int question = shown.indexOf("Secret that setup showed on n1: ");
-        assertTrue(question >= 0 && question < shown.indexOf("+listen_addresses = '*'"), shown);
-        assertTrue(shown.indexOf("a certificate for n2") < shown.indexOf("Make these changes for n2?"), shown);
     }
 
     @Test
@@ -487,58 +280,6 @@ final class ClusterSetupTest {
     }
 
     @Test
-    void when_another_machine_has_another_secret_then_setup_names_it() {
-        String script = """
-            . "$1/lib.sh"
-            for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
-            begin_output
-            timeout() { shift; "$@"; }
-            openssl() { echo 'BEGIN CERTIFICATE'; [ "$3" != 10.0.0.2:7001 ] || echo 'Verify return code: 0 (ok)'; }
-            SELF=n1 ORDER=(n1 n2 n3) MISSING=() CREATED_SECRET=no
-            HOST=([n2]=10.0.0.2 [n3]=10.0.0.3) RAFT_PORT=([n2]=7001 [n3]=7001)
-            check_secret authority certificate key
-            """;
-        assertEquals(
-                "The secret is that of n2, but not that of n3. On the machine with the wrong secret, repeat setup with"
-                        + " --new-secret.\n",
-                Command.run(List.of(
-                                "bash",
-                                "-euo",
-                                "pipefail",
-                                "-c",
-                                script,
-                                "pgraft_cluster",
-                                Path.of("scripts").toAbsolutePath().toString()))
-                        .orFail("check_secret")
-                        .text());
-    }
-
-    @Test
-    void when_a_certificate_is_not_valid_yet_then_setup_names_the_clocks_and_not_the_secret() {
-        String script = """
-            . "$1/lib.sh"
-            for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
-            begin_output
-            timeout() { shift; "$@"; }
-            openssl() { printf '%s\\n' 'BEGIN CERTIFICATE' 'Verify return code: 9 (certificate is not yet valid)'; }
-            SELF=n1 ORDER=(n1 n2) MISSING=() CREATED_SECRET=no HOST=([n2]=10.0.0.2) RAFT_PORT=([n2]=7001)
-            check_secret authority certificate key
-            """;
-        Output refused = Command.run(List.of(
-                "bash",
-                "-euo",
-                "pipefail",
-                "-c",
-                script,
-                "pgraft_cluster",
-                Path.of("scripts").toAbsolutePath().toString()));
-        assertTrue(
-                refused.text().contains("the certificate of n2 or of this machine is not valid at the present time"),
-                refused.text());
-        assertTrue(refused.text().contains("Correct the clocks."), refused.text());
-    }
-
-    @Test
     void when_a_member_is_set_up_with_another_name_or_list_then_nothing_is_changed() throws Exception {
         setup("n1", "--yes").orFail("setup");
         Files.writeString(parent.resolve("n1/pgraft.identity"), "node_id=1\nmember=true\n");
@@ -554,22 +295,6 @@ final class ClusterSetupTest {
                 shorter.text().contains("the cluster has other members: n1=10.0.0.1:7001 n2=10.0.0.2:7002 "),
                 shorter.text());
         assertEquals(before, files("n1"));
-    }
-
-    @Test
-    void when_the_status_page_is_requested_then_all_machines_have_the_same_password() throws Exception {
-        String secret =
-                secret(setup("n1", "--yes", "--status-page").orFail("setup").text());
-        Path file = Files.writeString(parent.resolve("secret"), secret + "\n");
-        String shown = setup("n2", "--yes", "--status-page", "--secret-file", file.toString())
-                .orFail("setup")
-                .text();
-        assertTrue(shown.contains("\n  https://10.0.0.2:9100/status\n") && !shown.contains("Another program"), shown);
-        assertEquals(read("n1/pgraft/token"), read("n2/pgraft/token"));
-        assertTrue(read("n2/pgraft.conf").contains("\npgraft.metrics_enabled = 'on'\n"), read("n2/pgraft.conf"));
-        assertEquals(
-                "n2 is set up already; nothing was changed\n",
-                setup("n2", "--yes").orFail("setup").text());
     }
 
     @Test
