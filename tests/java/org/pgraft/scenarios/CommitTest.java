@@ -5,17 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
@@ -27,105 +22,7 @@ import org.pgraft.harness.WaitingCommit;
  * primary.
  */
 @Tag("core")
-final class CommitTest extends ClusterTest {
-    private static final String COMMITTED = "committed";
-    private static final String CANCELED = "57014";
-    private static final String RETRY = "40001";
-    private static final String CONNECTION_LOST = "08006";
-
-    private static FailoverCluster cluster;
-    private static TestNode primary;
-
-    @BeforeAll
-    static void start() throws Exception {
-        // commits wait for frozen standbys, and sessions for the lease, as long as a test needs
-        cluster = FailoverCluster.started(Map.of(
-                "pgraft.standby_timeout",
-                "1h",
-                "pgraft.fence_wait",
-                "20s",
-                "pgraft.election_timeout",
-                "3s",
-                "max_prepared_transactions",
-                "10"));
-        primary = cluster.primary();
-        primary.rows("CREATE TABLE item (name text PRIMARY KEY)");
-        primary.rows("""
-            CREATE PROCEDURE insert_two() LANGUAGE plpgsql AS $$
-            BEGIN
-              INSERT INTO item VALUES ('first of procedure');
-              COMMIT;
-              PERFORM pg_sleep(3600);
-              INSERT INTO item VALUES ('second of procedure');
-            END $$\
-            """);
-    }
-
-    @AfterAll
-    static void end() {
-        if (cluster != null) {
-            cluster.cluster().close();
-        }
-    }
-
-    @BeforeEach
-    void empty() throws Exception {
-        cluster.awaitStreaming();
-        primary = cluster.primary();
-        primary.rows("TRUNCATE item");
-    }
-
-    /** Runs a statement in a session of its own, and returns "committed" or the SQLSTATE of the error. */
-    private static CompletableFuture<String> result(String application, String setting, String statement) {
-        return CompletableFuture.supplyAsync(
-                () -> {
-                    try (Session session = primary.connect()) {
-                        session.run("SET application_name = '" + application + "'");
-                        session.run("SET " + setting);
-                        session.run(statement);
-                        return COMMITTED;
-                    } catch (SQLException e) {
-                        return e.getSQLState();
-                    }
-                },
-                task -> new Thread(task, application).start());
-    }
-
-    private static List<Long> receivers() throws Exception {
-        List<Long> receivers = new ArrayList<>();
-        for (TestNode standby : cluster.cluster().others(primary)) {
-            receivers.add(standby.number("SELECT pid FROM pg_stat_wal_receiver"));
-        }
-        return receivers;
-    }
-
-    private static void signalReceivers(List<Long> receivers, String signal) {
-        List<TestNode> standbys = cluster.cluster().others(primary);
-        for (int i = 0; i < standbys.size(); i++) {
-            standbys.get(i).signal(receivers.get(i), signal);
-        }
-    }
-
-    private static void awaitWaitingCommits(int count) throws Exception {
-        Await.value(
-                count + " commits wait for standbys for more than 2 seconds",
-                () -> primary.number("""
-                    SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND now() - state_change > '2 s'\
-                    """),
-                found -> found == count);
-    }
-
-    private static String signal(String function, String application) throws SQLException {
-        return primary.text(
-                "SELECT " + function + "(pid) FROM pg_stat_activity WHERE application_name = '" + application + "'");
-    }
-
-    private static List<String> items() throws SQLException {
-        return primary.rows("SELECT name FROM item ORDER BY name").stream()
-                .map(row -> row.get(0))
-                .toList();
-    }
-
+final class CommitTest extends CommitFixture {
     @Test
     void when_standbys_do_not_respond_then_nothing_makes_a_commit_visible_or_acknowledged() throws Exception {
         try (Session session = primary.connect()) {
@@ -327,13 +224,6 @@ final class CommitTest extends ClusterTest {
         assertEquals(6, items().size());
     }
 
-    private static void awaitEnd(String application) throws InterruptedException {
-        Await.until(
-                "the session ends",
-                () -> primary.truth(
-                        "SELECT count(*) = 0 FROM pg_stat_activity WHERE application_name = ?", application));
-    }
-
     /** pg_receivewal confirms WAL as pg_basebackup does during a backup, under the name that pgraft uses for copies. */
     @Test
     void when_only_a_running_base_backup_has_a_commit_then_it_is_not_acknowledged() throws Exception {
@@ -522,27 +412,5 @@ final class CommitTest extends ClusterTest {
 
     private interface Order {
         void accept(TestNode primary) throws SQLException;
-    }
-
-    private static void run(Session session, String statement) {
-        try {
-            session.run(statement);
-        } catch (SQLException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
-    /** Waits until statements wait for the primary lease. They can be canceled. */
-    private static void awaitFence(Session session) throws Exception {
-        // on a busy machine, a statement that does not wait can take 200 ms
-        session.run("SET statement_timeout = '500 ms'");
-        Await.until("statements wait for the primary lease", () -> {
-            try {
-                session.run("SELECT 1");
-                return false;
-            } catch (SQLException e) {
-                return e.getSQLState().equals(CANCELED);
-            }
-        });
     }
 }

@@ -10,11 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,57 +20,18 @@ import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Owner;
-import org.testcontainers.DockerClientFactory;
-import org.testcontainers.containers.Container.ExecResult;
-import org.testcontainers.containers.ExecConfig;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.Wait;
-import org.testcontainers.utility.DockerImageName;
 import org.testcontainers.utility.MountableFile;
 
 /** Installs and uses the Debian packages and the container image, which tests/container/package builds. */
 @Tag("cluster")
 @Tag("long")
-final class PackageTest {
-    private static final long BUILD_SECONDS = 540;
+final class PackageTest extends PackageFixture {
     private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
     private static final String PACKAGE = "postgresql-17-pgraft";
     private static final String POOLER = "pgraft-pooler";
-    private static final String ANY_PRIMARY =
-            "host=n1,n2,n3 user=postgres dbname=postgres target_session_attrs=read-write";
-
-    private static String bare;
-    private static String image;
-
-    private final List<AutoCloseable> opened = new ArrayList<>();
-
-    @BeforeAll
-    static void build() {
-        Assumptions.assumeTrue(
-                "containers".equals(System.getProperty("pgraft.test.backend")),
-                "the package is built and installed in containers");
-        ContainerBackend.removeAbandoned(DockerClientFactory.instance().client());
-        String output = Command.run(
-                        List.of(Path.of("tests/container/package")
-                                .toAbsolutePath()
-                                .toString()),
-                        BUILD_SECONDS)
-                .orFail("tests/container/package")
-                .text()
-                .strip();
-        // The last two lines name the images. Progress messages come before them.
-        List<String> lines = output.lines().toList();
-        bare = lines.get(lines.size() - 2);
-        image = lines.get(lines.size() - 1);
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        for (int i = opened.size() - 1; i >= 0; i--) {
-            opened.get(i).close();
-        }
-    }
 
     @Test
     void when_the_packages_are_installed_then_they_work_and_can_be_removed_completely() throws Exception {
@@ -454,19 +412,6 @@ final class PackageTest {
                         .equals("2"));
     }
 
-    /** Starts a machine with a new server. */
-    private GenericContainer<?> machine(Network network, String name) throws Exception {
-        GenericContainer<?> machine = container(image)
-                .withNetwork(network)
-                .withNetworkAliases(name)
-                .withCommand("sleep", "infinity")
-                .waitingFor(Wait.forSuccessfulCommand("true"));
-        machine.start();
-        // Debian's package creates this server, except in the image.
-        root(machine, "pg_createcluster 17 main --start");
-        return machine;
-    }
-
     @Test
     void when_the_image_gets_no_password_then_it_stops_with_an_error() throws Exception {
         Output output = Command.run(
@@ -478,107 +423,10 @@ final class PackageTest {
                 output.text().strip());
     }
 
-    private Network network() {
-        Network network = Network.builder()
-                .createNetworkCmdModifier(command -> command.withLabels(Map.of(ContainerBackend.OWNER, Owner.self())))
-                .build();
-        opened.add(network);
-        return network;
-    }
-
-    /** Starts three members, as in the documentation. */
-    private List<GenericContainer<?>> members(Network network, String failover) {
-        List<GenericContainer<?>> members = new ArrayList<>();
-        for (int i = 1; i <= 3; i++) {
-            GenericContainer<?> member = container(image)
-                    .withNetwork(network)
-                    .withNetworkAliases("n" + i)
-                    .withEnv("POSTGRES_PASSWORD", "sec:ret")
-                    .withCommand(
-                            "-c",
-                            "pgraft.failover=" + failover,
-                            "-c",
-                            "pgraft.cluster_id=image",
-                            "-c",
-                            "pgraft.name=n" + i,
-                            "-c",
-                            "pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001",
-                            "-c",
-                            "pgraft.listen_address=*",
-                            "-c",
-                            "pgraft.allow_insecure=on")
-                    .waitingFor(Wait.forSuccessfulCommand("test -S /var/run/postgresql/.s.PGSQL.5432"));
-            members.add(member);
-        }
-        members.parallelStream().forEach(GenericContainer::start);
-        return members;
-    }
-
     /** The container of the primary, which the given container knows. */
     private static GenericContainer<?> primary(List<GenericContainer<?>> members, GenericContainer<?> running)
             throws Exception {
         return members.get(
                 Integer.parseInt(onPrimary(running, "SELECT pgraft_primary()").substring(1)) - 1);
-    }
-
-    private static String startOf(GenericContainer<?> container) {
-        return container
-                .getDockerClient()
-                .inspectContainerCmd(container.getContainerId())
-                .exec()
-                .getState()
-                .getStartedAt();
-    }
-
-    /** Runs a statement on the primary, with the password that the entrypoint has stored in the given container. */
-    private static String onPrimary(GenericContainer<?> container, String sql) throws Exception {
-        return execute(container, "postgres", "psql", ANY_PRIMARY, "-XAtqc", sql);
-    }
-
-    private static String address(GenericContainer<?> container, Network network) {
-        return container
-                .getDockerClient()
-                .inspectContainerCmd(container.getContainerId())
-                .exec()
-                .getNetworkSettings()
-                .getNetworks()
-                .values()
-                .stream()
-                .filter(joined -> network.getId().equals(joined.getNetworkID()))
-                .findFirst()
-                .orElseThrow()
-                .getIpAddress();
-    }
-
-    private static Path debianPackage(String name) throws Exception {
-        try (Stream<Path> files = Files.list(Path.of("target/deb/container"))) {
-            return files.filter(file -> file.getFileName().toString().startsWith(name + "_"))
-                    .findFirst()
-                    .orElseThrow()
-                    .toAbsolutePath();
-        }
-    }
-
-    private GenericContainer<?> container(String name) {
-        GenericContainer<?> container =
-                new GenericContainer<>(DockerImageName.parse(name)).withLabel(ContainerBackend.OWNER, Owner.self());
-        opened.add(container);
-        return container;
-    }
-
-    private static String root(GenericContainer<?> container, String line) throws Exception {
-        return execute(container, "root", "sh", "-c", line);
-    }
-
-    private static String sql(GenericContainer<?> container, String sql) throws Exception {
-        return execute(container, "postgres", "psql", "-XAtqc", sql);
-    }
-
-    /** Runs a command and returns its standard output. Throws an error with both outputs if it fails. */
-    private static String execute(GenericContainer<?> container, String user, String... command) throws Exception {
-        ExecResult result = container.execInContainer(
-                ExecConfig.builder().user(user).workDir("/").command(command).build());
-        new Output(result.getExitCode(), result.getStdout() + result.getStderr()).orFail(String.join(" ", command));
-        return result.getStdout().strip();
     }
 }

@@ -3,7 +3,6 @@ package org.pgraft.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -11,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
@@ -19,72 +17,11 @@ import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.WaitingCommit;
 
 /** Situations in which PostgreSQL's replication alone would lose commits, have two primaries, or never recover. */
-final class ReplicationHazardsTest extends ClusterTest {
-    /** The recovery settings remain from an old restore. They must have no effect on any test. */
-    @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
-            "recovery_target_time",
-            "2020-01-01",
-            "recovery_target_action",
-            "promote",
-            "restore_command",
-            "cp ../archive/%f %p",
-            "recovery_min_apply_delay",
-            "1h",
-            "wal_level",
-            "minimal",
-            "max_wal_senders",
-            "0",
-            "max_standby_streaming_delay",
-            "-1",
-            "pgraft.standby_timeout",
-            "5s"));
-
-    private static void run(FailoverCluster cluster, String... statements) throws Exception {
-        try (Session session = cluster.connect()) {
-            for (String statement : statements) {
-                session.run(statement);
-            }
-        }
-    }
-
-    private static long process(TestNode node, String type) throws Exception {
-        return node.number("SELECT max(pid) FROM pg_stat_activity WHERE backend_type = ?", type);
-    }
-
-    private static void assumeFirewall(FailoverCluster cluster) {
-        assumeTrue(
-                cluster.cluster().isolationObstacle().isEmpty(),
-                () -> cluster.cluster().isolationObstacle().orElse(""));
-    }
-
-    /** Adds a rule until the test ends. */
-    private static void firewall(TestNode node, String rule) {
-        node.host().firewall(("-A " + rule).split(" ")).orFail("iptables");
-    }
-
-    /** Kills the primary, and returns the standby that was elected instead. It may not admit clients yet. */
-    private static TestNode killAndElect(FailoverCluster cluster, TestNode primary) throws Exception {
-        String elected = "this server was elected as the primary";
-        Map<TestNode, Long> before = new HashMap<>();
-        for (TestNode standby : cluster.standbys()) {
-            before.put(standby, standby.logged(elected));
-        }
-        cluster.kill(primary);
-        return Await.value(
-                "a standby is elected",
-                () -> before.keySet().stream()
-                        .filter(standby -> standby.logged(elected) > before.get(standby))
-                        .findFirst()
-                        .orElse(null),
-                found -> true);
-    }
-
+final class ReplicationHazardsTest extends ReplicationHazardsFixture {
     @Test
     void when_the_primary_is_shut_down_then_another_server_takes_over_and_nothing_diverges(FailoverCluster cluster)
             throws Exception {
@@ -279,13 +216,6 @@ final class ReplicationHazardsTest extends ClusterTest {
         primary.host().run("sed", "-i", "/^hots/d", rules).orFail("sed");
         Await.until("another server takes over", () -> !cluster.primary().equals(primary));
         cluster.awaitStreaming();
-    }
-
-    private static void orderPostponedSwitchover(FailoverCluster cluster, TestNode primary) throws Exception {
-        String postponed = "This server would not start again";
-        long before = primary.logged(postponed);
-        run(cluster, "SELECT pgraft_switchover()");
-        Await.until("the switchover is postponed", () -> primary.logged(postponed) > before);
     }
 
     /** PostgreSQL accepts these settings, and ends at the next start. */
@@ -539,15 +469,5 @@ final class ReplicationHazardsTest extends ClusterTest {
         Await.until(
                 third + " follows " + first,
                 () -> first.truth("SELECT count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming'"));
-    }
-
-    private static TestNode other(List<TestNode> standbys, TestNode one) {
-        return standbys.get(one.equals(standbys.get(0)) ? 1 : 0);
-    }
-
-    private static String histories(TestNode node) {
-        return node.host()
-                .run("sh", "-c", "ls \"$1\"/pg_wal | grep history || true", "sh", node.data())
-                .text();
     }
 }
