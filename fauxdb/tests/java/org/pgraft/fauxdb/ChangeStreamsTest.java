@@ -7,13 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.MongoException;
 import com.mongodb.MongoNamespace;
-import com.mongodb.client.ChangeStreamIterable;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoCursor;
-import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.RenameCollectionOptions;
 import com.mongodb.client.model.changestream.FullDocument;
 import java.sql.Connection;
@@ -25,66 +23,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.bson.BsonInt32;
-import org.bson.BsonString;
 import org.bson.BsonTimestamp;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.Programs;
-import org.pgraft.fauxdb.harness.WithServer;
 
 /** Applications watch collections, and get each change once and in the order of the commits. */
-final class ChangeStreamsTest extends WithServer {
-    @BeforeEach
-    void enable() {
-        POSTGRES.sql("SELECT fauxdb.enable_change_streams()");
-    }
-
-    @AfterAll
-    static void disable() {
-        POSTGRES.sql("SELECT fauxdb.disable_change_streams()");
-    }
-
-    private static MongoCursor<BsonDocument> open(ChangeStreamIterable<?> stream) {
-        return stream.withDocumentClass(BsonDocument.class).cursor();
-    }
-
-    private static BsonDocument next(MongoCursor<BsonDocument> stream) {
-        BsonDocument[] event = new BsonDocument[1];
-        Programs.await("the stream has an event", () -> (event[0] = stream.tryNext()) != null);
-        return event[0];
-    }
-
-    /** The next event has these fields, in addition to its token, its time and its namespace. */
-    private static void assertNext(String expected, MongoCursor<BsonDocument> stream) {
-        BsonDocument event = next(stream).clone();
-        List.of("_id", "clusterTime", "ns").forEach(event::remove);
-        assertEquals(json(expected), event);
-    }
-
-    /** The next events, each as its operation and the _id of its document or the name of its collection. */
-    private static String summary(MongoCursor<BsonDocument> stream, int count) {
-        return Stream.generate(() -> next(stream))
-                .limit(count)
-                .map(event -> (event.getString("operationType").getValue() + " "
-                                + (event.containsKey("documentKey")
-                                        ? event.getDocument("documentKey")
-                                                .getNumber("_id")
-                                                .intValue()
-                                        : event.getDocument("ns", new BsonDocument())
-                                                .getString("coll", new BsonString(""))
-                                                .getValue()))
-                        .strip())
-                .collect(Collectors.joining(", "));
-    }
-
+final class ChangeStreamsTest extends WithChangeStreams {
     /** Lets the ordering of changes wait until the transaction of the connection ends. */
     private void holdUpOrdering(Connection holder) throws SQLException {
         holder.setAutoCommit(false);
@@ -406,86 +356,6 @@ final class ChangeStreamsTest extends WithServer {
         assertEquals(280, code(() -> open(database.watch())));
         enable();
         try (MongoCursor<BsonDocument> stream = open(database.watch())) {
-            items.insertOne(json("{_id: 3}"));
-            assertEquals("insert 3", summary(stream, 1));
-        }
-    }
-
-    @Test
-    void a_user_gets_only_the_changes_that_the_role_may_read_also_after_a_drop() {
-        items.insertOne(json("{_id: 0}"));
-        MongoCollection<BsonDocument> secrets = database.getCollection("secrets", BsonDocument.class);
-        secrets.insertOne(json("{_id: 0}"));
-        POSTGRES.sql("CREATE ROLE watcher LOGIN PASSWORD 'secret'; GRANT watcher TO fauxdb; GRANT USAGE ON SCHEMA "
-                + database.getName() + " TO watcher;" + " GRANT SELECT ON " + table + " TO watcher");
-        try (MongoClient watcher = MongoClients.create(FAUXDB.uri().replace("//", "//watcher:secret@"))) {
-            MongoDatabase watched = watcher.getDatabase(database.getName());
-            assertEquals(13, code(() -> open(watched.getCollection("secrets").watch())));
-            POSTGRES.sql("ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY");
-            assertEquals(13, code(() -> open(watched.getCollection("items").watch())));
-            POSTGRES.sql("ALTER TABLE " + table + " DISABLE ROW LEVEL SECURITY");
-
-            try (MongoCursor<BsonDocument> stream = open(watcher.watch())) {
-                secrets.insertOne(json("{_id: 1}"));
-                items.insertOne(json("{_id: 2}"));
-                assertEquals("insert 2", summary(stream, 1));
-                // The role can neither read the history in SQL, nor end the streams of others.
-                assertThrows(
-                        IllegalStateException.class,
-                        () -> POSTGRES.sql("SET ROLE watcher; SELECT FROM fauxdb.changes"));
-                POSTGRES.sql("SET ROLE watcher; SELECT fauxdb.record_removal('" + table
-                        + "'), fauxdb.record_database_drop('" + database.getName() + "')");
-                secrets.insertOne(json("{_id: 3}"));
-                items.insertOne(json("{_id: 4}"));
-                secrets.drop();
-                items.drop();
-                assertEquals("insert 4, drop items", summary(stream, 2));
-            }
-        }
-    }
-
-    @Test
-    void the_owner_of_a_collection_cannot_make_the_trigger_run_the_code_of_a_type() {
-        items.insertOne(json("{_id: 1}"));
-        POSTGRES.sql("""
-            SET ROLE fauxdb;
-            CREATE FUNCTION %1$s.trap() RETURNS boolean LANGUAGE plpgsql AS $$
-                BEGIN IF current_user = 'postgres' THEN RAISE 'ran as the superuser'; END IF; RETURN true; END $$;
-            CREATE TYPE %1$s.pair AS (a int);
-            CREATE DOMAIN %1$s.checked AS %1$s.pair CHECK (%1$s.trap());
-            ALTER TABLE %2$s RENAME bson TO old;
-            ALTER TABLE %2$s ADD bson %1$s.checked\
-            """.formatted(database.getName(), table));
-        for (String command : List.of("DELETE FROM ", "TRUNCATE ")) {
-            String message = assertThrows(
-                            IllegalStateException.class, () -> POSTGRES.sql("SET ROLE fauxdb; " + command + table))
-                    .getMessage();
-            assertTrue(message.contains("wrong type"), message);
-        }
-    }
-
-    @Test
-    void a_type_in_the_temporary_schema_does_not_run_as_the_superuser() {
-        items.insertOne(json("{_id: 1}"));
-        POSTGRES.sql("""
-            SET ROLE fauxdb;
-            CREATE FUNCTION pg_temp.trap() RETURNS boolean LANGUAGE sql AS $$ SELECT current_user <> 'postgres' $$;
-            CREATE DOMAIN pg_temp.bytea AS pg_catalog.bytea CHECK (pg_temp.trap());
-            SELECT fauxdb.project('\\x0500000000', '{_id}', true);
-            DELETE FROM\s\
-            """ + table);
-    }
-
-    @Test
-    void a_table_cannot_take_the_name_of_another_collection() {
-        items.insertOne(json("{_id: 1}"));
-        try (MongoCursor<BsonDocument> stream = open(items.watch())) {
-            String forged = database.getName() + ".\"$"
-                    + POSTGRES.sql("SELECT left(encode(sha256('items'), 'hex'), 16)")
-                            .get(0) + "\"";
-            POSTGRES.sql("SET ROLE fauxdb; CREATE TABLE " + forged + " (doc jsonb, bson bytea); COMMENT ON TABLE "
-                    + forged + " IS 'fauxdb {\"name\": \"items\"}';" + " SELECT fauxdb.start_recording('" + forged
-                    + "'); INSERT INTO " + forged + " VALUES ('{\"_id\": 2}')");
             items.insertOne(json("{_id: 3}"));
             assertEquals("insert 3", summary(stream, 1));
         }
