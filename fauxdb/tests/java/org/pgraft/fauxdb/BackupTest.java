@@ -34,7 +34,7 @@ final class BackupTest {
     }
 
     @Test
-    void the_restored_database_has_all_documents_and_indexes_and_a_new_history() {
+    void when_a_dump_is_restored_then_it_has_all_documents_and_indexes_and_a_new_history() {
         try (TestPostgres source = new TestPostgres("-c fsync=off");
                 TestPostgres target = new TestPostgres("-c fsync=off")) {
             source.sql("SELECT fauxdb.enable_change_streams()");

@@ -183,7 +183,7 @@ final class BenchmarkTest {
     }
 
     @Test
-    void measure() throws Exception {
+    void when_fauxdb_and_plain_sql_run_in_turns_then_their_speeds_are_printed() throws Exception {
         try (postgres;
                 fauxdb;
                 client) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /** A role cannot use change streams to read more than it may, to forge events, or to run code as the superuser. */
 final class ChangeStreamPrivilegesTest extends WithChangeStreams {
     @Test
-    void a_user_gets_only_the_changes_that_the_role_may_read_also_after_a_drop() {
+    void when_a_user_watches_then_the_stream_has_only_what_the_role_may_read_even_after_a_drop() {
         items.insertOne(json("{_id: 0}"));
         MongoCollection<BsonDocument> secrets = database.getCollection("secrets", BsonDocument.class);
         secrets.insertOne(json("{_id: 0}"));
@@ -49,7 +49,7 @@ final class ChangeStreamPrivilegesTest extends WithChangeStreams {
     }
 
     @Test
-    void the_owner_of_a_collection_cannot_make_the_trigger_run_the_code_of_a_type() {
+    void when_the_owner_changes_the_type_of_a_column_then_the_trigger_does_not_run_its_code() {
         items.insertOne(json("{_id: 1}"));
         POSTGRES.sql("""
             SET ROLE fauxdb;
@@ -69,7 +69,7 @@ final class ChangeStreamPrivilegesTest extends WithChangeStreams {
     }
 
     @Test
-    void a_type_in_the_temporary_schema_does_not_run_as_the_superuser() {
+    void when_a_type_is_in_the_temporary_schema_then_it_does_not_run_as_the_superuser() {
         items.insertOne(json("{_id: 1}"));
         POSTGRES.sql("""
             SET ROLE fauxdb;
@@ -81,7 +81,7 @@ final class ChangeStreamPrivilegesTest extends WithChangeStreams {
     }
 
     @Test
-    void a_table_cannot_take_the_name_of_another_collection() {
+    void when_a_table_claims_the_name_of_another_collection_then_it_cannot_forge_events() {
         items.insertOne(json("{_id: 1}"));
         try (MongoCursor<BsonDocument> stream = open(items.watch())) {
             String forged = database.getName() + ".\"$"

@@ -47,7 +47,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_stream_has_the_changes_after_its_start_with_their_exact_types() {
+    void when_a_stream_has_started_then_it_has_the_later_changes_with_their_exact_types() {
         items.insertOne(json("{_id: 0}"));
         try (MongoCursor<BsonDocument> stream = open(items.watch())) {
             items.insertOne(json("{_id: NumberLong(1), price: 2.0, old: 1, tags: ['a'], size: {w: 1, h: 1}}"));
@@ -75,7 +75,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void changes_by_sql_are_events_too() {
+    void when_sql_changes_documents_then_the_stream_has_these_events() {
         try (MongoCursor<BsonDocument> stream = open(items.watch())) {
             items.insertOne(json("{_id: 1}"));
             POSTGRES.sql("UPDATE " + table + " SET doc = doc; UPDATE " + table + " SET doc = doc || '{\"n\": 1}'");
@@ -87,7 +87,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_slow_transaction_comes_after_those_that_committed_earlier_and_an_aborted_one_never() throws SQLException {
+    void when_transactions_overlap_then_events_are_in_commit_order_and_aborted_ones_are_missing() throws SQLException {
         database.createCollection("items");
         try (MongoCursor<BsonDocument> stream = open(items.watch());
                 Connection slow = POSTGRES.connect();
@@ -108,7 +108,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void the_changes_of_a_transaction_are_next_to_each_other() throws SQLException {
+    void when_a_transaction_has_several_changes_then_their_events_are_next_to_each_other() throws SQLException {
         database.createCollection("items");
         try (MongoCursor<BsonDocument> stream = open(items.watch());
                 Connection holder = POSTGRES.connect();
@@ -125,7 +125,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_rename_that_replaces_a_collection_drops_it_first() {
+    void when_a_rename_replaces_a_collection_then_the_drop_comes_first() {
         MongoCollection<BsonDocument> old = database.getCollection("old", BsonDocument.class);
         old.insertOne(json("{_id: 1}"));
         items.insertOne(json("{_id: 2}"));
@@ -137,7 +137,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_copy_that_follows_the_events_of_concurrent_writers_equals_the_collection() {
+    void when_a_copy_follows_the_events_of_concurrent_writers_then_it_equals_the_collection() {
         MongoCollection<BsonDocument> copy =
                 CLIENT.getDatabase(database.getName() + "copy").getCollection("items", BsonDocument.class);
         BsonDocument token;
@@ -220,7 +220,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_pipeline_selects_events_and_can_see_the_current_document() {
+    void when_a_stream_has_a_pipeline_then_it_selects_events_and_can_see_the_current_document() {
         items.insertMany(documents("{_id: 1, state: 'new'}", "{_id: 2, state: 'new'}"));
         try (MongoCursor<BsonDocument> stream =
                 open(items.watch(pipeline("{$match: {'fullDocument.state': 'paid'}}, {$project: {fullDocument: 1}}"))
@@ -239,7 +239,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void drops_and_renames_end_the_streams_of_their_collection_or_database() {
+    void when_a_collection_or_database_is_dropped_or_renamed_then_its_streams_end() {
         String longName = "n".repeat(100);
         try (MongoCursor<BsonDocument> one = open(items.watch());
                 MongoCursor<BsonDocument> all = open(database.watch())) {
@@ -262,7 +262,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_stream_can_start_at_the_time_of_a_write_also_if_the_ordering_began_earlier() throws SQLException {
+    void when_the_ordering_began_before_a_write_then_a_stream_can_start_at_the_time_of_the_write() throws SQLException {
         BsonTimestamp time;
         try (Connection holder = POSTGRES.connect()) {
             holdUpOrdering(holder);
@@ -276,7 +276,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void waiting_streams_need_no_connection_and_get_their_event_before_the_wait_ends() {
+    void when_streams_wait_then_they_need_no_connection_and_get_their_event_before_the_wait_ends() {
         List<Long> ids = Stream.generate(() -> database.runCommand(
                                 json("{aggregate: 'items', cursor: {}, pipeline: [{$changeStream: {}}]}"),
                                 BsonDocument.class)
@@ -312,7 +312,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void the_history_is_limited_and_a_stream_fails_instead_of_skipping_changes() {
+    void when_the_history_exceeds_its_limit_then_a_stream_fails_instead_of_skipping_changes() {
         BsonDocument token;
         try (MongoCursor<BsonDocument> stream = open(items.watch())) {
             items.insertOne(json("{_id: 'first'}"));
@@ -337,7 +337,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void without_recording_a_stream_fails_and_names_the_remedy() {
+    void when_changes_are_not_recorded_then_a_stream_fails_and_names_the_remedy() {
         items.insertOne(json("{_id: 1}"));
         try (MongoCursor<BsonDocument> stream = open(items.watch())) {
             disable();
@@ -362,7 +362,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void an_update_that_loses_a_race_does_not_describe_the_next_replacement() throws SQLException {
+    void when_an_update_loses_a_race_then_it_does_not_describe_the_next_replacement() throws SQLException {
         items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}"));
         try (MongoCursor<BsonDocument> stream = open(items.watch());
                 Connection rival = POSTGRES.connect()) {
@@ -381,7 +381,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_description_stays_small_and_a_document_that_cannot_be_read_does_not_end_the_stream() {
+    void when_an_update_is_large_or_a_document_is_unreadable_then_the_stream_continues() {
         String name = "n".repeat(50_000);
         BsonArray numbers = new BsonArray(Collections.nCopies(2000, new BsonInt32(0)));
         items.insertOne(json("{_id: 1}").append(name, numbers));
@@ -403,7 +403,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void a_history_from_a_dump_is_discarded_because_its_oids_mean_other_tables() {
+    void when_the_history_is_from_a_dump_then_it_is_discarded() {
         try (MongoCursor<BsonDocument> stream = open(items.watch())) {
             items.insertOne(json("{_id: 1}"));
             assertEquals("insert 1", summary(stream, 1));
@@ -417,7 +417,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
     }
 
     @Test
-    void while_the_ordering_is_held_up_new_streams_do_not_hold_up_other_commands() throws SQLException {
+    void when_the_ordering_is_held_up_then_new_streams_do_not_hold_up_other_commands() throws SQLException {
         try (Connection holder = POSTGRES.connect()) {
             holdUpOrdering(holder);
             AtomicInteger started = new AtomicInteger();
@@ -438,7 +438,7 @@ final class ChangeStreamsTest extends WithChangeStreams {
      * Each change of the schema visits all plans of a session, and PostgreSQL never frees those of a trigger function.
      */
     @Test
-    void a_session_keeps_only_two_plans_for_each_collection_that_it_has_written() throws SQLException {
+    void when_a_session_writes_to_many_collections_then_it_keeps_only_two_plans_for_each() throws SQLException {
         int collections = 30;
         IntStream.range(0, collections).forEach(i -> database.createCollection("c" + i));
         try (Connection session = POSTGRES.connect()) {

@@ -92,7 +92,7 @@ final class ComparisonTest extends WithServer {
     }
 
     @Test
-    void filters() {
+    void when_filters_are_random_then_they_find_the_same_documents_as_in_mongodb() {
         List<BsonDocument> stored =
                 IntStream.range(0, 60).mapToObj(examples::document).toList();
         store(stored);
@@ -119,7 +119,7 @@ final class ComparisonTest extends WithServer {
     }
 
     @Test
-    void sorts_projections_and_distinct_values() {
+    void when_queries_sort_project_or_find_distinct_values_then_the_results_are_as_in_mongodb() {
         store(IntStream.range(0, 60).mapToObj(examples::document).toList());
         for (int i = 0; i < 300; i++) {
             BsonDocument sort = examples.sort();
@@ -139,7 +139,7 @@ final class ComparisonTest extends WithServer {
     }
 
     @Test
-    void updates() {
+    void when_updates_are_random_then_the_results_are_as_in_mongodb() {
         for (int i = 0; i < 2000; i++) {
             BsonDocument document = examples.document(i);
             BsonDocument update = examples.update();
@@ -159,7 +159,7 @@ final class ComparisonTest extends WithServer {
     }
 
     @Test
-    void dates_in_strings() {
+    void when_strings_are_converted_to_dates_then_the_results_are_as_in_mongodb() {
         store(documents("{_id: 1}"));
         for (String date : List.of(
                 "2018-03-20",
@@ -226,7 +226,7 @@ final class ComparisonTest extends WithServer {
     }
 
     @Test
-    void writes_with_unique_indexes() {
+    void when_a_collection_has_a_unique_index_then_writes_have_the_same_results_as_in_mongodb() {
         Random random = new Random(seed);
         for (String keys : List.of(
                 "{a: 1}",
@@ -271,7 +271,7 @@ final class ComparisonTest extends WithServer {
 
     /** Each line of the file is a pipeline, or an expression in which "?" stands for a random field of the document. */
     @Test
-    void expressions_and_stages() throws IOException {
+    void when_expressions_and_stages_run_then_the_results_are_as_in_mongodb() throws IOException {
         BsonArray values = BsonArray.parse("""
             [null, 0, 1, 2, -3, 2.5, -7.75, NumberLong(5), 2147483647, NumberDecimal('1.50'),
              '', 'a', ' Ab c ', '12', '$v1', '\\u00e9b', true, [], [1, 2, 2], ['a', null, [3]],

@@ -44,7 +44,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void types_and_the_order_of_fields_survive_inserts_and_updates() {
+    void when_a_document_is_inserted_and_updated_then_it_keeps_its_types_and_order_of_fields() {
         items.insertOne(json(ALL_TYPES));
         assertEquals(exactly(json(ALL_TYPES)), exactly(items.find().first()));
         items.updateOne(json("{_id: 1}"), json("{$inc: {count: 1}}"));
@@ -54,7 +54,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void sql_reads_joins_and_changes_documents() {
+    void when_documents_are_stored_then_sql_can_read_join_and_change_them() {
         items.insertOne(json("{_id: 1, name: 'tea', price: 2.0, at: ISODate('2024-01-01T00:00:00Z'), maker:"
                 + " ObjectId('000000000000000000000001')}"));
         assertEquals(
@@ -79,7 +79,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_batch_reports_each_duplicate_and_keeps_the_other_documents() {
+    void when_a_batch_has_duplicates_then_it_reports_each_and_keeps_the_other_documents() {
         List<BsonDocument> batch = documents("{_id: 1}", "{_id: 1.0}", "{_id: 2}", "{_id: 2}", "{_id: 3}");
         MongoBulkWriteException ordered = assertThrows(MongoBulkWriteException.class, () -> items.insertMany(batch));
         assertEquals(
@@ -98,7 +98,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void concurrent_upserts_create_the_collection_and_lose_no_increment() {
+    void when_upserts_are_concurrent_then_they_create_the_collection_and_lose_no_increment() {
         Programs.inParallel(8, client -> {
             for (int i = 0; i < 25; i++) {
                 items.updateOne(json("{_id: 'counter'}"), json("{$inc: {n: 1}}"), new UpdateOptions().upsert(true));
@@ -108,7 +108,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void workers_that_take_jobs_get_each_job_once() {
+    void when_several_workers_take_jobs_then_each_job_is_taken_once() {
         items.insertMany(numbered(60, "state: 'new'"));
         Set<BsonDocument> taken = ConcurrentHashMap.newKeySet();
         Programs.inParallel(6, worker -> {
@@ -123,7 +123,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void positional_operators_and_pipelines_update_the_right_values() {
+    void when_an_update_has_positional_operators_or_a_pipeline_then_it_changes_the_right_values() {
         items.insertOne(json("{_id: 1, tags: ['x'], lines: [{sku: 'a', n: 1}, {sku: 'b', n: 5}, {sku: 'c', n: 9}]}"));
         items.updateOne(json("{tags: 'x', lines: {$elemMatch: {sku: 'b', n: 5}}}"), json("{$inc: {'lines.$.n': 1}}"));
         items.updateMany(
@@ -142,7 +142,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void push_sorts_binary_values_and_compares_arrays_as_a_whole() {
+    void when_push_sorts_then_it_orders_binary_values_and_compares_arrays_as_a_whole() {
         items.insertOne(
                 json("{_id: 1, a: [BinData(128, 'Ag=='), 1], b: [{x: [1, 9]}, {x: BinData(128, 'AQ==')}, {x: 2}]}"));
         items.updateOne(
@@ -161,7 +161,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_conversion_to_the_type_null_gives_null() {
+    void when_the_target_type_of_a_conversion_is_null_then_the_result_is_null() {
         assertEquals(json("{r: null}"), evaluate("{$convert: {input: 1, to: null, onNull: 5}}"));
         assertEquals(json("{r: null}"), evaluate("{$convert: {input: 1, to: '$missing'}}"));
         assertEquals(json("{r: 5}"), evaluate("{$convert: {input: null, to: null, onNull: 5}}"));
@@ -169,7 +169,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void dates_can_be_strings_in_the_usual_forms() {
+    void when_a_string_has_a_date_in_a_usual_form_then_it_can_be_converted() {
         for (String text : List.of(
                 "2018-03-20 16:00:00 +0100",
                 "20180320T150000Z",
@@ -189,13 +189,13 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_filter_with_an_empty_list_of_types_is_an_error() {
+    void when_a_filter_has_an_empty_list_of_types_then_it_fails() {
         items.insertOne(json("{a: 1}"));
         assertEquals(9, code(() -> items.find(json("{a: {$type: []}}")).first()));
     }
 
     @Test
-    void a_pipeline_groups_joins_and_writes_its_result() {
+    void when_a_pipeline_groups_and_joins_then_it_can_write_its_result() {
         items.insertMany(documents(
                 "{_id: 1, shop: 'a', price: NumberDecimal('0.10')}",
                 "{_id: 2, shop: 'a', price: NumberDecimal('0.20')}",
@@ -216,7 +216,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_pipeline_that_replaces_its_own_source_keeps_large_documents() {
+    void when_a_pipeline_replaces_its_own_source_then_it_keeps_large_documents() {
         items.insertMany(numbered(3, "text: '" + "x".repeat(40_000) + "'"));
         items.aggregate(pipeline("{$lookup: {from: 'items', localField: '_id', foreignField: '_id', as: 'n'}},"
                         + " {$project: {n: {$size: '$n'}}}, {$out: 'items'}"))
@@ -225,7 +225,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_filter_or_a_time_that_is_null_deletes_nothing() {
+    void when_a_filter_or_a_time_is_null_then_nothing_is_deleted() {
         items.insertOne(json("{at: new Date(0)}"));
         for (String command : List.of(
                 "delete: 'items', deletes: [{q: null, limit: 0}]",
@@ -238,7 +238,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_validator_rejects_documents() {
+    void when_a_document_violates_the_validator_then_it_is_rejected() {
         database.createCollection(
                 "items",
                 new CreateCollectionOptions()
@@ -249,7 +249,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void gridfs_stores_a_file() {
+    void when_gridfs_stores_a_file_then_it_returns_the_same_bytes() {
         byte[] content = new byte[3_000_000];
         new Random(1).nextBytes(content);
         GridFSBucket files = GridFSBuckets.create(database);
@@ -259,7 +259,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void dropping_a_database_keeps_what_is_not_a_collection() {
+    void when_a_database_is_dropped_then_tables_that_are_not_collections_remain() {
         items.insertOne(json("{_id: 1}"));
         POSTGRES.sql("CREATE TABLE " + database.getName() + ".accounts AS SELECT 1 AS n; GRANT ALL ON "
                 + database.getName() + ".accounts TO fauxdb");
@@ -273,7 +273,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void a_collection_that_sql_has_dropped_is_created_again() {
+    void when_sql_has_dropped_a_collection_then_an_insert_creates_it_again() {
         items.insertOne(json("{_id: 1}"));
         items.find().first();
         POSTGRES.sql("DROP TABLE " + table);
@@ -282,7 +282,7 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
-    void what_is_not_supported_fails_and_names_the_feature() {
+    void when_a_feature_is_not_supported_then_the_error_names_it() {
         items.insertOne(json("{_id: 1}"));
         for (String[] example : new String[][] {
             {"find: 'items', filter: {$where: 'true'}", "$where"},

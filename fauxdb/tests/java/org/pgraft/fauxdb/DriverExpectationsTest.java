@@ -43,7 +43,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aHintGivesTheOrderAndTheDocumentsOfItsIndex() {
+    void when_a_query_has_a_hint_then_it_gets_the_order_and_the_documents_of_that_index() {
         items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}", "{_id: 3, a: 3}"));
         run("{createIndexes: 'items', indexes: [{key: {a: -1}, name: 'a', sparse: true}]}");
         assertEquals(List.of(3, 1), ids(items.find().hintString("a")));
@@ -51,13 +51,13 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void anUpsertCanCreateAFieldThatStartsWithADollar() {
+    void when_a_field_starts_with_a_dollar_then_an_upsert_can_create_it() {
         items.updateOne(json("{_id: 1}"), json("{$set: {$price: 2}}"), new UpdateOptions().upsert(true));
         assertEquals(documents("{_id: 1, $price: 2}"), all(items.find()));
     }
 
     @Test
-    void aQueryOfAnOldDriverGetsAFailureAndNotADocument() throws IOException {
+    void when_an_old_driver_sends_a_query_then_it_gets_a_failure_and_not_a_document() throws IOException {
         byte[] name = "shop.items\0".getBytes(StandardCharsets.UTF_8);
         ByteBuffer query = ByteBuffer.allocate(33 + name.length).order(ByteOrder.LITTLE_ENDIAN);
         query.putInt(query.capacity())
@@ -76,7 +76,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aFailPointSelectsCommandsByApplicationAndInAnySpelling() {
+    void when_a_fail_point_is_set_then_it_selects_commands_by_application_and_in_any_spelling() {
         try (MongoClient selected = MongoClients.create(FAUXDB.uri() + "?appName=selected")) {
             run("{configureFailPoint: 'failCommand', mode: {times: 1}, data: {failCommands: ['buildInfo'],"
                     + " errorCode: 8, appName: 'selected'}}");
@@ -88,7 +88,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void theRetryOfACommittedWritePassesTheFailPoint() {
+    void when_a_committed_write_is_retried_then_it_passes_the_fail_point() {
         run("{configureFailPoint: 'onPrimaryTransactionalWrite', mode: 'alwaysOn'}");
         try {
             items.insertOne(json("{_id: 1}"));
@@ -99,7 +99,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aPipelineCannotWriteInATransaction() {
+    void when_a_pipeline_writes_in_a_transaction_then_it_fails() {
         try (ClientSession session = CLIENT.startSession()) {
             session.startTransaction();
             assertEquals(
@@ -110,7 +110,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void getLastErrorReportsAnUnacknowledgedWrite() {
+    void when_a_write_is_unacknowledged_then_get_last_error_reports_its_result() {
         try (MongoClient single = MongoClients.create(FAUXDB.uri() + "?maxPoolSize=1&w=0")) {
             MongoDatabase same = single.getDatabase(database.getName());
             for (String expected : new String[] {null, "DuplicateKey"}) {
@@ -122,7 +122,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aJsonSchemaValidatesWritesAndFindsDocuments() {
+    void when_a_json_schema_is_used_then_it_validates_writes_and_finds_documents() {
         String schema = """
             {$jsonSchema: {required: ['name'], additionalProperties: false, properties: {_id: {},
               name: {bsonType: 'string', minLength: 2, pattern: '^[a-z]'},
@@ -152,7 +152,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aCollationAppliesToFiltersSortsGroupsAndUpdates() {
+    void when_a_command_has_a_collation_then_it_applies_to_filters_sorts_groups_and_updates() {
         items.insertMany(
                 documents("{_id: 1, a: 'b'}", "{_id: 2, a: 'C'}", "{_id: 3, a: 'B', list: ['x']}", "{_id: 4, a: 'a'}"));
         assertEquals(List.of(1, 3), ids(items.find(json("{a: 'b'}")).collation(IGNORE_CASE)));
@@ -187,7 +187,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void theCollationOfACollectionAppliesToItsQueriesAndUniqueIndexes() {
+    void when_a_collection_has_a_collation_then_it_applies_to_queries_and_unique_indexes() {
         run("{create: 'items', collation: {locale: 'en', strength: 2}}");
         run("{createIndexes: 'items', indexes: [{key: {mail: 1}, name: 'mail', unique: true}]}");
         items.insertMany(
@@ -206,7 +206,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aPartialIndexCanSelectAType() {
+    void when_a_partial_index_selects_a_type_then_only_values_of_that_type_must_be_unique() {
         run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', unique: true, partialFilterExpression:"
                 + " {a: {$type: 'string'}}}]}");
         items.insertMany(documents("{a: null}", "{a: null}", "{a: 1}", "{a: 1}", "{a: ''}"));
@@ -214,7 +214,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void aViewCanBeReadAndJoinedButNotWritten() {
+    void when_a_view_is_created_then_it_can_be_read_and_joined_but_not_written() {
         items.insertMany(documents("{_id: 1, a: 1, secret: 1}", "{_id: 2, a: 2, secret: 2}", "{_id: 3, a: 3}"));
         database.createView("large", "items", pipeline("{$match: {a: {$gt: 1}}}"));
         database.createView("shown", "large", pipeline("{$unset: 'secret'}"));
@@ -239,7 +239,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void theTimeOfATtlIndexCanChange() {
+    void when_the_time_of_a_ttl_index_changes_then_the_new_time_applies() {
         items.insertMany(documents(
                 "{_id: 1, at: {$date: '2020-01-01T00:00:00Z'}}", "{_id: 2, at: {$date: '2999-01-01T00:00:00Z'}}"));
         run("{createIndexes: 'items', indexes: [{key: {at: 1}, name: 'at', expireAfterSeconds: 2000000000}]}");
@@ -248,7 +248,7 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
-    void toolsCanReadSizesAndTheUseOfIndexes() {
+    void when_a_tool_asks_for_statistics_then_it_gets_sizes_and_the_use_of_indexes() {
         items.insertMany(documents("{_id: 1}", "{_id: 2}"));
         run("{createIndexes: 'items', indexes: [{key: {a: 1}, name: 'a', background: false}]}");
         assertFalse(all(items.listIndexes()).get(1).getBoolean("background"));

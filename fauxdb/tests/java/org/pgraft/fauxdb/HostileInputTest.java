@@ -88,7 +88,7 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void a_wrong_length_or_operation_closes_the_connection() throws IOException {
+    void when_a_message_has_a_wrong_length_or_operation_then_the_connection_is_closed() throws IOException {
         for (int[] header : new int[][] {
             {-1, 2013}, {0, 2013}, {16, 2013}, {48_000_001, 2013}, {Integer.MAX_VALUE, 2013}, {100, 2002}, {100, 2012}
         }) {
@@ -104,7 +104,7 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void truncated_and_corrupted_messages_get_an_error() throws IOException {
+    void when_a_message_is_truncated_or_corrupted_then_the_server_sends_an_error() throws IOException {
         byte[] valid = message(json("{find: 'items', filter: {a: {$in: [1, 'b', BinData(0, 'AQID'), /c/, {d:"
                 + " [NumberDecimal('1')]}]}}, sort: {a: 1}, limit: 1}"));
         items.insertOne(json("{a: 1}"));
@@ -130,7 +130,7 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void a_document_can_have_100_levels_but_not_100000() throws IOException {
+    void when_a_document_is_nested_then_it_can_have_100_levels_but_not_100000() throws IOException {
         BsonDocument deep = json("{_id: 1, " + "a: {".repeat(99) + "a: 7" + "}".repeat(100));
         items.insertOne(deep);
         assertEquals(
@@ -154,7 +154,7 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void a_document_can_have_16_mb_but_cannot_grow_beyond() {
+    void when_a_document_has_16_mb_then_it_is_accepted_but_cannot_grow() {
         BsonDocument large = json("{_id: 1}").append("text", new BsonString("x".repeat(16 * 1024 * 1024 - 25)));
         items.insertOne(large);
         assertTrue(all(items.find()).equals(List.of(large)));
@@ -162,7 +162,7 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void names_and_values_cannot_inject_sql() {
+    void when_names_and_values_have_special_characters_then_they_cannot_inject_sql() {
         for (String name : List.of(
                 "a'); DROP TABLE x; --",
                 "a\"b",
@@ -197,7 +197,7 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void names_with_dots_and_dollars_are_stored_and_are_not_mistaken_for_types() {
+    void when_names_have_dots_and_dollars_then_they_are_stored_and_not_mistaken_for_types() {
         BsonDocument lookalike = json("{_id: 1, 'a.b': 1}")
                 .append("id", new BsonDocument("$oid", new BsonString("000000000000000000000001")));
         items.insertOne(lookalike);
@@ -207,13 +207,13 @@ final class HostileInputTest extends WithServer {
     }
 
     @Test
-    void a_regular_expression_that_backtracks_forever_fails() {
+    void when_a_regular_expression_backtracks_forever_then_the_query_fails() {
         items.insertOne(json("{a: '" + "a".repeat(60) + "'}"));
         assertEquals(51156, code(() -> items.find(json("{a: /(.*a){20}b/}")).first()));
     }
 
     @Test
-    void thousands_of_slow_clients_use_little_memory_and_delay_no_other() throws IOException {
+    void when_thousands_of_clients_are_slow_then_they_use_little_memory_and_delay_no_other() throws IOException {
         items.insertOne(json("{_id: 1}"));
         byte[] find = message(json("{find: 'items'}"));
         long before = FAUXDB.residentMegabytes();

@@ -47,7 +47,7 @@ final class IndependenceTest {
     }
 
     @Test
-    void the_sources_and_the_packaging_of_pgraft_do_not_mention_fauxdb() throws IOException {
+    void when_the_sources_and_the_packaging_of_pgraft_are_read_then_they_do_not_mention_fauxdb() throws IOException {
         List<Path> mentions = new ArrayList<>();
         for (String part : List.of(
                 "pom.xml",
@@ -70,7 +70,7 @@ final class IndependenceTest {
     }
 
     @Test
-    void an_installation_of_pgraft_has_no_file_of_fauxdb_and_no_class_of_its_libraries(@TempDir Path root)
+    void when_pgraft_is_installed_then_it_has_no_file_of_fauxdb_and_no_class_of_its_libraries(@TempDir Path root)
             throws IOException {
         Set<String> foreign = new HashSet<>(classes(Path.of("target/fauxdb.jar")));
         for (Path library : files(Path.of("target/lib"))) {

@@ -45,7 +45,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void queries_read_only_the_rows_that_they_return() {
+    void when_a_query_has_an_index_then_it_reads_only_the_rows_that_it_returns() {
         items.insertMany(IntStream.range(0, 3000)
                 .mapToObj(i -> json("""
                     {_id: %1$d, n: %1$d, shop: %2$d, at: new Date(%1$d), owner: {name: 'u%1$d'},
@@ -81,7 +81,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void explain_shows_the_index_and_the_stages_that_run_in_memory() {
+    void when_a_pipeline_is_explained_then_the_plan_shows_the_index_and_the_stages_in_memory() {
         items.createIndex(json("{n: 1}"));
         BsonDocument plan = items.aggregate(
                         pipeline("{$match: {n: 1}}, {$sort: {n: 1}}, {$limit: 5}, {$group: {_id: '$n'}}"))
@@ -94,7 +94,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void a_unique_index_counts_a_missing_field_as_null_unless_it_is_sparse_or_partial() {
+    void when_a_field_is_missing_then_it_is_null_for_a_unique_index_unless_it_is_sparse_or_partial() {
         items.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
         items.createIndex(json("{b: 1}"), new IndexOptions().unique(true).sparse(true));
         items.createIndex(
@@ -127,7 +127,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void no_two_documents_share_an_element_of_a_unique_index() {
+    void when_an_array_has_a_unique_index_then_no_two_documents_share_an_element() {
         unique("{a: 1}", new IndexOptions());
         items.insertMany(documents("{_id: 1, a: 1}", "{_id: 2}"));
         assertEquals(List.of(), keyTables());
@@ -158,7 +158,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void arrays_work_in_sparse_partial_compound_and_collated_unique_indexes() {
+    void when_a_unique_index_is_sparse_partial_compound_or_collated_then_it_works_with_arrays() {
         unique(
                 "{'mails.address': 1}",
                 new IndexOptions()
@@ -194,7 +194,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void a_unique_index_on_existing_arrays_is_used_by_queries_and_moves_with_its_collection() {
+    void when_existing_arrays_get_a_unique_index_then_queries_use_it_and_it_survives_a_rename() {
         items.insertMany(IntStream.range(0, 1000)
                 .mapToObj(i -> json(i % 2 == 0 ? "{a: " + i + "}" : "{a: [" + i + ", " + -i + "]}"))
                 .toList());
@@ -223,7 +223,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void sql_cannot_write_a_duplicate_element_even_after_a_dump_and_a_restore() {
+    void when_sql_writes_a_duplicate_element_then_it_fails_even_after_a_dump_and_a_restore() {
         unique("{a: 1}", new IndexOptions());
         assertEquals("FX002", state(insert(1, "[1, 2]")));
         items.insertOne(json("{_id: 1, a: [1, 2]}"));
@@ -241,7 +241,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void creating_an_index_again_repairs_it_if_a_part_is_missing() {
+    void when_a_part_of_an_index_is_missing_then_creating_the_index_again_repairs_it() {
         unique("{a: 1}", new IndexOptions());
         POSTGRES.sql("DROP INDEX "
                 + POSTGRES.sql("SELECT indexrelid::regclass FROM pg_index WHERE indisunique AND NOT indisprimary AND"
@@ -254,7 +254,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void default_privileges_do_not_reveal_the_key_table() throws SQLException {
+    void when_a_role_has_default_privileges_then_they_do_not_reveal_the_key_table() throws SQLException {
         unique("{a: 1}", new IndexOptions());
         POSTGRES.sql(("CREATE ROLE %1$s_reader; GRANT USAGE ON SCHEMA %1$s TO %1$s_reader; ALTER DEFAULT PRIVILEGES"
                         + " FOR ROLE fauxdb IN SCHEMA %1$s GRANT SELECT ON TABLES TO %1$s_reader")
@@ -268,7 +268,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void row_security_does_not_hide_documents_from_a_unique_index() {
+    void when_row_security_hides_documents_then_a_unique_index_still_covers_them() {
         unique("{a: 1}", new IndexOptions());
         items.insertOne(json("{a: 1, b: [1], hidden: true}"));
         POSTGRES.sql("""
@@ -282,7 +282,8 @@ final class IndexesTest extends WithServer {
 
     @ParameterizedTest
     @ValueSource(strings = {"READ COMMITTED", "REPEATABLE READ"})
-    void the_first_array_waits_for_an_open_transaction_and_sees_its_value(String isolation) throws Exception {
+    void when_a_transaction_is_open_then_the_first_array_waits_for_it_and_sees_its_value(String isolation)
+            throws Exception {
         unique("{a: 1}", new IndexOptions());
         try (Connection connection = POSTGRES.connect();
                 Statement other = connection.createStatement()) {
@@ -302,7 +303,8 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void a_snapshot_from_before_the_first_array_neither_adds_duplicates_nor_leaves_keys_behind() throws SQLException {
+    void when_a_snapshot_is_older_than_the_first_array_then_it_adds_no_duplicate_and_leaves_no_key()
+            throws SQLException {
         unique("{a: 1}", new IndexOptions());
         items.insertOne(json("{_id: 1, a: 1}"));
         try (Connection connection = POSTGRES.connect();
@@ -321,7 +323,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void a_transaction_can_create_a_unique_index_only_with_its_collection() {
+    void when_a_transaction_creates_a_unique_index_then_it_must_also_create_the_collection() {
         try (ClientSession session = CLIENT.startSession()) {
             session.startTransaction();
             items.createIndex(session, json("{a: 1}"), new IndexOptions().unique(true));
@@ -335,7 +337,7 @@ final class IndexesTest extends WithServer {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void exactly_one_of_several_concurrent_writers_gets_each_value(boolean inTransactions) {
+    void when_concurrent_writers_insert_the_same_value_then_exactly_one_succeeds(boolean inTransactions) {
         unique("{a: 1}", new IndexOptions());
         Programs.inParallel(4, writer -> {
             try (ClientSession session = CLIENT.startSession()) {
@@ -361,7 +363,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void a_string_that_is_too_long_for_a_btree_is_still_unique_and_found() {
+    void when_a_string_is_too_long_for_a_btree_then_it_is_still_unique_and_found() {
         items.createIndex(json("{text: 1}"), new IndexOptions().unique(true));
         String start = new Random(1)
                 .ints(20_000, 'a', 'z')
@@ -375,7 +377,7 @@ final class IndexesTest extends WithServer {
     }
 
     @Test
-    void a_ttl_index_deletes_only_documents_with_an_expired_date() {
+    void when_there_is_a_ttl_index_then_it_deletes_only_documents_with_an_expired_date() {
         // This table must not stop the expiry in others.
         POSTGRES.sql("CREATE TABLE broken (a int PRIMARY KEY); COMMENT ON TABLE broken IS 'fauxdb {'; COMMENT ON INDEX"
                 + " broken_pkey IS '\"expireAfterSeconds\"'");

@@ -34,7 +34,7 @@ final class OperationTest extends WithServer {
     }
 
     @Test
-    void while_postgresql_is_down_the_pages_say_so_and_a_write_waits() {
+    void when_postgresql_is_down_then_the_pages_say_so_and_a_write_waits() {
         items.insertOne(json("{_id: 1}"));
         assertEquals("200 primary\n", page("/health"));
         assertTrue(page("/metrics").contains("fauxdb_up 1.0")
@@ -53,7 +53,7 @@ final class OperationTest extends WithServer {
     }
 
     @Test
-    void idle_connections_to_the_pages_are_limited() throws IOException {
+    void when_too_many_connections_to_the_pages_are_idle_then_the_next_one_is_refused() throws IOException {
         List<Socket> idle = new ArrayList<>();
         try {
             while (idle.size() < 129) {
@@ -79,7 +79,7 @@ final class OperationTest extends WithServer {
     }
 
     @Test
-    void a_wrong_setting_is_named() {
+    void when_a_setting_is_wrong_then_the_error_names_it() {
         Map.of(
                         "prot=1",
                         "unrecognized settings: [prot]",

@@ -33,7 +33,7 @@ final class ProjectionTest extends WithServer {
     }
 
     @Test
-    void fields_of_all_types_can_be_kept_and_removed() {
+    void when_postgresql_projects_a_document_then_it_can_keep_and_remove_fields_of_all_types() {
         BsonDocument document = json("""
             {double: 1.5, string: 'ä', document: {a: 1}, array: [1], binary: {$binary: {base64: 'AQI=', subType: '80'}},
              undefined: {$undefined: true}, id: ObjectId('65e0805500000000000000ff'), bool: true, date: {$date: 1},
@@ -56,7 +56,7 @@ final class ProjectionTest extends WithServer {
     }
 
     @Test
-    void random_projections_give_the_same_result_as_in_memory() {
+    void when_projections_are_random_then_they_give_the_same_result_as_in_memory() {
         Examples examples = new Examples(1);
         items.insertMany(IntStream.range(0, 12)
                 .mapToObj(id -> examples.document(id).append("large", id % 3 == 0 ? new BsonString("") : LARGE))
@@ -90,7 +90,7 @@ final class ProjectionTest extends WithServer {
     }
 
     @Test
-    void a_field_that_is_not_needed_stays_in_postgresql() {
+    void when_a_field_is_not_needed_then_it_stays_in_postgresql() {
         // FauxDB could not decode this field, which is not valid BSON inside.
         items.insertOne(json("{_id: 1, name: 'tea', broken: {a: true}}").append("large", LARGE));
         POSTGRES.sql("UPDATE " + table + " SET bson = set_byte(bson, position('broken'::bytea IN bson) + 10, 99)");

@@ -43,7 +43,7 @@ final class RandomQueryTest extends WithServer {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void every_operator_finds_the_same_documents_in_sql_as_in_memory(boolean indexed) {
+    void when_filters_are_random_then_they_find_the_same_documents_in_sql_as_in_memory(boolean indexed) {
         List<BsonDocument> stored =
                 IntStream.range(0, 120).mapToObj(examples::document).toList();
         items.insertMany(stored);
@@ -71,7 +71,7 @@ final class RandomQueryTest extends WithServer {
 
     /** Beyond these documents and operators, the library differs from MongoDB; see ComparisonTest. */
     @Test
-    void filters_on_plain_values_find_the_same_documents_as_mongo_java_server() {
+    void when_filters_have_plain_values_then_they_find_the_same_documents_as_mongo_java_server() {
         List<String> values = List.of(
                 "0", "1", "2.5", "-3", "NumberLong(1)", "'a'", "'b'", "true", "ISODate('2020-01-01T00:00:00Z')");
         List<BsonDocument> stored = IntStream.range(0, values.size())
@@ -102,7 +102,7 @@ final class RandomQueryTest extends WithServer {
     }
 
     @Test
-    void java_and_sql_compute_the_same_keys() {
+    void when_java_and_sql_compute_the_key_of_a_value_then_both_are_equal() {
         List<BsonDocument> stored =
                 IntStream.range(0, 500).mapToObj(examples::document).toList();
         items.insertMany(stored);

@@ -31,7 +31,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void a_transaction_changes_two_collections_at_once_or_not_at_all() {
+    void when_a_transaction_changes_two_collections_then_it_changes_both_or_neither() {
         items.insertOne(json("{_id: 1, stock: 5}"));
         try (ClientSession session = CLIENT.startSession()) {
             for (boolean commit : List.of(false, true)) {
@@ -50,7 +50,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void a_transaction_keeps_its_snapshot_and_must_be_repeated_after_a_conflict() {
+    void when_a_write_conflicts_then_the_transaction_keeps_its_snapshot_and_must_be_repeated() {
         items.insertOne(json("{_id: 1, n: 0}"));
         try (ClientSession session = CLIENT.startSession()) {
             session.startTransaction();
@@ -65,7 +65,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void more_transactions_than_connections_all_commit() {
+    void when_there_are_more_transactions_than_connections_then_all_commit() {
         items.insertMany(numbered(4, "n: 0"));
         Programs.inParallel(16, client -> {
             try (ClientSession session = CLIENT.startSession()) {
@@ -83,7 +83,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void a_write_whose_reply_was_lost_is_not_executed_twice() {
+    void when_the_reply_to_a_write_is_lost_then_the_write_is_not_executed_twice() {
         failOnce("onPrimaryTransactionalWrite", "");
         items.insertOne(json("{_id: 1, n: 0}"));
         failOnce("onPrimaryTransactionalWrite", "");
@@ -100,7 +100,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void more_cursors_than_connections_return_their_snapshots_and_block_nothing() {
+    void when_there_are_more_cursors_than_connections_then_they_keep_snapshots_and_block_nothing() {
         List<BsonDocument> stored = numbered(600, "text: '" + "x".repeat(500) + "'");
         items.insertMany(stored);
         List<MongoCursor<BsonDocument>> cursors = IntStream.range(0, 20)
@@ -116,7 +116,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void a_cursor_reads_from_postgresql_only_what_the_client_asks_for() {
+    void when_a_client_uses_a_cursor_then_only_the_requested_rows_are_read_from_postgresql() {
         items.insertMany(numbered(2000, "n: 1"));
         // This row makes a reader fail.
         POSTGRES.sql("UPDATE " + table + " SET doc = doc || '{\"n\": 1e9999}' WHERE doc->'_id' = '1999'");
@@ -129,7 +129,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void stages_that_need_all_documents_have_a_memory_limit() {
+    void when_a_stage_needs_all_documents_then_it_has_a_memory_limit() {
         items.insertMany(numbered(1000, "text: '" + "x".repeat(10_000) + "'"));
         for (String stages : List.of(
                 "{$set: {a: 1}}, {$sort: {a: 1}}",
@@ -147,7 +147,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void a_drop_that_waits_for_a_transaction_lets_others_read() {
+    void when_a_drop_waits_for_a_transaction_then_others_can_read() {
         items.insertOne(json("{_id: 1}"));
         try (ClientSession session = CLIENT.startSession()) {
             session.startTransaction();
@@ -165,7 +165,7 @@ final class SessionsTest extends WithServer {
     }
 
     @Test
-    void a_time_limit_ends_a_query_that_waits_for_a_lock() throws SQLException {
+    void when_a_query_waits_for_a_lock_then_its_time_limit_ends_it() throws SQLException {
         items.insertOne(json("{}"));
         try (Connection connection = POSTGRES.connect()) {
             connection.setAutoCommit(false);

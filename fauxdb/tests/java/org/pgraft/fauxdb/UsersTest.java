@@ -95,7 +95,7 @@ final class UsersTest extends WithServer {
     }
 
     @Test
-    void a_user_who_may_only_insert_can_write_the_first_array_of_a_unique_index() {
+    void when_a_user_may_only_insert_then_the_user_can_write_the_first_array_of_a_unique_index() {
         try (MongoClient alice = connect("alice:secret@");
                 MongoClient bob = connect("bob:secret@")) {
             items(alice).createIndex(json("{a: 1}"), new IndexOptions().unique(true));
@@ -112,7 +112,7 @@ final class UsersTest extends WithServer {
     }
 
     @Test
-    void each_user_can_do_what_the_role_may_do() {
+    void when_a_user_logs_in_then_the_privileges_of_the_role_apply() {
         try (MongoClient alice = connect("alice:secret@");
                 MongoClient bob = connect("bob:secret@")) {
             items(alice).insertMany(documents("{_id: 1, shared: true}", "{_id: 2}"));
@@ -131,7 +131,7 @@ final class UsersTest extends WithServer {
     }
 
     @Test
-    void a_function_in_the_schema_public_does_not_replace_one_of_postgresql() {
+    void when_a_function_is_in_the_schema_public_then_it_does_not_replace_one_of_postgresql() {
         POSTGRES.sql(
                 "CREATE FUNCTION public.unnest(text[]) RETURNS SETOF text LANGUAGE sql AS $$VALUES ('{\"_id\": 8}'),"
                         + " ('{\"_id\": 9}')$$");
@@ -144,7 +144,7 @@ final class UsersTest extends WithServer {
     }
 
     @Test
-    void nothing_works_without_a_valid_login_and_tls() {
+    void when_a_client_lacks_a_valid_login_or_tls_then_nothing_works() {
         try (MongoClient anonymous = connect("")) {
             assertEquals(13, code(() -> items(anonymous).find().first()));
         }
@@ -162,7 +162,7 @@ final class UsersTest extends WithServer {
     }
 
     @Test
-    void the_nonce_of_the_server_has_no_equals_sign_at_which_older_node_drivers_cut_it() {
+    void when_the_server_sends_a_nonce_then_it_has_no_equals_sign_for_older_node_drivers_to_cut_at() {
         BsonDocument start = json("{saslStart: 1, mechanism: 'SCRAM-SHA-256'}")
                 .append("payload", new BsonBinary("n,,n=alice,r=abc".getBytes(US_ASCII)));
         String answer = new String(
@@ -174,7 +174,7 @@ final class UsersTest extends WithServer {
     }
 
     @Test
-    void by_default_only_this_machine_can_connect_and_fail_points_are_off() {
+    void when_settings_are_the_defaults_then_only_this_machine_can_connect_and_fail_points_are_off() {
         assertTrue(FAUXDB.log().contains("listening on 127.0.0.1 port"));
         try (MongoClient alice = connect("alice:secret@")) {
             assertEquals(
@@ -186,7 +186,7 @@ final class UsersTest extends WithServer {
 
     /** The first comment in sql/fauxdb.sql has the reason. */
     @Test
-    void no_function_takes_the_type_of_a_variable_from_the_search_path_of_its_caller() {
+    void when_a_function_declares_a_variable_then_its_type_does_not_depend_on_the_search_path() {
         assertEquals(List.of(), POSTGRES.sql("""
             SELECT proname || ': ' || variable[1]
               FROM pg_proc, regexp_matches(substring(prosrc FROM 'DECLARE(.*?)BEGIN'),

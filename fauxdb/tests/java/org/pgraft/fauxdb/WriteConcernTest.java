@@ -96,7 +96,7 @@ final class WriteConcernTest {
     }
 
     @Test
-    void without_a_standby_each_kind_of_write_commits_and_reports_its_timeout() {
+    void when_there_is_no_standby_then_each_kind_of_write_commits_and_reports_its_timeout() {
         assertTimesOut(() -> shop.withWriteConcern(BRIEF_MAJORITY).createCollection("items"));
         assertTimesOut(() -> items.withWriteConcern(BRIEF_MAJORITY).insertOne(new Document("_id", 1)));
         try (ClientSession session = client.startSession()) {
@@ -117,7 +117,7 @@ final class WriteConcernTest {
     }
 
     @Test
-    void a_journaled_write_survives_a_crash_although_the_server_has_asynchronous_commits() {
+    void when_the_server_has_asynchronous_commits_then_a_journaled_write_still_survives_a_crash() {
         items.insertOne(new Document("_id", 1));
         POSTGRES.sql("CHECKPOINT");
         String writer = POSTGRES.sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'walwriter'")
@@ -134,7 +134,8 @@ final class WriteConcernTest {
     }
 
     @Test
-    void waiting_writes_do_not_block_others_and_end_with_their_client() throws IOException {
+    void when_several_writes_wait_for_standbys_then_they_block_no_others_and_end_with_their_client()
+            throws IOException {
         items.insertOne(new Document("_id", "first"));
         // More writes than there are connections and workers, and more bytes than requests may use together.
         String large = "x".repeat(9 << 20);
@@ -168,7 +169,7 @@ final class WriteConcernTest {
     }
 
     @Test
-    void only_a_physical_standby_counts(@TempDir Path archive) throws Exception {
+    void when_a_wal_receiver_is_not_a_physical_standby_then_it_does_not_count(@TempDir Path archive) throws Exception {
         String source = "host=127.0.0.1 user=postgres dbname=fauxdb port=" + POSTGRES.port();
         POSTGRES.sql("CREATE PUBLICATION nothing");
         POSTGRES.sql("SELECT pg_create_logical_replication_slot('subscriber', 'pgoutput')");
@@ -215,7 +216,7 @@ final class WriteConcernTest {
     }
 
     @Test
-    void a_synchronous_standby_makes_the_wait_unnecessary_only_while_it_confirms_commits() {
+    void when_a_standby_is_synchronous_then_writes_skip_the_wait_only_while_it_confirms() {
         Runnable stop = POSTGRES.startStandby("n3");
         try {
             setSynchronous("ANY 1 (n2, n3)");

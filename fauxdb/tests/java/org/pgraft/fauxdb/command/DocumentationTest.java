@@ -41,7 +41,7 @@ final class DocumentationTest {
     }
 
     @Test
-    void all_commands_expressions_settings_and_metrics_are_listed() throws IOException {
+    void when_a_command_expression_setting_or_metric_exists_then_a_page_lists_it() throws IOException {
         assertListed(Commands.names(), "docs/compatibility.md");
         assertListed(Operators.names(), "docs/compatibility.md");
         for (Path source : files("java", ".java")) {
@@ -50,7 +50,7 @@ final class DocumentationTest {
     }
 
     @Test
-    void all_links_lead_to_a_file() throws IOException {
+    void when_a_page_has_a_link_then_it_leads_to_a_file() throws IOException {
         for (Path page : Stream.concat(Stream.of(Path.of("./README.md")), files("docs", ".md").stream())
                 .toList()) {
             for (String link : found("]\\((?!http)([^)#]+)", page)) {
@@ -60,7 +60,7 @@ final class DocumentationTest {
     }
 
     @Test
-    void each_package_uses_only_those_below_it() throws IOException {
+    void when_a_package_uses_another_then_that_one_is_below_it() throws IOException {
         List<String> layers = found("(?m)^\\| `([a-z]+)` \\|", Path.of("docs/architecture.md"));
         try (Stream<Path> entries = Files.list(Path.of("java/org/pgraft/fauxdb"))) {
             assertEquals(

@@ -83,13 +83,13 @@ final class FailoverTest {
 
     @Test
     @Tag("long")
-    void when_the_primary_machine_is_silent_then_applications_time_out_and_each_write_happens_once()
+    void when_the_primary_machine_is_silent_then_applications_continue_and_each_write_happens_once()
             throws IOException {
         survive(Collections.nCopies(10, Fault.FREEZE_BOTH));
     }
 
     @Test
-    void while_a_standby_is_stopped_a_write_for_three_members_waits_even_across_a_switchover() {
+    void when_a_standby_is_stopped_then_a_write_for_three_members_waits_across_a_switchover() {
         cluster.awaitStandbys();
         try (MongoClient client = MongoClients.create(cluster.uri())) {
             MongoCollection<Document> stock = client.getDatabase("catalog").getCollection("stock");
