@@ -78,4 +78,13 @@ final class DocumentationTest {
             }
         }
     }
+
+    @Test
+    void when_a_method_is_a_test_then_its_name_has_a_condition_and_a_result() throws IOException {
+        for (Path source : files("tests/java", ".java")) {
+            for (String name : found("(?ms)^ +@\\w*Test\\b.*?\\bvoid\\s+(\\w+)\\(", source)) {
+                assertTrue(name.matches("when_[a-z0-9_]+_then_[a-z0-9_]+"), name + " in " + source);
+            }
+        }
+    }
 }
