@@ -62,10 +62,10 @@ final class EventsTest extends ClusterTest {
             // the next leader may just have acquired its lease
             Await.until(
                     node + ": the events match the lease history",
-                    () -> node.number(
-                                    "SELECT count(*) FROM pgraft_lease_history() l FULL JOIN pgraft.events e ON e.kind ="
-                                        + " 'lease_acquired' AND e.detail = 'in term ' || l.term WHERE (e.kind ="
-                                        + " 'lease_acquired' OR e.kind IS NULL) AND (l.term IS NULL OR e.id IS NULL)")
+                    () -> node.number("SELECT count(*) FROM pgraft_lease_history() l FULL JOIN pgraft.events e"
+                                    + " ON e.kind = 'lease_acquired' AND e.detail = 'in term ' || l.term"
+                                    + " WHERE (e.kind = 'lease_acquired' OR e.kind IS NULL)"
+                                    + " AND (l.term IS NULL OR e.id IS NULL)")
                             == 0);
         }
     }

@@ -216,7 +216,8 @@ public final class Dispatcher {
                     }
                 } catch (SqlFailure e) {
                     boolean again = (e.isConflict() && attempt < MAX_ATTEMPTS) || (optimistic && e.isDocumentError());
-                    if (e.lostConnection() || (!again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError()))) {
+                    if (e.lostConnection()
+                            || (!again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError()))) {
                         throw e;
                     }
                     if (!again) {

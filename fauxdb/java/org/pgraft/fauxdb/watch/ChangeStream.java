@@ -179,7 +179,8 @@ public final class ChangeStream {
                     : new Token(change.position(), ends(change) ? Kind.ENDING : Kind.CHANGE);
             byte[] event = encode(
                     pipeline, next, change == null ? header(next, "invalidate") : event(next, change, work, catalog));
-            if (event != null && (events.size() >= count || (!events.isEmpty() && bytes + event.length > BATCH_BYTES))) {
+            if (event != null
+                    && (events.size() >= count || (!events.isEmpty() && bytes + event.length > BATCH_BYTES))) {
                 wake();
                 return new Batch(events, token);
             }
