@@ -14,19 +14,19 @@ typedef enum PgraftOnCrash
 	PGRAFT_CRASH_RESTART_SERVER
 } PgraftOnCrash;
 
-extern bool	 pgraft_failover_enabled;
-extern bool	 pgraft_witness;
-extern bool	 pgraft_fence_reads;
-extern int	 pgraft_fence_wait_ms;
-extern int	 pgraft_pooler_timeout_ms;
-extern int	 pgraft_max_requests;
-extern int	 pgraft_large_buffers;
-extern int	 pgraft_command_timeout;
-extern int	 pgraft_hang_timeout;
-extern int	 pgraft_jvm_heap;
-extern int	 pgraft_max_store_size;
-extern int	 pgraft_read_consistency;
-extern int	 pgraft_on_jvm_crash;
+extern bool pgraft_failover_enabled;
+extern bool pgraft_witness;
+extern bool pgraft_fence_reads;
+extern int pgraft_fence_wait_ms;
+extern int pgraft_pooler_timeout_ms;
+extern int pgraft_max_requests;
+extern int pgraft_large_buffers;
+extern int pgraft_command_timeout;
+extern int pgraft_hang_timeout;
+extern int pgraft_jvm_heap;
+extern int pgraft_max_store_size;
+extern int pgraft_read_consistency;
+extern int pgraft_on_jvm_crash;
 extern char *pgraft_libjvm;
 extern char *pgraft_jvm_options;
 extern char *pgraft_notify_database;
@@ -34,8 +34,8 @@ extern char *pgraft_notify_keys;
 extern char *pgraft_replication_options;
 extern char *pgraft_tablespace_mapping;
 
-extern void					  pgraft_define_settings(void);
-extern const char			 *pgraft_data_directory(void);
+extern void pgraft_define_settings(void);
+extern const char *pgraft_data_directory(void);
 extern struct config_generic *pgraft_setting(const char *name);
 
 #endif /* PGRAFT_GUC_H */

@@ -67,9 +67,9 @@
 #if PG_VERSION_NUM < 160000
 #undef PG_FUNCTION_INFO_V1
 #define PG_FUNCTION_INFO_V1(funcname) \
-	extern PGDLLEXPORT Datum				  funcname(PG_FUNCTION_ARGS); \
+	extern PGDLLEXPORT Datum funcname(PG_FUNCTION_ARGS); \
 	extern PGDLLEXPORT const Pg_finfo_record *CppConcat(pg_finfo_, funcname)(void); \
-	const Pg_finfo_record					 *CppConcat(pg_finfo_, funcname)(void) \
+	const Pg_finfo_record *CppConcat(pg_finfo_, funcname)(void) \
 	{ \
 		static const Pg_finfo_record my_finfo = {1}; \
 		return &my_finfo; \

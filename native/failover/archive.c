@@ -41,7 +41,7 @@ static bool
 is_ready(XLogSegNo segment, List *history)
 {
 	XLogRecPtr last_byte = (segment + 1) * wal_segment_size - 1;
-	char	   name[MAXFNAMELEN];
+	char name[MAXFNAMELEN];
 
 	XLogFileName(name, tliOfPointInHistory(last_byte, history), segment, wal_segment_size);
 	return XLogArchiveIsReady(name);
@@ -51,7 +51,7 @@ is_ready(XLogSegNo segment, List *history)
 static const PgStat_ArchiverStats *
 archiver_statistics(void)
 {
-	int							consistency = pgstat_fetch_consistency;
+	int consistency = pgstat_fetch_consistency;
 	const PgStat_ArchiverStats *statistics;
 
 	pgstat_fetch_consistency = PGSTAT_FETCH_CONSISTENCY_NONE;
@@ -64,10 +64,10 @@ archiver_statistics(void)
 static bool
 has_failed(bool waiting)
 {
-	static PgStat_Counter		archived = 0;
-	static int64				progress_ns = 0;
-	static int64				success_ns = 0;
-	int64						now = pgraft_boottime();
+	static PgStat_Counter archived = 0;
+	static int64 progress_ns = 0;
+	static int64 success_ns = 0;
+	int64 now = pgraft_boottime();
 	const PgStat_ArchiverStats *statistics = archiver_statistics();
 	bool failed = XLogArchivingActive() && statistics->last_failed_timestamp > statistics->last_archived_timestamp &&
 				  XLogArchiveIsReady(statistics->last_failed_wal);
@@ -84,10 +84,10 @@ has_failed(bool waiting)
 void
 pgraft_archive_check(int64 unused)
 {
-	static List		*history = NIL;
+	static List *history = NIL;
 	static XLogSegNo segment = 0;
-	PgraftFailover	*failover = pgraft_failover();
-	XLogSegNo		 current;
+	PgraftFailover *failover = pgraft_failover();
+	XLogSegNo current;
 
 	/* PostgreSQL marks a complete file before this position moves to the next one. */
 	XLByteToSeg(GetFlushRecPtr(NULL), current, wal_segment_size);
@@ -116,7 +116,7 @@ XLogRecPtr
 pgraft_archive_kept_wal(void)
 {
 	XLogRecPtr unarchived = (XLogRecPtr) pgraft_failover()->primary_unarchived;
-	uint64	   limit = (uint64) max_slot_wal_keep_size_mb * MEGABYTE / 2;
+	uint64 limit = (uint64) max_slot_wal_keep_size_mb * MEGABYTE / 2;
 
 	if (unarchived != InvalidXLogRecPtr && max_slot_wal_keep_size_mb >= 0 &&
 		GetXLogReplayRecPtr(NULL) > unarchived + limit)
@@ -144,13 +144,13 @@ archive_again(const char *name)
 static void
 mark_segments(List *history, XLogRecPtr unarchived, XLogRecPtr end)
 {
-	DIR			  *directory = AllocateDir(XLOGDIR);
+	DIR *directory = AllocateDir(XLOGDIR);
 	struct dirent *file;
 
 	while ((file = ReadDirExtended(directory, XLOGDIR, LOG)) != NULL)
 	{
 		TimeLineID timeline;
-		XLogSegNo  segment;
+		XLogSegNo segment;
 		XLogRecPtr segment_end;
 
 		if (!IsXLogFileName(file->d_name))
@@ -184,8 +184,8 @@ mark_histories(List *history, XLogRecPtr unarchived, int64 epoch)
 {
 	TimeLineID last_timeline = ((TimeLineHistoryEntry *) linitial(history))->tli;
 	TimeLineID archived = 1;
-	char	   last[MAXFNAMELEN];
-	ListCell  *cell;
+	char last[MAXFNAMELEN];
+	ListCell *cell;
 
 	foreach(cell, history)
 	{
@@ -218,11 +218,11 @@ void
 pgraft_archive_take_over(int64 epoch)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	XLogRecPtr			  unarchived = (XLogRecPtr) failover->primary_unarchived;
-	XLogRecPtr			  oldest = (XLogRecPtr) failover->oldest_wal;
-	TimeLineID			  replayed;
-	XLogRecPtr			  end = GetXLogReplayRecPtr(&replayed);
-	List				 *history = readTimeLineHistory(replayed);
+	XLogRecPtr unarchived = (XLogRecPtr) failover->primary_unarchived;
+	XLogRecPtr oldest = (XLogRecPtr) failover->oldest_wal;
+	TimeLineID replayed;
+	XLogRecPtr end = GetXLogReplayRecPtr(&replayed);
+	List *history = readTimeLineHistory(replayed);
 
 	if (!XLogArchivingActive())
 		return;

@@ -4,8 +4,8 @@
 
 #include "access/xlogdefs.h"
 
-extern void		  pgraft_archive_check(int64 unused);
+extern void pgraft_archive_check(int64 unused);
 extern XLogRecPtr pgraft_archive_kept_wal(void);
-extern void		  pgraft_archive_take_over(int64 epoch);
+extern void pgraft_archive_take_over(int64 epoch);
 
 #endif /* PGRAFT_ARCHIVE_H */

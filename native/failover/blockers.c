@@ -45,9 +45,9 @@
 /* What the last call has found in an entry of the array of processes. */
 typedef struct Suspect
 {
-	int				   pid;
+	int pid;
 	LocalTransactionId transaction;
-	int				   calls; /* consecutive calls that found the same transaction */
+	int calls; /* consecutive calls that found the same transaction */
 } Suspect;
 
 static Suspect *suspects = NULL;
@@ -55,9 +55,9 @@ static Suspect *suspects = NULL;
 /* A period in which replay is awaited. */
 typedef struct Period
 {
-	int64	   ends_ns; /* BOOTTIME, 0: none has begun */
-	XLogRecPtr start;	/* position of replay at its start */
-	int		   blocked; /* rounds in which a session could be the cause, minus the others */
+	int64 ends_ns;	  /* BOOTTIME, 0: none has begun */
+	XLogRecPtr start; /* position of replay at its start */
+	int blocked;	  /* rounds in which a session could be the cause, minus the others */
 } Period;
 
 static Period period;
@@ -129,9 +129,9 @@ pgraft_blockers_end(void)
 		suspects = MemoryContextAllocZero(TopMemoryContext, MaxBackends * sizeof(Suspect));
 	for (int i = 0; i < MaxBackends; i++)
 	{
-		const PGPROC		*process = &ProcGlobal->allProcs[i];
-		Suspect				 before = suspects[i];
-		Suspect				 now = {.pid = process->pid};
+		const PGPROC *process = &ProcGlobal->allProcs[i];
+		Suspect before = suspects[i];
+		Suspect now = {.pid = process->pid};
 		VirtualTransactionId transaction;
 
 		GET_VXID_FROM_PGPROC(transaction, *process);

@@ -8,6 +8,6 @@ extern void pgraft_blockers_end(void);
 extern void pgraft_blockers_forget(void);
 extern void pgraft_blockers_watch(XLogRecPtr replayed);
 extern void pgraft_blockers_admit(void);
-extern int	pgraft_blockers_remaining(void);
+extern int pgraft_blockers_remaining(void);
 
 #endif /* PGRAFT_BLOCKERS_H */

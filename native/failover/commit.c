@@ -195,9 +195,9 @@ static void
 handle_signal(int signal_number, siginfo_t *info, void *context)
 {
 	const struct sigaction *previous = signal_number == SIGINT ? &previous_sigint : &previous_sigterm;
-	struct sigaction		own;
-	siginfo_t				unknown;
-	int						saved_errno = errno;
+	struct sigaction own;
+	siginfo_t unknown;
+	int saved_errno = errno;
 
 	/* In a logical replication worker, PL/v8 can have restored this handler with signal().  Then "info" is not valid.
 	 */
@@ -222,7 +222,7 @@ static void
 replace_signal_handler(int signal_number, struct sigaction *previous)
 {
 	struct sigaction action;
-	bool			 own;
+	bool own;
 
 	sigaction(signal_number, NULL, &action);
 	own = action.sa_sigaction == handle_signal;

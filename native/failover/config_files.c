@@ -25,9 +25,9 @@ omit_from_log(ErrorData *message)
 bool
 pgraft_config_read(ConfigVariable **settings)
 {
-	ConfigVariable	  *last = NULL;
+	ConfigVariable *last = NULL;
 	emit_log_hook_type log_hook = emit_log_hook;
-	bool			   parsed;
+	bool parsed;
 
 	*settings = NULL;
 	emit_log_hook = omit_from_log;
@@ -45,7 +45,7 @@ const char *
 pgraft_config_restore_command(void)
 {
 	ConfigVariable *settings;
-	const char	   *command = pgraft_config_read(&settings) ? pgraft_settings_find(settings, "restore_command") : NULL;
+	const char *command = pgraft_config_read(&settings) ? pgraft_settings_find(settings, "restore_command") : NULL;
 
 	return command == NULL ? "" : command;
 }

@@ -19,15 +19,15 @@
 static bool
 find_database(NameData *name)
 {
-	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
+	Relation databases = table_open(DatabaseRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(databases, InvalidOid, false, NULL, 0, NULL);
-	Oid			found = InvalidOid;
-	HeapTuple	tuple;
+	Oid found = InvalidOid;
+	HeapTuple tuple;
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
 		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
-		bool			 usual = strcmp(NameStr(database->datname), "postgres") == 0;
+		bool usual = strcmp(NameStr(database->datname), "postgres") == 0;
 
 		if (!database->datallowconn || (database->datistemplate && !usual))
 			continue;
@@ -49,7 +49,7 @@ char *
 pgraft_database_parameter(void)
 {
 	StringInfoData parameter;
-	NameData	   name;
+	NameData name;
 
 	if (!find_database(&name))
 		return NULL;

@@ -38,7 +38,7 @@
 /* The position at which the primary's history leaves a timeline. */
 typedef struct Fork
 {
-	int64	   timeline;
+	int64 timeline;
 	XLogRecPtr position;
 } Fork;
 
@@ -77,10 +77,10 @@ static int
 read_page(XLogReaderState *reader, XLogRecPtr page, int length, XLogRecPtr record, char *buffer)
 {
 	const Fork *fork = reader->private_data;
-	char		path[MAXPGPATH];
-	XLogSegNo	segment;
-	int			file;
-	ssize_t		found;
+	char path[MAXPGPATH];
+	XLogSegNo segment;
+	int file;
+	ssize_t found;
 
 	XLByteToSeg(page, segment, wal_segment_size);
 	XLogFilePath(path, (TimeLineID) fork->timeline, segment, wal_segment_size);
@@ -97,8 +97,8 @@ static bool
 has_record_at(Fork *fork)
 {
 	XLogReaderState *reader = XLogReaderAllocate(wal_segment_size, NULL, XL_ROUTINE(.page_read = read_page), fork);
-	char			*error;
-	bool			 found;
+	char *error;
+	bool found;
 
 	if (reader == NULL)
 		return false;
@@ -120,12 +120,12 @@ record_fork(const Fork *fork)
 bool
 pgraft_delay_needs_restart(void)
 {
-	static Fork			  checked = {0, InvalidXLogRecPtr};
-	static bool			  recorded = false;
+	static Fork checked = {0, InvalidXLogRecPtr};
+	static bool recorded = false;
 	const PgraftFailover *failover = pgraft_failover();
-	Fork				  fork = {PGRAFT_READ(failover->fork_timeline), InvalidXLogRecPtr};
-	TimeLineID			  timeline;
-	XLogRecPtr			  replayed = GetXLogReplayRecPtr(&timeline);
+	Fork fork = {PGRAFT_READ(failover->fork_timeline), InvalidXLogRecPtr};
+	TimeLineID timeline;
+	XLogRecPtr replayed = GetXLogReplayRecPtr(&timeline);
 
 	pg_read_barrier();
 	fork.position = (XLogRecPtr) PGRAFT_READ(failover->fork_position);
@@ -159,9 +159,9 @@ pgraft_delay_needs_restart(void)
 static bool
 is_before(const Fork *fork)
 {
-	bool			 valid;
+	bool valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
-	bool			 before = valid && control->minRecoveryPointTLI == fork->timeline &&
+	bool before = valid && control->minRecoveryPointTLI == fork->timeline &&
 				  (control->state == DB_SHUTDOWNED_IN_RECOVERY || control->state == DB_IN_ARCHIVE_RECOVERY) &&
 				  control->minRecoveryPoint <= fork->position && control->checkPoint < fork->position;
 
@@ -173,15 +173,15 @@ is_before(const Fork *fork)
 static bool
 remove_later_files(const Fork *fork)
 {
-	DIR			  *directory = AllocateDir(XLOGDIR);
+	DIR *directory = AllocateDir(XLOGDIR);
 	struct dirent *file;
-	bool		   removed = directory != NULL;
+	bool removed = directory != NULL;
 
 	while (removed && (file = ReadDirExtended(directory, XLOGDIR, WARNING)) != NULL)
 	{
 		TimeLineID timeline;
-		XLogSegNo  segment;
-		char	   path[MAXPGPATH];
+		XLogSegNo segment;
+		char path[MAXPGPATH];
 
 		if (!IsXLogFileName(file->d_name))
 			continue;
@@ -198,13 +198,13 @@ remove_later_files(const Fork *fork)
 static bool
 clear_rest_of_file(const Fork *fork)
 {
-	int		  offset = (int) XLogSegmentOffset(fork->position, wal_segment_size);
-	int		  length = wal_segment_size - offset;
-	char	  path[MAXPGPATH];
+	int offset = (int) XLogSegmentOffset(fork->position, wal_segment_size);
+	int length = wal_segment_size - offset;
+	char path[MAXPGPATH];
 	XLogSegNo segment;
-	char	 *zeros;
-	int		  file;
-	bool	  cleared;
+	char *zeros;
+	int file;
+	bool cleared;
 
 	if (offset == 0)
 		return true;
@@ -225,7 +225,7 @@ clear_rest_of_file(const Fork *fork)
 void
 pgraft_delay_start(void)
 {
-	int	 file = BasicOpenFile(FORK_FILE, O_RDONLY | PG_BINARY);
+	int file = BasicOpenFile(FORK_FILE, O_RDONLY | PG_BINARY);
 	Fork fork;
 	bool complete;
 

@@ -59,9 +59,9 @@ describe_worker(const char *state)
 const char *
 pgraft_explain(void)
 {
-	static char			text[sizeof(((PgraftFailover *) NULL)->problems)];
+	static char text[sizeof(((PgraftFailover *) NULL)->problems)];
 	const PgraftStatus *status;
-	const char		   *state;
+	const char *state;
 
 	if (pgraft_shared == NULL)
 		return "";

@@ -3,7 +3,7 @@
 #define PGRAFT_EXPLAIN_H
 
 extern const char *pgraft_explain(void);
-extern void		   pgraft_explain_replication_error(const char *error);
-extern void		   pgraft_explain_install(void);
+extern void pgraft_explain_replication_error(const char *error);
+extern void pgraft_explain_install(void);
 
 #endif /* PGRAFT_EXPLAIN_H */

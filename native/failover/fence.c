@@ -49,7 +49,7 @@ bool
 pgraft_fence_is_open(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64				  epoch;
+	int64 epoch;
 
 	/* After the death of the postmaster, no commit waits for standbys any more. */
 	if (!PostmasterIsAlive())
@@ -79,7 +79,7 @@ int64
 pgraft_fence_lease_deadline(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64				  expiry = PGRAFT_READ(failover->lease_expiry_ns);
+	int64 expiry = PGRAFT_READ(failover->lease_expiry_ns);
 
 	if (RecoveryInProgress() || expiry == 0 || expiry > pgraft_boottime() ||
 		PGRAFT_READ(failover->lease_epoch) != (int64) GetWALInsertionTimeLine())

@@ -70,9 +70,9 @@ is_own_directory(void)
 static bool
 find_tablespace_without_directory(char *path, Size size)
 {
-	DIR			  *directory = AllocateDir("pg_tblspc");
+	DIR *directory = AllocateDir("pg_tblspc");
 	struct dirent *link;
-	bool		   found = false;
+	bool found = false;
 
 	while (!found && directory != NULL && (link = ReadDirExtended(directory, "pg_tblspc", LOG)) != NULL)
 	{
@@ -95,8 +95,8 @@ static bool
 find_missing_tablespace(bool working, char *path, Size size)
 {
 	static char last[MAXPGPATH] = "";
-	bool		found = find_tablespace_without_directory(path, size);
-	bool		repeated = found && strcmp(path, last) == 0;
+	bool found = find_tablespace_without_directory(path, size);
+	bool repeated = found && strcmp(path, last) == 0;
 
 	strlcpy(last, found ? path : "", sizeof(last));
 	return found && (repeated || !working);
@@ -129,9 +129,9 @@ find_missing(bool working, char *path, Size size)
 bool
 pgraft_files_are_complete(bool working)
 {
-	static int64	due = 0;
+	static int64 due = 0;
 	PgraftFailover *failover = pgraft_failover();
-	char			missing[sizeof(failover->missing_file)];
+	char missing[sizeof(failover->missing_file)];
 
 	/* During an election, each report must be up to date. */
 	if (working && pgraft_boottime() < due)

@@ -66,8 +66,8 @@ static shmem_startup_hook_type previous_startup_hook = NULL;
 static bool
 is_guard(const char *path)
 {
-	char	found[sizeof(FIRST_LINE) - 1];
-	int		file = BasicOpenFile(path, O_RDONLY);
+	char found[sizeof(FIRST_LINE) - 1];
+	int file = BasicOpenFile(path, O_RDONLY);
 	ssize_t length;
 
 	if (file < 0)
@@ -208,10 +208,10 @@ pgraft_guard_restore(void)
 void
 pgraft_guard_maintain(void)
 {
-	static int64	   due = 0;
+	static int64 due = 0;
 	static PgraftGuard last = PGRAFT_GUARD_UNKNOWN;
-	PgraftFailover	  *failover = pgraft_failover();
-	PgraftGuard		   wanted = PGRAFT_READ(failover->guard);
+	PgraftFailover *failover = pgraft_failover();
+	PgraftGuard wanted = PGRAFT_READ(failover->guard);
 
 	/* Recovery has not begun, so it may still look for a backup label. */
 	if (RecoveryInProgress() && GetXLogReplayRecPtr(NULL) == InvalidXLogRecPtr)
@@ -240,7 +240,7 @@ pgraft_guard_maintain(void)
 static bool
 preloads_pgraft(const char *libraries)
 {
-	List	 *paths;
+	List *paths;
 	ListCell *cell;
 
 	if (libraries == NULL || !SplitDirectoriesString(pstrdup(libraries), ',', &paths))
@@ -286,7 +286,7 @@ check_change(VariableSetStmt *change, const char *name)
 {
 	ConfigVariable *settings = NULL;
 	ConfigVariable *last = NULL;
-	const char	   *value;
+	const char *value;
 
 	if (change->kind != VAR_RESET_ALL && pg_strcasecmp(change->name, name) != 0)
 		return;

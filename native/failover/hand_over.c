@@ -60,13 +60,13 @@ typedef enum Step
 	RESTART
 } Step;
 
-static Step		   step = NOT_STARTED;
-static int64	   step_ends;
-static XLogRecPtr  checkpoint_start;
-static int64	   flushed_before;
-static int64	   yield_due;
+static Step step = NOT_STARTED;
+static int64 step_ends;
+static XLogRecPtr checkpoint_start;
+static int64 flushed_before;
+static int64 yield_due;
 static TimestampTz commits_ended;
-static int64	   closed_ns;
+static int64 closed_ns;
 
 static void
 begin(Step next, int64 limit_ns)
@@ -110,9 +110,9 @@ is_awaited(uint32 event)
 static bool
 is_complete(XLogRecPtr requested)
 {
-	bool			 valid;
+	bool valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
-	bool			 recorded = valid && control->checkPointCopy.redo >= requested;
+	bool recorded = valid && control->checkPointCopy.redo >= requested;
 
 	pfree(control);
 	return recorded && is_awaited(WAIT_EVENT_CHECKPOINTER_MAIN);
@@ -181,7 +181,7 @@ static void
 wait_for_slow_disks(const PgraftFailover *failover)
 {
 	static int64 seen = 0;
-	int64		 flushed = (int64) GetFlushRecPtr(NULL) + flushed_by_standbys(failover);
+	int64 flushed = (int64) GetFlushRecPtr(NULL) + flushed_by_standbys(failover);
 
 	if (flushed != seen && failover->stopping == 0)
 		step_ends = Min(pgraft_boottime() + COMMITS_LIMIT_NS, closed_ns + SLOW_COMMITS_NS);
@@ -200,7 +200,7 @@ void
 pgraft_hand_over(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	bool			expired = pgraft_boottime() > step_ends;
+	bool expired = pgraft_boottime() > step_ends;
 
 	if (PGRAFT_PREVENTS_START(failover->problem) && failover->stopping == 0 && step != RESTART)
 	{

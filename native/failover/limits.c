@@ -47,9 +47,9 @@
 typedef struct Limit
 {
 	const char *name;
-	int		   *value;
-	size_t		offset;	 /* of the minimum in the control file */
-	int			least;	 /* see settings.c */
+	int *value;
+	size_t offset;		 /* of the minimum in the control file */
+	int least;			 /* see settings.c */
 	const char *failure; /* PostgreSQL's error if replay needs more, or NULL */
 } Limit;
 
@@ -75,7 +75,7 @@ minimum_in(ControlFileData *control, int limit)
 static ControlFileData *
 read_control_file(void)
 {
-	bool			 valid;
+	bool valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
 
 	if (!valid)
@@ -100,7 +100,7 @@ raise_to(int limit, int value, const char *reason, const char *hint)
 static bool
 take_needed(int *needed)
 {
-	int	 file = IsPostmasterEnvironment ? BasicOpenFile(NEEDED_FILE, O_RDONLY | PG_BINARY) : -1;
+	int file = IsPostmasterEnvironment ? BasicOpenFile(NEEDED_FILE, O_RDONLY | PG_BINARY) : -1;
 	bool complete;
 
 	if (file < 0)
@@ -116,8 +116,8 @@ void
 pgraft_limits_raise(void)
 {
 	ControlFileData *control = read_control_file();
-	int				 needed[LIMITS];
-	bool			 failed = take_needed(needed);
+	int needed[LIMITS];
+	bool failed = take_needed(needed);
 
 	for (int i = 0; i < LIMITS; i++)
 	{
@@ -136,7 +136,7 @@ bool
 pgraft_limits_suffice(void)
 {
 	ControlFileData *control = read_control_file();
-	bool			 suffice = true;
+	bool suffice = true;
 
 	for (int i = 0; i < LIMITS; i++)
 		suffice &= *limits[i].value >= *minimum_in(control, i);
@@ -148,7 +148,7 @@ pgraft_limits_suffice(void)
 void
 pgraft_limits_see_failure(const ErrorData *message)
 {
-	int	 needed[LIMITS];
+	int needed[LIMITS];
 	bool found = false;
 
 	for (int i = 0; i < LIMITS; i++)
@@ -177,7 +177,7 @@ find_wanted(int *wanted)
 	for (int i = 0; i < LIMITS; i++)
 	{
 		const char *text = pgraft_override_argument(limits[i].name);
-		int			configured = pgraft_settings_default_number(limits[i].name);
+		int configured = pgraft_settings_default_number(limits[i].name);
 
 		if (text == NULL)
 			text = pgraft_settings_find(settings, limits[i].name);
@@ -232,10 +232,10 @@ void
 pgraft_limits_announce(int64 unused)
 {
 	static ControlFileData *shared = NULL;
-	ControlFileData			next;
-	int						wanted[LIMITS];
-	bool					found = true;
-	bool					changed = false;
+	ControlFileData next;
+	int wanted[LIMITS];
+	bool found = true;
+	bool changed = false;
 
 	if (shared == NULL)
 		shared = ShmemInitStruct("Control File", sizeof(ControlFileData), &found);

@@ -19,9 +19,9 @@
 bool
 pgraft_login_may_replicate(const char *name)
 {
-	HeapTuple	   tuple = SearchSysCache1(AUTHNAME, CStringGetDatum(name));
+	HeapTuple tuple = SearchSysCache1(AUTHNAME, CStringGetDatum(name));
 	Form_pg_authid role;
-	bool		   permitted;
+	bool permitted;
 
 	if (!HeapTupleIsValid(tuple))
 		return false;

@@ -41,19 +41,19 @@
 static void
 execute_program(void)
 {
-	char	 java[MAXPGPATH];
-	char	 class_path[MAXPGPATH];
-	char	 programs[MAXPGPATH];
-	char	*arguments[] = {java,
-							"-Xmx64m",
-							"-XX:+UseSerialGC",
-							"-XX:TieredStopAtLevel=1",
-							"-Djdk.lang.Process.launchMechanism=FORK", /* see jvm_options.c */
-							"-cp",
-							class_path,
-							"org.pgraft.failover.offline.Offline",
-							programs,
-							NULL};
+	char java[MAXPGPATH];
+	char class_path[MAXPGPATH];
+	char programs[MAXPGPATH];
+	char *arguments[] = {java,
+						 "-Xmx64m",
+						 "-XX:+UseSerialGC",
+						 "-XX:TieredStopAtLevel=1",
+						 "-Djdk.lang.Process.launchMechanism=FORK", /* see jvm_options.c */
+						 "-cp",
+						 class_path,
+						 "org.pgraft.failover.offline.Offline",
+						 programs,
+						 NULL};
 	sigset_t none;
 
 	/* bin/java is in the directory that contains lib/server/libjvm.so. */
@@ -99,7 +99,7 @@ static int
 wait_for_program(pid_t program)
 {
 	int64 stopped = 0;
-	int	  status;
+	int status;
 
 	while (waitpid(program, &status, WNOHANG) == 0)
 	{

@@ -6,15 +6,15 @@
 typedef struct PgraftOverride
 {
 	const char *name;
-	const char *reason;		   /* a clause that follows "because" */
-	const char *hint;		   /* NULL: there is nothing to do */
-	const char *argument;	   /* the value on the command line, or NULL */
-	bool		needs_restart; /* PostgreSQL reads it only at the start */
+	const char *reason;	  /* a clause that follows "because" */
+	const char *hint;	  /* NULL: there is nothing to do */
+	const char *argument; /* the value on the command line, or NULL */
+	bool needs_restart;	  /* PostgreSQL reads it only at the start */
 } PgraftOverride;
 
-extern void					 pgraft_override_declare(const char *name, const char *reason, const char *hint);
-extern void					 pgraft_override(const char *name, const char *value, const char *reason, const char *hint);
+extern void pgraft_override_declare(const char *name, const char *reason, const char *hint);
+extern void pgraft_override(const char *name, const char *value, const char *reason, const char *hint);
 extern const PgraftOverride *pgraft_override_at(int number);
-extern const char			*pgraft_override_argument(const char *name);
+extern const char *pgraft_override_argument(const char *name);
 
 #endif /* PGRAFT_OVERRIDES_H */

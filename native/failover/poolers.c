@@ -68,7 +68,7 @@ pgraft_poolers_limit_seconds(void)
 void
 pgraft_poolers_round(void)
 {
-	static int		  announced = -1;
+	static int announced = -1;
 	PgraftPoolerState state = pgraft_poolers_state();
 
 	if ((int) state == announced)
@@ -82,7 +82,7 @@ pgraft_poolers_round(void)
 bool
 pgraft_poolers_drain(void)
 {
-	PgraftPoolerPage   *page = pgraft_pooler_page();
+	PgraftPoolerPage *page = pgraft_pooler_page();
 	const PgraftPooler *busy;
 
 	if (page->closing_ns == 0)

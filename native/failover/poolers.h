@@ -15,7 +15,7 @@ typedef enum PgraftPoolerState
 
 /* Any process. */
 extern PgraftPoolerState pgraft_poolers_state(void);
-extern int				 pgraft_poolers_limit_seconds(void);
+extern int pgraft_poolers_limit_seconds(void);
 
 /* The worker. */
 extern void pgraft_poolers_round(void);

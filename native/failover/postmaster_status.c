@@ -31,10 +31,10 @@
 bool
 pgraft_server_accepts_connections(void)
 {
-	char	text[LOCK_FILE_SIZE];
-	char   *line = text;
+	char text[LOCK_FILE_SIZE];
+	char *line = text;
 	ssize_t length;
-	int		file = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
+	int file = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
 
 	if (file < 0)
 		return false;

@@ -71,9 +71,9 @@ void
 pgraft_quorum_apply(void)
 {
 	PgraftFailover *failover;
-	int64			generation;
-	int64			sequence;
-	char			names[sizeof(failover->quorum)];
+	int64 generation;
+	int64 sequence;
+	char names[sizeof(failover->quorum)];
 
 	/* The logger has inherited the pointer, but not the memory. */
 	if (pgraft_shared == NULL || MyBackendType == B_LOGGER)
@@ -112,8 +112,8 @@ static bool
 commits_wait(void)
 {
 	uint8 status = *((volatile uint8 *) WalSndCtl + offsetof(WalSndCtlData, lsn) + sizeof(WalSndCtl->lsn));
-	int	  version = atoi(GetConfigOption("server_version_num", false, false));
-	int	  first = version < 160000 ? 150013 : version < 170000 ? 160009 : 170005;
+	int version = atoi(GetConfigOption("server_version_num", false, false));
+	int first = version < 160000 ? 150013 : version < 170000 ? 160009 : 170005;
 
 	return version < first ? status != 0 : (status & 2) != 0;
 }
@@ -127,7 +127,7 @@ static bool
 checkpointer_is_done(const PgraftFailover *failover, int64 generation)
 {
 	int64 read = PGRAFT_READ(failover->checkpointer_generation);
-	bool  waits = failover->quorum[0] != '\0';
+	bool waits = failover->quorum[0] != '\0';
 
 	pg_read_barrier();
 	return (read == generation || (read == 0 && generation == 1 && waits)) && commits_wait() == waits;
@@ -163,9 +163,9 @@ is_applied(const PgraftFailover *failover, int64 generation)
 void
 pgraft_quorum_check(void)
 {
-	static int64	reload_due = 0;
+	static int64 reload_due = 0;
 	PgraftFailover *failover = pgraft_failover();
-	int64			generation = PGRAFT_READ(failover->quorum_generation);
+	int64 generation = PGRAFT_READ(failover->quorum_generation);
 
 	if (generation == 0 || failover->quorum_applied == generation)
 		return;

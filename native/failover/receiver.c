@@ -66,7 +66,7 @@
 #define RECONNECT_NS_MAX (8 * RECONNECT_NS)
 
 static WalReceiverFunctionsType *original;
-static WalReceiverFunctionsType	 wrapped;
+static WalReceiverFunctionsType wrapped;
 
 /* Epoch of the primary to which this WAL receiver is connected. */
 static int64 connected_epoch = 0;
@@ -109,11 +109,11 @@ static char *
 wait_for_primary(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	char			upstream[sizeof(failover->upstream)];
+	char upstream[sizeof(failover->upstream)];
 
 	for (;;)
 	{
-		int64		promised = PGRAFT_READ(failover->promised);
+		int64 promised = PGRAFT_READ(failover->promised);
 		const char *primary;
 
 		failover->receiver_epoch = NOT_CONNECTED;
@@ -175,7 +175,7 @@ static void
 pause_after_refusal(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	int64			now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 
 	if (failover->refused_ns == 0)
 		failover->refused_ns = now;
@@ -222,7 +222,7 @@ connect_to_primary(CONNECT_PARAMETERS)
 }
 
 /* The last confirmation that was sent, and when. */
-static char	 last_status[STATUS_LENGTH];
+static char last_status[STATUS_LENGTH];
 static int64 last_status_ns = 0;
 
 /*
@@ -296,7 +296,7 @@ repeat_status(WalReceiverConn *connection)
 static int
 receive(WalReceiverConn *connection, char **buffer, pgsocket *socket)
 {
-	int				length = (original->walrcv_receive)(connection, buffer, socket);
+	int length = (original->walrcv_receive)(connection, buffer, socket);
 	PgraftFailover *failover = pgraft_failover();
 
 	if (!AmWalReceiverProcess())
@@ -342,7 +342,7 @@ expects_other_timeline(TimeLineID timeline, XLogRecPtr start)
 {
 	static TimeLineID last_timeline = 0;
 	static XLogRecPtr last_start = InvalidXLogRecPtr;
-	static int		  repeated = 0;
+	static int repeated = 0;
 
 	if (timeline >= connected_epoch || !existsTimeLineHistory(connected_epoch))
 		return false;
@@ -370,7 +370,7 @@ static bool
 start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 {
 	WalRcvStreamOptions own = *options;
-	char				slot[PGRAFT_SLOT_NAME_SIZE];
+	char slot[PGRAFT_SLOT_NAME_SIZE];
 
 	if (!AmWalReceiverProcess())
 		return (original->walrcv_startstreaming)(connection, options);
@@ -466,7 +466,7 @@ pgraft_receiver_keep_alive(void)
 	static int64 woken = 0;
 	static int64 heard = 0;
 	static int64 limit = RECONNECT_NS;
-	int64		 now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 
 	if (pgraft_receiver_hears())
 	{

@@ -47,7 +47,7 @@
 
 static emit_log_hook_type previous_log_hook = NULL;
 static void (*request_restart)(void);
-static int	failures = 0;
+static int failures = 0;
 static bool crashed_before = false;
 
 /* Whether the startup process has waited.  The postmaster reads this after its shared memory is gone. */
@@ -73,7 +73,7 @@ static void
 wait_for_next_attempt(const char *reason, const char *detail, const char *hint)
 {
 	PgraftFailover *failover = pgraft_failover();
-	int64			due = pgraft_boottime() + pause_s() * PGRAFT_NS_PER_S;
+	int64 due = pgraft_boottime() + pause_s() * PGRAFT_NS_PER_S;
 
 	snprintf(failover->recovery_error, sizeof(failover->recovery_error), "%s%s%s%s%s", reason, detail ? ". " : "",
 			 detail ? detail : "", hint ? (detail ? " " : ". ") : "", hint ? hint : "");
@@ -132,7 +132,7 @@ pgraft_recovery_timeline(void)
 
 	if (timeline == 0)
 	{
-		bool			 valid;
+		bool valid;
 		ControlFileData *control = get_controlfile(DataDir, &valid);
 
 		timeline = Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI);

@@ -2,10 +2,10 @@
 #ifndef PGRAFT_RECOVERY_H
 #define PGRAFT_RECOVERY_H
 
-extern void		  pgraft_recovery_install(void (*restart)(void));
-extern void		  pgraft_recovery_watch(void);
-extern bool		  pgraft_recovery_has_failed(void);
+extern void pgraft_recovery_install(void (*restart)(void));
+extern void pgraft_recovery_watch(void);
+extern bool pgraft_recovery_has_failed(void);
 extern TimeLineID pgraft_recovery_timeline(void);
-extern void		  pgraft_recovery_prepare_start(bool crashed);
+extern void pgraft_recovery_prepare_start(bool crashed);
 
 #endif /* PGRAFT_RECOVERY_H */

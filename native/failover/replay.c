@@ -53,8 +53,8 @@ pgraft_replay_is_paused(void)
 bool
 pgraft_replay_is_consistent(void)
 {
-	static bool		 consistent = false;
-	bool			 valid;
+	static bool consistent = false;
+	bool valid;
 	ControlFileData *control;
 
 	consistent = consistent || HotStandbyActive();
@@ -85,9 +85,9 @@ void
 pgraft_replay_complete(void)
 {
 	static XLogRecPtr last = InvalidXLogRecPtr;
-	static int64	  blocked_at = 0;
-	XLogRecPtr		  replayed = GetXLogReplayRecPtr(NULL);
-	int64			  now = pgraft_boottime();
+	static int64 blocked_at = 0;
+	XLogRecPtr replayed = GetXLogReplayRecPtr(NULL);
+	int64 now = pgraft_boottime();
 
 	if (pgraft_replay_is_paused() && pgraft_limits_suffice())
 	{
@@ -128,10 +128,10 @@ awaits_receiver(bool promoting)
 void
 pgraft_replay_name_delay(bool completing, bool promoting)
 {
-	static int64	due = 0;
+	static int64 due = 0;
 	PgraftFailover *failover = pgraft_failover();
-	char			name[sizeof(failover->delayed_by)] = "";
-	int				pid;
+	char name[sizeof(failover->delayed_by)] = "";
+	int pid;
 
 	if (!completing && !promoting)
 	{

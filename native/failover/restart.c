@@ -65,16 +65,16 @@
 
 extern char **environ;
 
-static char	   command_line[65536];
+static char command_line[65536];
 static ssize_t command_line_length;
-static int	   original_stderr;
-static bool	   executed_again = false;
+static int original_stderr;
+static bool executed_again = false;
 
 static volatile sig_atomic_t restart_requested = false;
 static volatile sig_atomic_t stop_requested = false;
 static volatile sig_atomic_t stop_delayed = false;
 static volatile sig_atomic_t shutdown_seconds = 0;
-static struct sigaction		 original_actions[NSIG];
+static struct sigaction original_actions[NSIG];
 
 /*
  * "NOTIFY_SOCKET=..." in the environment, or NULL.  With Type=notify, systemd
@@ -101,7 +101,7 @@ static bool
 delay_stop(int signal_number)
 {
 	PgraftFailover *failover;
-	int				poolers_s;
+	int poolers_s;
 
 	if (signal_number == SIGQUIT || stop_delayed || stop_requested || restart_requested || pgraft_shared == NULL)
 		return false;
@@ -249,7 +249,7 @@ pgraft_restart_arguments(char **arguments)
 void
 pgraft_restart_execute(void)
 {
-	char	*arguments[PGRAFT_ARGUMENTS_MAX];
+	char *arguments[PGRAFT_ARGUMENTS_MAX];
 	sigset_t stop;
 
 	pgraft_restart_arguments(arguments);
@@ -284,7 +284,7 @@ pgraft_restart_execute(void)
 static bool
 pause_after_crash(void)
 {
-	sigset_t		stop;
+	sigset_t stop;
 	struct timespec pause = {PgStartTime != 0 ? PAUSE_S : START_PAUSE_S, 0};
 
 	ereport(LOG, (errmsg("the server has failed, starting again in %d s", (int) pause.tv_sec)));

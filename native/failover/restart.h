@@ -4,11 +4,11 @@
 
 #define PGRAFT_ARGUMENTS_MAX 256
 
-extern void					pgraft_restart_arguments(char **arguments);
-extern void					pgraft_restart_install(void);
-extern void					pgraft_restart_request(void);
-extern void					pgraft_restart_demote(void);
-extern void					pgraft_restart_stop(int signal_number);
+extern void pgraft_restart_arguments(char **arguments);
+extern void pgraft_restart_install(void);
+extern void pgraft_restart_request(void);
+extern void pgraft_restart_demote(void);
+extern void pgraft_restart_stop(int signal_number);
 PGRAFT_NORETURN extern void pgraft_restart_execute(void);
 
 #endif /* PGRAFT_RESTART_H */

@@ -30,14 +30,14 @@ void
 pgraft_segment_copy_start(TimeLineID timeline, XLogRecPtr start)
 {
 	static const char *const temporary = XLOGDIR "/xlogtemp.pgraft";
-	char					 from[MAXPGPATH];
-	char					 to[MAXPGPATH];
-	TimeLineID				 replayed;
-	XLogRecPtr				 end = GetXLogReplayRecPtr(&replayed);
-	int						 length = (int) XLogSegmentOffset(end, wal_segment_size);
-	XLogSegNo				 segment;
-	char					*buffer;
-	int						 file;
+	char from[MAXPGPATH];
+	char to[MAXPGPATH];
+	TimeLineID replayed;
+	XLogRecPtr end = GetXLogReplayRecPtr(&replayed);
+	int length = (int) XLogSegmentOffset(end, wal_segment_size);
+	XLogSegNo segment;
+	char *buffer;
+	int file;
 
 	XLByteToSeg(start, segment, wal_segment_size);
 	if (timeline <= replayed || length == 0 || !XLByteInSeg(end, segment, wal_segment_size))

@@ -4,7 +4,7 @@
 
 #include "access/xlogdefs.h"
 
-extern void		  pgraft_segment_copy_start(TimeLineID timeline, XLogRecPtr start);
+extern void pgraft_segment_copy_start(TimeLineID timeline, XLogRecPtr start);
 extern XLogRecPtr pgraft_segment_first_missing(TimeLineID timeline, XLogRecPtr start);
 
 #endif /* PGRAFT_SEGMENT_H */

@@ -107,8 +107,8 @@ oldest_wal(void)
 {
 	static XLogSegNo removed = PG_UINT64_MAX;
 	static XLogSegNo oldest;
-	DIR				*directory;
-	struct dirent	*file;
+	DIR *directory;
+	struct dirent *file;
 
 	if (removed == XLogGetLastRemovedSegno())
 		return (int64) (oldest * wal_segment_size);
@@ -118,7 +118,7 @@ oldest_wal(void)
 	while ((file = ReadDirExtended(directory, XLOGDIR, LOG)) != NULL)
 	{
 		TimeLineID timeline;
-		XLogSegNo  segment;
+		XLogSegNo segment;
 
 		if (!IsXLogFileName(file->d_name))
 			continue;
@@ -136,14 +136,14 @@ oldest_wal(void)
 static PgraftServerProblem
 find_problem(bool standby, bool restarting)
 {
-	static int64			   due = 0;
+	static int64 due = 0;
 	static PgraftServerProblem found = PGRAFT_PROBLEM_NONE;
-	static char				   reported[1024] = "";
+	static char reported[1024] = "";
 
 	if (pgraft_start_check_round(restarting) || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
-		const char		   *error;
+		const char *error;
 
 		found = pgraft_config_check(&error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
@@ -195,9 +195,9 @@ report(PgraftFailover *failover, bool standby, bool complete)
 {
 	TimeLineID timeline;
 	XLogRecPtr end;
-	int64	   flushed;
-	int64	   waited = PGRAFT_READ(failover->waited_epoch);
-	bool	   failed = pgraft_recovery_has_failed();
+	int64 flushed;
+	int64 waited = PGRAFT_READ(failover->waited_epoch);
+	bool failed = pgraft_recovery_has_failed();
 
 	/* A server that ends its recovery has stopped streaming, so it keeps every promise. */
 	if (failover->promoting != 0 && !WalRcvRunning())
@@ -416,7 +416,7 @@ static bool
 is_urgent(bool pending, int64 order)
 {
 	static int64 last_order = 0;
-	static int	 rounds = 0;
+	static int rounds = 0;
 
 	if (!pending || order != last_order)
 		rounds = 0;
@@ -431,12 +431,12 @@ is_urgent(bool pending, int64 order)
 bool
 pgraft_server_round(void)
 {
-	static int64	slots_due = 0;
-	bool			pending;
+	static int64 slots_due = 0;
+	bool pending;
 	PgraftFailover *failover = pgraft_failover();
-	bool			standby = RecoveryInProgress();
-	int64			promised = PGRAFT_READ(failover->promised);
-	int64			word = PGRAFT_READ(failover->action);
+	bool standby = RecoveryInProgress();
+	int64 promised = PGRAFT_READ(failover->promised);
+	int64 word = PGRAFT_READ(failover->action);
 	/* The engine writes the epoch first, and the action of an earlier epoch is obsolete. */
 	PgraftFailoverAction action = word >> 8 == promised ? word & 0xFF : PGRAFT_FAILOVER_NONE;
 

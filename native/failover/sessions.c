@@ -62,9 +62,9 @@
 
 #define READ_ONLY_SETTING "default_transaction_read_only"
 
-static ExecutorStart_hook_type		  previous_executor_start = NULL;
-static ProcessUtility_hook_type		  previous_process_utility = NULL;
-static object_access_hook_type		  previous_object_access = NULL;
+static ExecutorStart_hook_type previous_executor_start = NULL;
+static ProcessUtility_hook_type previous_process_utility = NULL;
+static object_access_hook_type previous_object_access = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
 
 /* The login changed default_transaction_read_only, because the fence was closed. */
@@ -292,7 +292,7 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 				QueryCompletion *completion)
 {
 	ProcessUtility_hook_type next = previous_process_utility ? previous_process_utility : standard_ProcessUtility;
-	volatile bool			 committed = false;
+	volatile bool committed = false;
 
 	if (pgraft_is_client())
 	{
@@ -370,7 +370,7 @@ pgraft_sessions_are_answering(TimestampTz commits_ended)
 	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
 	{
 		const LocalPgBackendStatus *entry = session(i);
-		const PgBackendStatus	   *status = &entry->backendStatus;
+		const PgBackendStatus *status = &entry->backendStatus;
 
 		if (status->st_backendType == B_BACKEND && status->st_state == STATE_RUNNING &&
 			status->st_state_start_timestamp <= commits_ended && !TransactionIdIsValid(entry->backend_xid) &&
@@ -392,7 +392,7 @@ pgraft_sessions_end_expired(void)
 	int64 expiry = PGRAFT_READ(pgraft_failover()->lease_expiry_ns);
 	int64 deadline = pgraft_fence_lease_deadline();
 	int64 now = pgraft_boottime();
-	int	  count = 0;
+	int count = 0;
 
 	if (deadline == 0 || expiry == ended || now < deadline)
 		return;

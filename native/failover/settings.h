@@ -14,8 +14,8 @@
 extern bool pgraft_settings_accept_missing_slots(void);
 #endif
 extern const char *pgraft_settings_find(const ConfigVariable *settings, const char *name);
-extern void		   pgraft_settings_force(void);
-extern void		   pgraft_settings_default(void);
-extern int		   pgraft_settings_default_number(const char *name);
+extern void pgraft_settings_force(void);
+extern void pgraft_settings_default(void);
+extern int pgraft_settings_default_number(const char *name);
 
 #endif /* PGRAFT_SETTINGS_H */

@@ -92,8 +92,8 @@ char *
 pgraft_slot_sync_prepare(void)
 {
 	PgraftFailover *failover = pgraft_failover();
-	char			upstream[sizeof(failover->upstream) + 2 * NAMEDATALEN + 16];
-	char		   *database;
+	char upstream[sizeof(failover->upstream) + 2 * NAMEDATALEN + 16];
+	char *database;
 
 	on_shmem_exit(forget_process, (Datum) 0);
 	for (;;)

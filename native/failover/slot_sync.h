@@ -4,6 +4,6 @@
 
 /* Only from PostgreSQL 17 on. */
 extern char *pgraft_slot_sync_prepare(void);
-extern void	 pgraft_slot_sync_end_old(int64 promised);
+extern void pgraft_slot_sync_end_old(int64 promised);
 
 #endif /* PGRAFT_SLOT_SYNC_H */

@@ -51,7 +51,7 @@ static pid_t
 user_of(const char *slot_name)
 {
 	ReplicationSlot *slot = SearchNamedReplicationSlot(slot_name, true);
-	pid_t			 pid = 0;
+	pid_t pid = 0;
 
 	if (slot != NULL)
 	{
@@ -109,7 +109,7 @@ create_slot(const char *name)
 static void
 advance_slot(ReplicationSlot *slot, XLogRecPtr member_end)
 {
-	XLogRecPtr	position = Min(Min(member_end, GetRedoRecPtr()), pgraft_archive_kept_wal());
+	XLogRecPtr position = Min(Min(member_end, GetRedoRecPtr()), pgraft_archive_kept_wal());
 	const char *name = NameStr(slot->data.name);
 
 	if (slot->data.restart_lsn >= position || user_of(name) != 0)
@@ -157,7 +157,7 @@ static int
 read_peers(PgraftPeerServer *peers)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64				  sequence = PGRAFT_READ(failover->text_sequence);
+	int64 sequence = PGRAFT_READ(failover->text_sequence);
 	/* The engine writes the name of this server's own slot together with the list. */
 	int count = failover->slot[0] == '\0' ? -1 : (int) failover->peers_count;
 
@@ -220,14 +220,14 @@ void
 pgraft_slots_maintain(int64 following)
 {
 	PgraftPeerServer peers[PGRAFT_STANDBYS_MAX];
-	int				 count = read_peers(peers);
-	NameData		 name;
+	int count = read_peers(peers);
+	NameData name;
 
 	if (count >= 0 && find_unused(peers, count, &name) && user_of(NameStr(name)) == 0)
 		ReplicationSlotDrop(NameStr(name), true);
 	for (int i = 0; i < count; i++)
 	{
-		const char		*slot_name = peers[i].slot;
+		const char *slot_name = peers[i].slot;
 		ReplicationSlot *slot = SearchNamedReplicationSlot(slot_name, true);
 
 		if (slot != NULL && is_invalid(slot) && user_of(slot_name) == 0)
@@ -252,7 +252,7 @@ pgraft_slots_maintain(int64 following)
 typedef struct Reply
 {
 	TimestampTz sent; /* by the clock of the standby */
-	int64		heard_ns;
+	int64 heard_ns;
 } Reply;
 
 /*
@@ -264,9 +264,9 @@ flushed_by(pid_t sender, Reply *reply)
 {
 	for (int i = 0; i < max_wal_senders; i++)
 	{
-		WalSnd	   *walsnd = &WalSndCtl->walsnds[i];
-		pid_t		pid;
-		XLogRecPtr	flush;
+		WalSnd *walsnd = &WalSndCtl->walsnds[i];
+		pid_t pid;
+		XLogRecPtr flush;
 		TimestampTz sent;
 
 		SpinLockAcquire(&walsnd->mutex);
@@ -290,9 +290,9 @@ flushed_by(pid_t sender, Reply *reply)
 int
 pgraft_slots_report(PgraftStandby *standbys)
 {
-	static Reply		  replies[PGRAFT_STANDBYS_MAX];
+	static Reply replies[PGRAFT_STANDBYS_MAX];
 	const PgraftFailover *failover = pgraft_failover();
-	int					  count = 0;
+	int count = 0;
 
 	Assert(failover->peers_count <= PGRAFT_STANDBYS_MAX);
 	for (int i = 0; i < failover->peers_count; i++)
@@ -375,7 +375,7 @@ end_previous_connection(const char *slot)
 {
 	pid_t previous = sender_of(slot);
 	int64 deadline = pgraft_boottime() + PREVIOUS_LIMIT_NS;
-	bool  ended = false;
+	bool ended = false;
 	Reply reply = {0, 0};
 
 	/* It releases the slot before its position stops to count. */

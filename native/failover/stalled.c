@@ -45,9 +45,9 @@ sends_to_member(void)
 static bool
 stream_has_stalled(void)
 {
-	static uint64		   last = PG_UINT64_MAX;
+	static uint64 last = PG_UINT64_MAX;
 	const volatile WalSnd *sender = MyWalSnd;
-	uint64				   before = last;
+	uint64 before = last;
 
 	if (sender == NULL || sends_to_member())
 		return false;
@@ -58,8 +58,8 @@ stream_has_stalled(void)
 static void
 handle_signal(int signal_number, siginfo_t *info, void *context)
 {
-	int	 saved_errno = errno;
-	int	 reason = info->si_value.sival_int;
+	int saved_errno = errno;
+	int reason = info->si_value.sival_int;
 	bool stalled;
 
 	/* A terminal also sends this signal. */

@@ -74,7 +74,7 @@ static void
 record(int file, int64 own_wal)
 {
 	char text[32];
-	int	 length = own_wal == 0 ? 0 : snprintf(text, sizeof(text), INT64_FORMAT, own_wal);
+	int length = own_wal == 0 ? 0 : snprintf(text, sizeof(text), INT64_FORMAT, own_wal);
 
 	if (ftruncate(file, 0) != 0 || pg_pwrite(file, text, length, 0) != length)
 		fail();
@@ -83,10 +83,10 @@ record(int file, int64 own_wal)
 static int64
 find_own_wal(int64 recorded)
 {
-	bool			 valid;
+	bool valid;
 	ControlFileData *control = get_controlfile(DataDir, &valid);
-	DBState			 state = control->state;
-	int64			 own_wal = (int64) control->crc + 1;
+	DBState state = control->state;
+	int64 own_wal = (int64) control->crc + 1;
 
 	pfree(control);
 	/* The control file of a base backup describes the server from which it was taken. */
@@ -102,8 +102,8 @@ find_own_wal(int64 recorded)
 void
 pgraft_standby_start(void)
 {
-	char  text[32] = "";
-	int	  file = BasicOpenFile(STANDBY_SIGNAL_FILE, O_RDWR | O_CREAT);
+	char text[32] = "";
+	int file = BasicOpenFile(STANDBY_SIGNAL_FILE, O_RDWR | O_CREAT);
 	int64 recorded;
 	int64 own_wal;
 

@@ -80,12 +80,12 @@ static const char script[] =
 
 /* The trial that runs. */
 static pid_t process = 0;
-static int	 output = -1;
+static int output = -1;
 static int64 begun_ns;
 
 /* The last result: when its trial has begun, and the error. */
 static int64 result_ns = 0;
-static char	 error[2048] = "";
+static char error[2048] = "";
 
 static int64 due_ns = 0;
 
@@ -97,7 +97,7 @@ PGRAFT_NORETURN static void
 execute(char **arguments, const char *directory, int pipe_end)
 {
 	sigset_t none;
-	bool	 closed = false;
+	bool closed = false;
 
 	/* The server signals the process group of the worker. */
 	(void) setsid();
@@ -136,9 +136,9 @@ begin_trial(void)
 	char *arguments[PGRAFT_ARGUMENTS_MAX + 7] = {
 		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())};
 	const char *directory = getenv("PWD");
-	int			ends[2];
-	sigset_t	all;
-	sigset_t	before;
+	int ends[2];
+	sigset_t all;
+	sigset_t before;
 
 	pgraft_restart_arguments(&arguments[7]);
 	arguments[7] = my_exec_path;
@@ -225,8 +225,8 @@ const char *
 pgraft_start_check(const ConfigVariable *settings)
 {
 	static uint64 last = 0;
-	struct stat	  rules = {0};
-	uint64		  hash;
+	struct stat rules = {0};
+	uint64 hash;
 
 	(void) stat(HbaFileName, &rules);
 	hash = (uint64) rules.st_ctim.tv_sec * PGRAFT_NS_PER_S + rules.st_ctim.tv_nsec;

@@ -8,7 +8,7 @@
 #define PGRAFT_TRIAL_VARIABLE "PGRAFT_TRIAL_START"
 
 extern const char *pgraft_start_check(const ConfigVariable *settings);
-extern bool		   pgraft_start_check_round(bool restarting);
-extern bool		   pgraft_start_check_is_pending(void);
+extern bool pgraft_start_check_round(bool restarting);
+extern bool pgraft_start_check_is_pending(void);
 
 #endif /* PGRAFT_START_CHECK_H */

@@ -66,7 +66,7 @@ static const char *
 check_memory(void)
 {
 	struct sysinfo machine;
-	int			   megabytes = atoi(value_of("shared_memory_size"));
+	int megabytes = atoi(value_of("shared_memory_size"));
 
 	if (sysinfo(&machine) != 0 ||
 		(uint64) megabytes << 20 <= ((uint64) machine.totalram + machine.totalswap) * machine.mem_unit)
@@ -79,7 +79,7 @@ check_memory(void)
 static int
 read_pages(const char *path)
 {
-	int	  pages = 0;
+	int pages = 0;
 	FILE *file = AllocateFile(path, "r");
 
 	if (file == NULL)
@@ -137,8 +137,8 @@ check_file(const char *name)
 static const char *
 check_sockets(void)
 {
-	List	   *directories;
-	ListCell   *cell;
+	List *directories;
+	ListCell *cell;
 	const char *error = NULL;
 
 	if (!SplitDirectoriesString(value_of("unix_socket_directories"), ',', &directories))
@@ -196,10 +196,10 @@ check_hba(void)
 static bool
 may_listen(const char *host)
 {
-	struct addrinfo	 hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
+	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
 	struct addrinfo *address;
-	int				 listener;
-	bool			 available;
+	int listener;
+	bool available;
 
 	if (getaddrinfo(host, NULL, &hints, &address) != 0)
 		return true;
@@ -215,7 +215,7 @@ may_listen(const char *host)
 static const char *
 check_addresses(void)
 {
-	List	 *hosts;
+	List *hosts;
 	ListCell *cell;
 
 	if (!SplitGUCList(value_of("listen_addresses"), ',', &hosts))

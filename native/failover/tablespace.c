@@ -31,9 +31,9 @@ static bool
 next_entry(const char **list, char *from, char *to, bool *valid)
 {
 	const char *start = *list + strspn(*list, " ");
-	int			length = (int) strcspn(start, ",");
+	int length = (int) strcspn(start, ",");
 	const char *separator = memchr(start, '=', length);
-	int			end = length;
+	int end = length;
 
 	if (*start == '\0')
 		return false;
@@ -55,9 +55,9 @@ bool
 pgraft_tablespace_check_mapping(char **newval, void **extra, GucSource source)
 {
 	const char *list = *newval;
-	char		from[MAXPGPATH];
-	char		to[MAXPGPATH];
-	bool		valid;
+	char from[MAXPGPATH];
+	char to[MAXPGPATH];
+	bool valid;
 
 	while (next_entry(&list, from, to, &valid))
 		if (!valid)
@@ -73,9 +73,9 @@ char *
 pgraft_tablespace_map(const char *location)
 {
 	const char *list = pgraft_tablespace_mapping;
-	char		from[MAXPGPATH];
-	char		to[MAXPGPATH];
-	bool		valid;
+	char from[MAXPGPATH];
+	char to[MAXPGPATH];
+	bool valid;
 
 	while (next_entry(&list, from, to, &valid))
 	{
@@ -94,8 +94,8 @@ pgraft_tablespace_map(const char *location)
 static char *
 find_location(Oid tablespace, const char *location)
 {
-	char	link[64];
-	char	target[MAXPGPATH];
+	char link[64];
+	char target[MAXPGPATH];
 	ssize_t length;
 
 	snprintf(link, sizeof(link), "pg_tblspc/%u", tablespace);
@@ -110,9 +110,9 @@ static void
 redo(XLogReaderState *record)
 {
 	xl_tblspc_create_rec *original = (xl_tblspc_create_rec *) XLogRecGetData(record);
-	uint32				  length = XLogRecGetDataLen(record);
+	uint32 length = XLogRecGetDataLen(record);
 	xl_tblspc_create_rec *changed;
-	char				 *location;
+	char *location;
 
 	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_TBLSPC_CREATE || original->ts_path[0] != '/')
 	{

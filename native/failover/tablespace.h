@@ -4,8 +4,8 @@
 
 #include "utils/guc.h"
 
-extern bool	 pgraft_tablespace_check_mapping(char **newval, void **extra, GucSource source);
+extern bool pgraft_tablespace_check_mapping(char **newval, void **extra, GucSource source);
 extern char *pgraft_tablespace_map(const char *location);
-extern void	 pgraft_tablespace_install(void);
+extern void pgraft_tablespace_install(void);
 
 #endif /* PGRAFT_TABLESPACE_H */

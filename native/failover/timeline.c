@@ -56,7 +56,7 @@ pgraft_timeline_reserve(int64 epoch)
 {
 	TimeLineID replayed;
 	XLogRecPtr end = GetXLogReplayRecPtr(&replayed);
-	List	  *history = readTimeLineHistory(replayed);
+	List *history = readTimeLineHistory(replayed);
 
 	Assert(epoch > replayed && epoch <= PG_UINT32_MAX);
 	/* PostgreSQL would choose a later number, which another server can use, too. */
@@ -99,8 +99,8 @@ static void
 end_of_recovery(void)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64				  promised = PGRAFT_READ(failover->promised);
-	TimeLineID			  replayed;
+	int64 promised = PGRAFT_READ(failover->promised);
+	TimeLineID replayed;
 
 	/* pg_rewind recovers a stopped server in single-user mode. */
 	if (!IsUnderPostmaster)

@@ -26,8 +26,8 @@
 void
 pgraft_two_phase_remove_future(void)
 {
-	uint64		   next = U64FromFullTransactionId(ReadNextFullTransactionId());
-	DIR			  *directory = AllocateDir(DIRECTORY);
+	uint64 next = U64FromFullTransactionId(ReadNextFullTransactionId());
+	DIR *directory = AllocateDir(DIRECTORY);
 	struct dirent *entry;
 
 	while ((entry = ReadDir(directory, DIRECTORY)) != NULL)

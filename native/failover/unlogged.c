@@ -40,11 +40,11 @@ printable(char *text)
 static void
 warn(void)
 {
-	Relation	   relations = table_open(RelationRelationId, AccessShareLock);
-	SysScanDesc	   scan = systable_beginscan(relations, InvalidOid, false, NULL, 0, NULL);
+	Relation relations = table_open(RelationRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(relations, InvalidOid, false, NULL, 0, NULL);
 	StringInfoData names;
-	HeapTuple	   tuple;
-	int			   count = 0;
+	HeapTuple tuple;
+	int count = 0;
 
 	initStringInfo(&names);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))

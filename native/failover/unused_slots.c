@@ -56,16 +56,16 @@ void
 pgraft_unused_slots_check(int64 unused)
 {
 	TransactionId next = ReadNextTransactionId();
-	bool		  primary = !RecoveryInProgress();
-	NameData	  oldest = {{0}};
-	int32		  oldest_age = 0;
+	bool primary = !RecoveryInProgress();
+	NameData oldest = {{0}};
+	int32 oldest_age = 0;
 
 	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 	for (int i = 0; i < max_replication_slots; i++)
 	{
 		ReplicationSlot *shared = &ReplicationSlotCtl->replication_slots[i];
-		ReplicationSlot	 slot;
-		int32			 age;
+		ReplicationSlot slot;
+		int32 age;
 
 		if (!shared->in_use)
 			continue;

@@ -97,10 +97,10 @@ void
 pgraft_user_data_main(Datum argument)
 {
 	PgraftFailover *failover = pgraft_failover();
-	Oid				database = DatumGetObjectId(argument);
-	char			next_query[128];
-	char		   *found;
-	char		   *next;
+	Oid database = DatumGetObjectId(argument);
+	char next_query[128];
+	char *found;
+	char *next;
 
 	BackgroundWorkerUnblockSignals();
 	/* template1 has another object id if it was created again. */

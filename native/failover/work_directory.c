@@ -20,7 +20,7 @@
 bool
 pgraft_work_directory_write(const char *path, const void *data, size_t length, const char *detail)
 {
-	int	 file;
+	int file;
 	bool written;
 
 	(void) MakePGDirectory(PGRAFT_WORK_DIRECTORY);

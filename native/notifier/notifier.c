@@ -63,10 +63,10 @@ static void
 send_event(const PgraftEventCopy *event)
 {
 	static Oid types[ARGUMENTS] = {INT8OID, TIMESTAMPTZOID, INT8OID, TIMESTAMPTZOID, TEXTOID, TEXTOID};
-	int64	   node = pgraft_status()->node_id;
-	char	   nulls[ARGUMENTS + 1] = "      ";
-	Datum	   values[ARGUMENTS];
-	int		   result;
+	int64 node = pgraft_status()->node_id;
+	char nulls[ARGUMENTS + 1] = "      ";
+	Datum values[ARGUMENTS];
+	int result;
 
 	values[0] = Int64GetDatum(node);
 	/* The engine has not set the node id yet. */
@@ -87,9 +87,9 @@ static bool
 send_new_events(void)
 {
 	pg_atomic_uint64 *notified = &pgraft_events_area()->notified;
-	int64			  since = (int64) pg_atomic_read_u64(notified);
-	int64			  last = pgraft_events_last();
-	PgraftEventCopy	  event;
+	int64 since = (int64) pg_atomic_read_u64(notified);
+	int64 last = pgraft_events_last();
+	PgraftEventCopy event;
 
 	if (since == last)
 		return false;

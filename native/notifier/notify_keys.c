@@ -66,9 +66,9 @@ static void
 send_change(int64 revision, const PgraftStoreEntry *entry)
 {
 	static Oid types[ARGUMENTS] = {INT8OID, TEXTOID, TEXTOID, BYTEAOID};
-	char	   nulls[ARGUMENTS + 1] = "  nn";
-	Datum	   values[ARGUMENTS] = {0};
-	int		   result;
+	char nulls[ARGUMENTS + 1] = "  nn";
+	Datum values[ARGUMENTS] = {0};
+	int result;
 
 	values[0] = Int64GetDatum(revision);
 	if (entry == NULL)
@@ -76,8 +76,8 @@ send_change(int64 revision, const PgraftStoreEntry *entry)
 	else
 	{
 		PgraftBytes key = {(const char *) (entry + 1), (int) entry->key_len};
-		char	   *text = pgraft_text_or_null(key);
-		int			place = text != NULL ? 2 : 3;
+		char *text = pgraft_text_or_null(key);
+		int place = text != NULL ? 2 : 3;
 
 		values[1] = CStringGetTextDatum(PGRAFT_STORE_IS_DELETION(entry) ? "delete" : "put");
 		values[place] = text != NULL ? CStringGetTextDatum(text) : pgraft_datum(key, PGRAFT_BINARY, "key");
@@ -169,7 +169,7 @@ pgraft_notify_keys_begin(void)
 bool
 pgraft_notify_keys_send(void)
 {
-	bool		  sent = false;
+	bool sent = false;
 	MemoryContext caller = MemoryContextSwitchTo(call_context);
 
 	pgraft_watch_arm();

@@ -38,16 +38,16 @@
 typedef struct QueuedEvent
 {
 	int64 time_ms;
-	int	  kind;
-	int	  len;
-	char  text[PGRAFT_EVENT_DETAIL_SIZE];
+	int kind;
+	int len;
+	char text[PGRAFT_EVENT_DETAIL_SIZE];
 } QueuedEvent;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static QueuedEvent	   queue[QUEUE_EVENTS];
-static uint32		   queued = 0; /* event counters, modulo 2^32 */
-static uint32		   dequeued = 0;
-static int64		   dropped = 0;
+static QueuedEvent queue[QUEUE_EVENTS];
+static uint32 queued = 0; /* event counters, modulo 2^32 */
+static uint32 dequeued = 0;
+static int64 dropped = 0;
 
 /*
  * 1: the queue is not empty or events were dropped.  Avoids the mutex in the
@@ -102,7 +102,7 @@ static bool lease_reported = false;
 static void
 write_event(int64 kind, int64 time_ms, const char *text, int len)
 {
-	int64		 id = pgraft_events_last() + 1;
+	int64 id = pgraft_events_last() + 1;
 	PgraftEvent *event = entry_of(id);
 
 	/* There is only one writer. */
@@ -135,7 +135,7 @@ skip_ids(int64 count)
 void
 pgraft_event_report(PgraftEventKind kind, const char *format, ...)
 {
-	char	text[PGRAFT_EVENT_DETAIL_SIZE * 2];
+	char text[PGRAFT_EVENT_DETAIL_SIZE * 2];
 	va_list arguments;
 
 	va_start(arguments, format);
@@ -177,7 +177,7 @@ static bool
 dequeue(QueuedEvent *event, bool at_exit, int64 *lost)
 {
 	struct timespec until;
-	bool			found;
+	bool found;
 
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_nsec += DRAIN_WAIT_NS;
@@ -208,7 +208,7 @@ void
 pgraft_events_drain(bool at_exit)
 {
 	static QueuedEvent event;
-	int64			   lost;
+	int64 lost;
 
 	if (pg_atomic_read_u32(&queue_pending) == 0)
 		return;
@@ -224,8 +224,8 @@ bool
 pgraft_event_is_last(PgraftEventKind kind, const char *detail)
 {
 	PgraftEventCopy event;
-	char			cut[PGRAFT_EVENT_DETAIL_SIZE];
-	int64			last = pgraft_events_last();
+	char cut[PGRAFT_EVENT_DETAIL_SIZE];
+	int64 last = pgraft_events_last();
 
 	copy_detail(cut, detail, (int) strlen(detail));
 	return pgraft_events_next(last - 1, last, &event) != 0 && event.kind == (int64) kind &&

@@ -40,7 +40,7 @@ typedef struct PgraftEventCopy
 	int64 id;
 	int64 time_ms;
 	int64 kind;
-	char  detail[PGRAFT_EVENT_DETAIL_SIZE];
+	char detail[PGRAFT_EVENT_DETAIL_SIZE];
 } PgraftEventCopy;
 
 /* Used by the worker. */
@@ -53,9 +53,9 @@ extern bool pgraft_event_lease_reported(void);
 extern PGDLLEXPORT void pgraft_event_put(int kind, const char *text, int len);
 
 /* Used by readers. */
-extern int64	   pgraft_events_last(void);
-extern int64	   pgraft_events_next(int64 since, int64 last, PgraftEventCopy *copy);
-extern void		   pgraft_events_arm(void);
+extern int64 pgraft_events_last(void);
+extern int64 pgraft_events_next(int64 since, int64 last, PgraftEventCopy *copy);
+extern void pgraft_events_arm(void);
 extern const char *pgraft_event_kind_name(int64 kind);
 
 #endif /* PGRAFT_EVENTS_H */

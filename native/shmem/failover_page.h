@@ -82,8 +82,8 @@ typedef enum PgraftProbeStep
 typedef struct PgraftPeerServer
 {
 	int64 node_id;
-	int64 wal_end;					   /* LSN; 0: unknown */
-	char  slot[PGRAFT_SLOT_NAME_SIZE]; /* its slot, and its application name */
+	int64 wal_end;					  /* LSN; 0: unknown */
+	char slot[PGRAFT_SLOT_NAME_SIZE]; /* its slot, and its application name */
 } PgraftPeerServer;
 
 /* A standby that is connected to this primary. */
@@ -102,28 +102,28 @@ typedef struct PgraftStandby
 typedef struct PgraftFailover
 {
 	/* Written by the engine. */
-	int64			 lease_epoch; /* primary lease, 0: none */
-	int64			 lease_expiry_ns;
-	int64			 admitted_epoch; /* the primary of this epoch admits clients */
-	int64			 promised;		 /* epoch that the server shall promise */
-	int64			 action;		 /* epoch << 8 | PgraftFailoverAction */
-	int64			 text_sequence;	 /* odd while the engine changes the texts and peers */
-	int64			 quorum_generation;
-	int64			 peers_count;
-	char			 upstream[1536];			  /* connection string of the primary */
-	char			 quorum[4608];				  /* synchronous_standby_names */
-	char			 slot[PGRAFT_SLOT_NAME_SIZE]; /* slot of this server on the others */
+	int64 lease_epoch; /* primary lease, 0: none */
+	int64 lease_expiry_ns;
+	int64 admitted_epoch; /* the primary of this epoch admits clients */
+	int64 promised;		  /* epoch that the server shall promise */
+	int64 action;		  /* epoch << 8 | PgraftFailoverAction */
+	int64 text_sequence;  /* odd while the engine changes the texts and peers */
+	int64 quorum_generation;
+	int64 peers_count;
+	char upstream[1536];			  /* connection string of the primary */
+	char quorum[4608];				  /* synchronous_standby_names */
+	char slot[PGRAFT_SLOT_NAME_SIZE]; /* slot of this server on the others */
 	PgraftPeerServer peers[PGRAFT_STANDBYS_MAX];
-	int64			 primary_unarchived; /* unarchived_wal of the last primary, 0: unknown */
-	int64			 archived_timeline;	 /* the WAL archive has the history files of all
-										  * timelines between this server's and this one, 0:
-										  * unknown */
-	int64 fork_timeline;				 /* 0 while the position changes; see delay.c */
-	int64 fork_position;				 /* where the primary's history leaves that timeline */
-	int64 lost_lease_ns;				 /* lease_expiry_ns of a lease for whose renewal sessions
-										  * do not wait, 0: none */
-	int64 guard;						 /* a PgraftGuard */
-	int64 catch_up;						 /* a switchover waits for this standby's replay */
+	int64 primary_unarchived; /* unarchived_wal of the last primary, 0: unknown */
+	int64 archived_timeline;  /* the WAL archive has the history files of all
+							   * timelines between this server's and this one, 0:
+							   * unknown */
+	int64 fork_timeline;	  /* 0 while the position changes; see delay.c */
+	int64 fork_position;	  /* where the primary's history leaves that timeline */
+	int64 lost_lease_ns;	  /* lease_expiry_ns of a lease for whose renewal sessions
+							   * do not wait, 0: none */
+	int64 guard;			  /* a PgraftGuard */
+	int64 catch_up;			  /* a switchover waits for this standby's replay */
 
 	/* Written by the worker. */
 	int64 readable; /* a standby may be read */
@@ -149,24 +149,24 @@ typedef struct PgraftFailover
 	int64 system_id;
 	int64 timeline; /* of the last record */
 	int64 wal_end;
-	int64 received_wal;				 /* standby: end of the WAL on its disk; it may not
-									  * have replayed all of it */
-	int64 flushed_wal;				 /* end of a record on its disk; never decreases */
-	int64 first_record;				 /* primary: end of the first record of its
-									  * timeline, or later */
-	int64 oldest_wal;				 /* start of the oldest WAL file */
-	int64 unarchived_wal;			 /* primary: start of the WAL that is not archived yet,
-									  * 0: unknown */
-	int64		  archiving_failed;	 /* primary: the archiver makes no progress */
-	int64		  receiving;		 /* standby: has heard from the primary a moment ago */
-	int64		  user_data;		 /* a PgraftUserData */
-	int64		  quorum_applied;	 /* generation by which all processes count */
-	int64		  quorum_since;		 /* end of the WAL at that time */
-	int64		  problem;			 /* a PgraftServerProblem */
-	char		  missing_file[256]; /* a file that this server has lost; empty: none */
-	int64		  delayed;			 /* receives nothing until its delay has passed */
-	int64		  guarded;			 /* the server does not start without pgraft */
-	int64		  standbys_count;
+	int64 received_wal;		/* standby: end of the WAL on its disk; it may not
+							 * have replayed all of it */
+	int64 flushed_wal;		/* end of a record on its disk; never decreases */
+	int64 first_record;		/* primary: end of the first record of its
+							 * timeline, or later */
+	int64 oldest_wal;		/* start of the oldest WAL file */
+	int64 unarchived_wal;	/* primary: start of the WAL that is not archived yet,
+							 * 0: unknown */
+	int64 archiving_failed; /* primary: the archiver makes no progress */
+	int64 receiving;		/* standby: has heard from the primary a moment ago */
+	int64 user_data;		/* a PgraftUserData */
+	int64 quorum_applied;	/* generation by which all processes count */
+	int64 quorum_since;		/* end of the WAL at that time */
+	int64 problem;			/* a PgraftServerProblem */
+	char missing_file[256]; /* a file that this server has lost; empty: none */
+	int64 delayed;			/* receives nothing until its delay has passed */
+	int64 guarded;			/* the server does not start without pgraft */
+	int64 standbys_count;
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 
 	/* Written by the postmaster. */
@@ -192,9 +192,9 @@ typedef struct PgraftFailover
 								   * primary; empty: it has, or has not tried yet */
 
 	/* Written by the engine. */
-	char  problems[4096];					  /* see explain.c */
-	int64 certificate_expiry;				  /* of the first certificate, in Unix time; 0: no TLS */
-	char  unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
+	char problems[4096];					 /* see explain.c */
+	int64 certificate_expiry;				 /* of the first certificate, in Unix time; 0: no TLS */
+	char unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
 
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char delayed_by[64];

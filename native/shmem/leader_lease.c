@@ -23,7 +23,7 @@ static bool
 read_lease(int64 *term, int64 *expiry)
 {
 	PgraftStatus *status = pgraft_status();
-	int64		  term_after;
+	int64 term_after;
 
 	*term = status->lease_term;
 	pg_read_barrier();

@@ -11,7 +11,7 @@ typedef struct PgraftLeaderRead
 
 extern int64 pgraft_leader_lease_term(void);
 extern int64 pgraft_leader_lease_remaining(void);
-extern bool	 pgraft_leader_read_begin(PgraftLeaderRead *start);
-extern bool	 pgraft_leader_read_end(const PgraftLeaderRead *start, int64 generation);
+extern bool pgraft_leader_read_begin(PgraftLeaderRead *start);
+extern bool pgraft_leader_read_end(const PgraftLeaderRead *start, int64 generation);
 
 #endif /* PGRAFT_LEADER_LEASE_H */

@@ -31,10 +31,10 @@ typedef struct MessageHeader
 } MessageHeader;
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static char			   ring[RING_BYTES];
-static uint32		   write_pos = 0; /* byte counters, modulo 2^32 */
-static uint32		   read_pos = 0;
-static int			   dropped = 0;
+static char ring[RING_BYTES];
+static uint32 write_pos = 0; /* byte counters, modulo 2^32 */
+static uint32 read_pos = 0;
+static int dropped = 0;
 
 static void
 copy_in(const void *from, int len)
@@ -75,7 +75,7 @@ static bool
 dequeue(MessageHeader *header, char *text, int *lost)
 {
 	struct timespec until;
-	bool			found;
+	bool found;
 
 	clock_gettime(CLOCK_REALTIME, &until);
 	until.tv_sec += 1;
@@ -102,10 +102,10 @@ dequeue(MessageHeader *header, char *text, int *lost)
 void
 pgraft_log_drain(void)
 {
-	static char	  text[MESSAGE_MAX];
+	static char text[MESSAGE_MAX];
 	MessageHeader header;
-	int			  lost = 0;
-	uint32		  end = write_pos;
+	int lost = 0;
+	uint32 end = write_pos;
 
 	/* Limit the loop, because the engine may log as fast as this. */
 	while ((int32) (end - read_pos) > 0)

@@ -10,14 +10,14 @@
 /* The last report of a pooler.  Only its session writes it. */
 typedef struct PgraftPooler
 {
-	int64 pid;							 /* of the session; 0: the entry is not in use */
-	int64 reported_ms;					 /* Unix time */
-	int64 paused;						 /* -1: unknown */
-	int64 waiting_clients;				 /* -1: unknown */
-	int64 drained_for;					 /* the closing_ns for which it is ready, 0: none */
-	char  name[PGRAFT_POOLER_TEXT_SIZE]; /* texts are UTF-8, NUL-terminated */
-	char  address[PGRAFT_POOLER_TEXT_SIZE];
-	char  version[PGRAFT_POOLER_TEXT_SIZE]; /* empty: unknown */
+	int64 pid;							/* of the session; 0: the entry is not in use */
+	int64 reported_ms;					/* Unix time */
+	int64 paused;						/* -1: unknown */
+	int64 waiting_clients;				/* -1: unknown */
+	int64 drained_for;					/* the closing_ns for which it is ready, 0: none */
+	char name[PGRAFT_POOLER_TEXT_SIZE]; /* texts are UTF-8, NUL-terminated */
+	char address[PGRAFT_POOLER_TEXT_SIZE];
+	char version[PGRAFT_POOLER_TEXT_SIZE]; /* empty: unknown */
 } PgraftPooler;
 
 typedef struct PgraftPoolerPage

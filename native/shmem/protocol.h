@@ -147,7 +147,7 @@ typedef enum PgraftTxnOp
 typedef struct PgraftBytes
 {
 	const char *data;
-	int			len;
+	int len;
 } PgraftBytes;
 
 #define PGRAFT_NO_BYTES ((PgraftBytes) {"", 0})

@@ -50,11 +50,11 @@
 /* The current request; a session has at most one. */
 typedef struct Call
 {
-	PgraftSlot *slot;		/* NULL: no request */
-	uint32		generation; /* generation of the slot when it was claimed */
-	int			flags;
-	PgraftOp	op;
-	bool		warned; /* a warning about the outcome was sent */
+	PgraftSlot *slot;  /* NULL: no request */
+	uint32 generation; /* generation of the slot when it was claimed */
+	int flags;
+	PgraftOp op;
+	bool warned; /* a warning about the outcome was sent */
 } Call;
 
 static Call call;
@@ -94,9 +94,9 @@ slot_change(PgraftSlotState from, PgraftSlotState to)
 static PgraftResponse
 slot_response(void)
 {
-	PgraftSlot	  *slot = call.slot;
+	PgraftSlot *slot = call.slot;
 	PgraftResponse response = {slot->data, slot->response_len, 0, call.op};
-	int			   max_len = PGRAFT_SLOT_DATA_SIZE;
+	int max_len = PGRAFT_SLOT_DATA_SIZE;
 
 	if (slot->in_large & PGRAFT_LARGE_RESPONSE && slot->large >= 0 && slot->large < (int32) pgraft_shared->nlarge)
 	{
@@ -169,7 +169,7 @@ warn_unknown(const char *detail)
 static void
 abandon_request(void)
 {
-	const char	  *detail = NULL;
+	const char *detail = NULL;
 	PgraftResponse response;
 
 	switch (cancel_request())
@@ -253,14 +253,14 @@ static bool
 try_claim_slot(int flags, PgraftOp op)
 {
 	PgraftStatus *status = pgraft_status();
-	uint32		  slots = pgraft_shared->nslots;
+	uint32 slots = pgraft_shared->nslots;
 
 	for (uint32 i = 0; i < slots; i++)
 	{
-		uint32		number = (next_slot + i) % slots;
+		uint32 number = (next_slot + i) % slots;
 		PgraftSlot *slot = pgraft_slot(number);
-		uint64		word = pg_atomic_read_u64(&slot->word);
-		uint32		generation = PGRAFT_SLOT_GENERATION(word) + 1;
+		uint64 word = pg_atomic_read_u64(&slot->word);
+		uint32 generation = PGRAFT_SLOT_GENERATION(word) + 1;
 
 		if (PGRAFT_SLOT_STATE(word) != PGRAFT_SLOT_FREE)
 			continue;
@@ -352,7 +352,7 @@ wait_for_response(int64 deadline)
 	for (;;)
 	{
 		PgraftSlotState state = PGRAFT_SLOT_STATE(slot_word());
-		int64			left = deadline + GRACE_NS - pgraft_boottime();
+		int64 left = deadline + GRACE_NS - pgraft_boottime();
 
 		if (state == PGRAFT_SLOT_DONE)
 			return;
@@ -391,10 +391,10 @@ check_worker(const char *operation)
 PgraftResponse
 pgraft_call_raw(StringInfo request, int flags)
 {
-	PgraftOp	   op = pgraft_wire_op(request->data, request->len);
-	const char	  *operation = pgraft_op_name(op);
-	int			   max_len = PGRAFT_REQUEST_MAX;
-	int64		   deadline;
+	PgraftOp op = pgraft_wire_op(request->data, request->len);
+	const char *operation = pgraft_op_name(op);
+	int max_len = PGRAFT_REQUEST_MAX;
+	int64 deadline;
 	PgraftResponse response;
 
 	pgraft_require_preload();

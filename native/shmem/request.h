@@ -18,6 +18,6 @@
 
 extern PgraftResponse pgraft_call(StringInfo request, int flags);
 extern PgraftResponse pgraft_call_raw(StringInfo request, int flags);
-extern bool			  pgraft_send(StringInfo request);
+extern bool pgraft_send(StringInfo request);
 
 #endif /* PGRAFT_REQUEST_H */

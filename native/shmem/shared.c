@@ -89,7 +89,7 @@ static void
 create_shared_memory(void)
 {
 	PgraftShared layout;
-	bool		 found;
+	bool found;
 
 	if (previous_startup_hook)
 		previous_startup_hook();
@@ -214,8 +214,8 @@ bool
 pgraft_find_primary(int64 epoch, char *upstream, Size size)
 {
 	const PgraftFailover *failover = pgraft_failover();
-	int64				  action = PGRAFT_READ(failover->action);
-	int64				  before = PGRAFT_READ(failover->text_sequence);
+	int64 action = PGRAFT_READ(failover->action);
+	int64 before = PGRAFT_READ(failover->text_sequence);
 
 	if (action != (epoch << 8 | PGRAFT_FAILOVER_FOLLOW) || failover->ended_epoch >= epoch)
 		return false;
@@ -280,15 +280,15 @@ bool
 pgraft_large_claim(int number, PgraftSlot *slot)
 {
 	pg_atomic_uint64 *owner = &pgraft_shared->large_owner[number];
-	uint64			  current = pg_atomic_read_u64(owner);
-	uint32			  slot_number = (uint32) (slot - pgraft_slot(0));
-	uint32			  generation = PGRAFT_SLOT_GENERATION(pg_atomic_read_u64(&slot->word));
+	uint64 current = pg_atomic_read_u64(owner);
+	uint32 slot_number = (uint32) (slot - pgraft_slot(0));
+	uint32 generation = PGRAFT_SLOT_GENERATION(pg_atomic_read_u64(&slot->word));
 
 	Assert(slot_number < pgraft_shared->nslots);
 	if (current != 0)
 	{
 		PgraftSlot *owning_slot = pgraft_slot((uint32) current - 1);
-		uint64		word = pg_atomic_read_u64(&owning_slot->word);
+		uint64 word = pg_atomic_read_u64(&owning_slot->word);
 
 		if (PGRAFT_SLOT_STATE(word) != PGRAFT_SLOT_FREE && PGRAFT_SLOT_GENERATION(word) == (uint32) (current >> 32))
 			return false;

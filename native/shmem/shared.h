@@ -65,16 +65,16 @@ typedef enum PgraftSlotState
 typedef struct PgraftSlot
 {
 	pg_atomic_uint64 word;
-	int32			 procno; /* process to wake when the slot is DONE */
-	int32			 opcode;
-	int32			 request_len;
-	int32			 response_len;
-	int32			 large; /* number of its large buffer, -1: none */
-	int32			 in_large;
-	int64			 deadline_ns; /* BOOTTIME at which the session stops waiting */
-	int64			 submitted_ns;
-	int64			 reserved[2];
-	char			 data[PGRAFT_SLOT_DATA_SIZE];
+	int32 procno; /* process to wake when the slot is DONE */
+	int32 opcode;
+	int32 request_len;
+	int32 response_len;
+	int32 large; /* number of its large buffer, -1: none */
+	int32 in_large;
+	int64 deadline_ns; /* BOOTTIME at which the session stops waiting */
+	int64 submitted_ns;
+	int64 reserved[2];
+	char data[PGRAFT_SLOT_DATA_SIZE];
 } PgraftSlot;
 
 /* ---------- status page ---------- */
@@ -160,8 +160,8 @@ typedef struct PgraftMember
 	int64 store_size;
 	int64 term;
 	int64 uptime_ms;
-	char  host[256];
-	char  name[64];
+	char host[256];
+	char name[64];
 	int64 health; /* a PgraftHealth */
 } PgraftMember;
 
@@ -181,7 +181,7 @@ typedef struct PgraftLeaseInterval
 
 typedef struct PgraftLeaseHistory
 {
-	int64				next; /* number of intervals so far */
+	int64 next; /* number of intervals so far */
 	PgraftLeaseInterval entries[PGRAFT_LEASE_HISTORY_MAX];
 } PgraftLeaseHistory;
 
@@ -191,10 +191,10 @@ typedef struct PgraftLeaseHistory
 
 typedef struct PgraftEvent
 {
-	pg_atomic_uint64 id;	  /* 0 while the entry is being written */
-	int64			 time_ms; /* Unix time */
-	int64			 kind;
-	char			 detail[PGRAFT_EVENT_DETAIL_SIZE]; /* UTF-8, NUL-terminated */
+	pg_atomic_uint64 id; /* 0 while the entry is being written */
+	int64 time_ms;		 /* Unix time */
+	int64 kind;
+	char detail[PGRAFT_EVENT_DETAIL_SIZE]; /* UTF-8, NUL-terminated */
 } PgraftEvent;
 
 typedef struct PgraftEvents
@@ -204,7 +204,7 @@ typedef struct PgraftEvents
 	pg_atomic_uint64 notified;
 	/* The notifier next sends the changes of this revision; 0: not known yet. */
 	pg_atomic_uint64 notified_revision;
-	PgraftEvent		 entries[PGRAFT_EVENTS_MAX];
+	PgraftEvent entries[PGRAFT_EVENTS_MAX];
 } PgraftEvents;
 
 /* ---------- header ---------- */
@@ -227,7 +227,7 @@ typedef struct PgraftShared
 	/* Bitmap of the slots that became READY; the engine fetches and clears it. */
 	pg_atomic_uint64 ready[PGRAFT_SLOTS_MAX / 64];
 	pg_atomic_uint32 worker_procno; /* -1: no worker */
-	uint32			 reserved2;
+	uint32 reserved2;
 	pg_atomic_uint64 reads; /* that sessions answered from the store */
 	/* Owner of each large buffer: slot generation << 32 | (slot number + 1), or 0. */
 	pg_atomic_uint64 large_owner[PGRAFT_LARGE_MAX];
@@ -235,14 +235,14 @@ typedef struct PgraftShared
 	/* Sessions wait for a change of the store; the store has changed. */
 	pg_atomic_uint64 watched;
 	pg_atomic_uint64 store_changed;
-	uint64			 off_watchers;
-	uint32			 nwatch;		  /* 64-bit words in a bitmap of processes */
+	uint64 off_watchers;
+	uint32 nwatch;					  /* 64-bit words in a bitmap of processes */
 	pg_atomic_uint32 notifier_procno; /* -1: no notifier */
-	uint64			 off_events;
-	uint64			 off_event_watchers;
-	uint64			 off_store_readers;
+	uint64 off_events;
+	uint64 off_event_watchers;
+	uint64 off_store_readers;
 	/* TimestampTz.  Event ids restart at 1 when the area is created again. */
-	int64  created_at;
+	int64 created_at;
 	uint64 off_failover;
 	uint64 off_poolers; /* see pooler_page.h */
 } PgraftShared;
@@ -257,17 +257,17 @@ extern PgraftShared *pgraft_shared;
 
 extern void pgraft_shared_install_hooks(void);
 
-extern PgraftStatus				*pgraft_status(void);
-extern PgraftMember				*pgraft_member(int number);
-extern PgraftSlot				*pgraft_slot(uint32 number);
-extern char						*pgraft_large(int number);
-extern pg_atomic_uint64			*pgraft_watchers(void);
-extern pg_atomic_uint64			*pgraft_event_watchers(void);
-extern pg_atomic_uint64			*pgraft_store_readers(void);
+extern PgraftStatus *pgraft_status(void);
+extern PgraftMember *pgraft_member(int number);
+extern PgraftSlot *pgraft_slot(uint32 number);
+extern char *pgraft_large(int number);
+extern pg_atomic_uint64 *pgraft_watchers(void);
+extern pg_atomic_uint64 *pgraft_event_watchers(void);
+extern pg_atomic_uint64 *pgraft_store_readers(void);
 extern const PgraftLeaseHistory *pgraft_leases_held(void);
-extern PgraftEvents				*pgraft_events_area(void);
-extern PgraftFailover			*pgraft_failover(void);
-extern bool						 pgraft_find_primary(int64 epoch, char *upstream, Size size);
+extern PgraftEvents *pgraft_events_area(void);
+extern PgraftFailover *pgraft_failover(void);
+extern bool pgraft_find_primary(int64 epoch, char *upstream, Size size);
 
 extern int64 pgraft_worker_epoch(void);
 extern int64 pgraft_store_generation(void);
@@ -279,7 +279,7 @@ extern void pgraft_count_read(void);
 
 /* The engine also calls these, on any thread.  They return at once, and raise no error. */
 extern PGDLLEXPORT int64 pgraft_boottime(void);
-extern PGDLLEXPORT void	 pgraft_set_latch_of(int32 procno);
-extern PGDLLEXPORT void	 pgraft_wake_worker(void);
+extern PGDLLEXPORT void pgraft_set_latch_of(int32 procno);
+extern PGDLLEXPORT void pgraft_wake_worker(void);
 
 #endif /* PGRAFT_SHARED_H */

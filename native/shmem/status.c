@@ -110,7 +110,7 @@ static const char *
 with_message(const char *sentence)
 {
 	PgraftStatus *status = pgraft_status();
-	char		 *message = pgraft_lossy_text(status->message, sizeof(status->message));
+	char *message = pgraft_lossy_text(status->message, sizeof(status->message));
 
 	if (message[0] == '\0')
 		return psprintf("%s.", sentence);

@@ -129,8 +129,8 @@ PgraftBytes
 pgraft_prefix_end(PgraftBytes prefix)
 {
 	static const PgraftBytes end_of_keys = {"\0", 1};
-	PgraftBytes				 end;
-	char					*bytes;
+	PgraftBytes end;
+	char *bytes;
 
 	end.len = prefix.len;
 	while (end.len > 0 && (unsigned char) prefix.data[end.len - 1] == 0xff)
@@ -158,11 +158,11 @@ pgraft_is_text(PgraftBytes bytes)
 char *
 pgraft_text_or_null(PgraftBytes bytes)
 {
-	int	  encoding = GetDatabaseEncoding();
+	int encoding = GetDatabaseEncoding();
 	char *copy;
 	char *converted;
-	int	  size;
-	Oid	  procedure;
+	int size;
+	Oid procedure;
 
 	if (!pgraft_is_text(bytes))
 		return NULL;

@@ -16,12 +16,12 @@ extern PgraftBytes pgraft_from_varlena(const struct varlena *value, PgraftKind k
 extern PgraftBytes pgraft_key_argument(FunctionCallInfo fcinfo, int number, PgraftKind kind);
 extern PgraftBytes pgraft_prefix_argument(FunctionCallInfo fcinfo, int number, PgraftKind kind);
 extern PgraftBytes pgraft_value_argument(FunctionCallInfo fcinfo, int number, PgraftKind kind, const char *name);
-extern void		   pgraft_check_key(PgraftBytes key);
-extern void		   pgraft_check_value(PgraftBytes value);
+extern void pgraft_check_key(PgraftBytes key);
+extern void pgraft_check_value(PgraftBytes value);
 extern PgraftBytes pgraft_prefix_end(PgraftBytes prefix);
-extern void		   pgraft_not_null(FunctionCallInfo fcinfo, int number, const char *name);
+extern void pgraft_not_null(FunctionCallInfo fcinfo, int number, const char *name);
 
-extern bool	 pgraft_is_text(PgraftBytes bytes);
+extern bool pgraft_is_text(PgraftBytes bytes);
 extern char *pgraft_text_or_null(PgraftBytes bytes);
 extern char *pgraft_printable(PgraftBytes bytes);
 extern char *pgraft_lossy_text(const char *text, int size);

@@ -306,11 +306,11 @@ pgraft_wire_failed(const PgraftResponse *response, int sqlstate)
 void
 pgraft_wire_open(PgraftResponse *response)
 {
-	int			sqlstate;
-	char	   *message;
-	char	   *detail;
+	int sqlstate;
+	char *message;
+	char *detail;
 	const char *hint;
-	uint8		status;
+	uint8 status;
 
 	response->pos = 0;
 	if (pgraft_wire_get_u8(response) != PGRAFT_WIRE_VERSION)

@@ -34,7 +34,7 @@ int64
 pgraft_ttl_argument(FunctionCallInfo fcinfo, int number)
 {
 	Interval *ttl;
-	int64	  ms;
+	int64 ms;
 
 	pgraft_not_null(fcinfo, number, "ttl");
 	ttl = PG_GETARG_INTERVAL_P(number);

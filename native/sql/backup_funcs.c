@@ -52,9 +52,9 @@ static Datum
 call_returning_backup(FunctionCallInfo fcinfo, StringInfo request, int flags, PgraftBytes path, int64 *log_tail)
 {
 	PgraftResponse response = pgraft_call(request, flags);
-	PgraftRow	   row = {.columns = 0};
-	PgraftBytes	   cluster = pgraft_wire_get_bytes(&response);
-	PgraftBytes	   sha256;
+	PgraftRow row = {.columns = 0};
+	PgraftBytes cluster = pgraft_wire_get_bytes(&response);
+	PgraftBytes sha256;
 
 	pgraft_row_add(&row, pgraft_datum(path, PGRAFT_TEXT, "path"), true);
 	pgraft_row_add(&row, pgraft_datum(cluster, PGRAFT_TEXT, "cluster_id"), true);
@@ -82,10 +82,10 @@ begin_backup(StringInfo request, PgraftBackupSource source, PgraftBytes path)
 Datum
 pgraft_backup(PG_FUNCTION_ARGS)
 {
-	StringInfoData	   request;
-	PgraftBytes		   path = path_argument(fcinfo, "path");
+	StringInfoData request;
+	PgraftBytes path = path_argument(fcinfo, "path");
 	PgraftBackupSource source;
-	int64			   log_tail;
+	int64 log_tail;
 
 	pgraft_not_null(fcinfo, 1, "consistency");
 	source =
@@ -99,9 +99,9 @@ Datum
 pgraft_rescue(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftBytes	   path = path_argument(fcinfo, "path");
-	int64		   log_tail;
-	Datum		   row;
+	PgraftBytes path = path_argument(fcinfo, "path");
+	int64 log_tail;
+	Datum row;
 
 	check_file_privilege(true, "pgraft_rescue");
 	begin_backup(&request, PGRAFT_BACKUP_LOG_TAIL, path);
@@ -119,8 +119,8 @@ Datum
 pgraft_backup_verify(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftBytes	   path = path_argument(fcinfo, "path");
-	int64		   log_tail;
+	PgraftBytes path = path_argument(fcinfo, "path");
+	int64 log_tail;
 
 	check_file_privilege(false, "pgraft_backup_verify");
 	pgraft_wire_begin(&request, PGRAFT_OP_BACKUP_VERIFY);
@@ -133,7 +133,7 @@ Datum
 pgraft_init_from(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftBytes	   path = path_argument(fcinfo, "restore_from");
+	PgraftBytes path = path_argument(fcinfo, "restore_from");
 
 	check_file_privilege(false, "pgraft_init");
 	pgraft_prevent_write("pgraft_init()");

@@ -71,10 +71,10 @@ emit(FunctionCallInfo fcinfo, const char *member, const char *library, const cha
 Datum
 pgraft_check_libraries(PG_FUNCTION_ARGS)
 {
-	Datum	 *values;
-	int		  count;
-	List	 *libraries = NIL;
-	List	 *statements = NIL;
+	Datum *values;
+	int count;
+	List *libraries = NIL;
+	List *statements = NIL;
 	ListCell *cell;
 
 	pgraft_require_preload();
@@ -98,7 +98,7 @@ pgraft_check_libraries(PG_FUNCTION_ARGS)
 	}
 	foreach(cell, pgraft_other_servers())
 	{
-		PgraftOtherServer	  *server = lfirst(cell);
+		PgraftOtherServer *server = lfirst(cell);
 		PgraftStatementResult *results;
 
 		/* Standbys that do not stream are reported elsewhere. */

@@ -67,9 +67,9 @@ Datum
 pgraft_add_node(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		   node = node_argument(fcinfo, 0, "node_id", 1);
-	int32		   port;
-	PgraftBytes	   address = address_argument(fcinfo, 1, &port);
+	int32 node = node_argument(fcinfo, 0, "node_id", 1);
+	int32 port;
+	PgraftBytes address = address_argument(fcinfo, 1, &port);
 
 	pgraft_prevent_write("pgraft_add_node()");
 	pgraft_wire_begin(&request, PGRAFT_OP_ADD_NODE);
@@ -83,10 +83,10 @@ Datum
 pgraft_replace_node(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		   old_node = node_argument(fcinfo, 0, "old_id", 1);
-	int32		   new_node = node_argument(fcinfo, 1, "new_id", 1);
-	int32		   port;
-	PgraftBytes	   address = address_argument(fcinfo, 2, &port);
+	int32 old_node = node_argument(fcinfo, 0, "old_id", 1);
+	int32 new_node = node_argument(fcinfo, 1, "new_id", 1);
+	int32 port;
+	PgraftBytes address = address_argument(fcinfo, 2, &port);
 
 	pgraft_prevent_write("pgraft_replace_node()");
 	pgraft_wire_begin(&request, PGRAFT_OP_REPLACE_NODE);
@@ -101,7 +101,7 @@ Datum
 pgraft_remove_node(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		   node = node_argument(fcinfo, 0, "node_id", 1);
+	int32 node = node_argument(fcinfo, 0, "node_id", 1);
 
 	pgraft_not_null(fcinfo, 1, "force");
 	pgraft_prevent_write("pgraft_remove_node()");
@@ -115,7 +115,7 @@ Datum
 pgraft_transfer_leadership(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int32		   node = node_argument(fcinfo, 0, "node_id", 0);
+	int32 node = node_argument(fcinfo, 0, "node_id", 0);
 
 	pgraft_prevent_write("pgraft_transfer_leadership()");
 	pgraft_wire_begin(&request, PGRAFT_OP_TRANSFER);
@@ -138,9 +138,9 @@ pgraft_test(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	bool		   passed;
-	char		  *lines;
-	char		  *line;
+	bool passed;
+	char *lines;
+	char *line;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_TEST);
 	response = pgraft_call(&request, PGRAFT_CALL_LARGE);

@@ -48,9 +48,9 @@ own_node(void)
 static bool
 is_shared(const char *directory)
 {
-	DIR			  *entries = AllocateDir(directory);
+	DIR *entries = AllocateDir(directory);
 	struct dirent *entry;
-	bool		   found = false;
+	bool found = false;
 
 	while ((entry = ReadDir(entries, directory)) != NULL)
 		if (strncmp(entry->d_name, MARK, strlen(MARK)) == 0 && atoi(entry->d_name + strlen(MARK)) != own_node())
@@ -63,8 +63,8 @@ is_shared(const char *directory)
 static void
 check_directory(const char *location)
 {
-	char	   *directory = pgraft_tablespace_map(location);
-	char	   *used = psprintf("%s/%s", directory, TABLESPACE_VERSION_DIRECTORY);
+	char *directory = pgraft_tablespace_map(location);
+	char *used = psprintf("%s/%s", directory, TABLESPACE_VERSION_DIRECTORY);
 	struct stat status;
 
 	if (stat(directory, &status) != 0)
@@ -107,7 +107,7 @@ check_standbys(const char *location)
 	foreach(cell, pgraft_other_servers())
 	{
 		PgraftOtherServer *server = lfirst(cell);
-		char			  *error;
+		char *error;
 
 		if (!server->streams)
 		{
@@ -134,7 +134,7 @@ check_members(const char *location)
 {
 	char *mapped = pgraft_tablespace_map(location);
 	char *mark = psprintf("%s/%s%d", location, MARK, own_node());
-	int	  file;
+	int file;
 
 	if (strcmp(mapped, location) != 0)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),

@@ -72,7 +72,7 @@ static bool
 add_rows(FunctionCallInfo fcinfo, int64 since, int64 last)
 {
 	PgraftEventCopy event;
-	bool			found = false;
+	bool found = false;
 
 	while ((since = pgraft_events_next(since, last, &event)) != 0)
 	{

@@ -64,8 +64,8 @@ order(const char *function, PgraftFailoverOrder kind, PgraftBytes target, bool a
 {
 	StringInfoData request;
 	PgraftResponse response;
-	char		  *name;
-	bool		   changed;
+	char *name;
+	bool changed;
 
 	pgraft_prevent_write(function);
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_ORDER);
@@ -85,7 +85,7 @@ Datum
 pgraft_switchover(PG_FUNCTION_ARGS)
 {
 	PgraftBytes target = PGRAFT_NO_BYTES;
-	text	   *successor;
+	text *successor;
 
 	if (!PG_ARGISNULL(0))
 		target = server_argument(fcinfo, 0, "target");
@@ -99,7 +99,7 @@ Datum
 pgraft_failover_to(PG_FUNCTION_ARGS)
 {
 	PgraftBytes target = server_argument(fcinfo, 0, "target");
-	text	   *successor;
+	text *successor;
 
 	pgraft_not_null(fcinfo, 1, "accept_data_loss");
 	(void) order("pgraft_failover()", PGRAFT_ORDER_FAILOVER, target, PG_GETARG_BOOL(1), &successor);
@@ -145,19 +145,19 @@ static const char *const role_names[] = {"", "primary", "standby", "witness"};
 
 typedef struct Server
 {
-	int32		node_id;
-	char	   *name;
-	char	   *address; /* host:port, empty if unknown */
-	Role		role;
-	const char *state;	  /* one word, empty if unknown */
-	const char *detail;	  /* the explanation, empty if nothing */
-	const char *hint;	  /* what an operator can do, empty if nothing */
-	int64		since_ms; /* -1: unknown */
-	int64		timeline; /* 0: unknown */
-	int64		wal_end;
-	int64		lag;		 /* -1: unknown */
-	uint8		synchronous; /* 2: null */
-	int32		priority;	 /* -1: unknown */
+	int32 node_id;
+	char *name;
+	char *address; /* host:port, empty if unknown */
+	Role role;
+	const char *state;	/* one word, empty if unknown */
+	const char *detail; /* the explanation, empty if nothing */
+	const char *hint;	/* what an operator can do, empty if nothing */
+	int64 since_ms;		/* -1: unknown */
+	int64 timeline;		/* 0: unknown */
+	int64 wal_end;
+	int64 lag;		   /* -1: unknown */
+	uint8 synchronous; /* 2: null */
+	int32 priority;	   /* -1: unknown */
 } Server;
 
 /* Asks the leader.  Returns a list of Server. */
@@ -166,14 +166,14 @@ read_servers(int flags)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	List		  *servers = NIL;
+	List *servers = NIL;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_STATUS);
 	response = pgraft_call(&request, PGRAFT_CALL_LARGE | flags);
 	for (int left = pgraft_wire_get_u16(&response); left > 0; left--)
 	{
 		Server *server = palloc(sizeof(Server));
-		uint8	role;
+		uint8 role;
 
 		server->node_id = pgraft_wire_get_i32(&response);
 		server->name = pgraft_wire_get_text(&response);
@@ -253,8 +253,8 @@ static List *
 known_servers(const char *detail, const char *hint)
 {
 	PgraftStatusCopy status;
-	Server			*own = NULL;
-	List			*servers = NIL;
+	Server *own = NULL;
+	List *servers = NIL;
 
 	(void) pgraft_status_read(&status);
 	for (int i = 0; i < status.nmembers; i++)
@@ -279,7 +279,7 @@ known_servers(const char *detail, const char *hint)
 static char *
 clause_of_error(const ErrorData *error)
 {
-	char  *clause = pstrdup(error->detail != NULL ? error->detail : error->message);
+	char *clause = pstrdup(error->detail != NULL ? error->detail : error->message);
 	size_t length = strlen(clause);
 
 	clause[0] = pg_tolower((unsigned char) clause[0]);
@@ -353,21 +353,21 @@ pgraft_failover_history(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftRow	   row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_HISTORY);
 	response = pgraft_call(&request, PGRAFT_CALL_LARGE);
 	for (int left = pgraft_wire_get_u16(&response); left > 0; left--)
 	{
-		int64	   epoch = pgraft_wire_get_i64(&response);
-		int64	   time_ms = pgraft_wire_get_i64(&response);
-		char	  *old_primary = pgraft_wire_get_text(&response);
-		char	  *new_primary = pgraft_wire_get_text(&response);
-		char	  *reason = pgraft_wire_get_text(&response);
+		int64 epoch = pgraft_wire_get_i64(&response);
+		int64 time_ms = pgraft_wire_get_i64(&response);
+		char *old_primary = pgraft_wire_get_text(&response);
+		char *new_primary = pgraft_wire_get_text(&response);
+		char *reason = pgraft_wire_get_text(&response);
 		XLogRecPtr fork = (XLogRecPtr) pgraft_wire_get_i64(&response);
-		int64	   outage_ms = pgraft_wire_get_i64(&response);
-		int64	   lost_commits = pgraft_wire_get_i64(&response);
+		int64 outage_ms = pgraft_wire_get_i64(&response);
+		int64 lost_commits = pgraft_wire_get_i64(&response);
 
 		pgraft_row_add_bigint(&row, epoch, true);
 		pgraft_row_add_time(&row, time_ms, true);
@@ -408,7 +408,7 @@ pgraft_free_disk_space(PG_FUNCTION_ARGS)
 static char *
 try_connection(const PgraftOtherServer *server, bool logical)
 {
-	char			*error = NULL;
+	char *error = NULL;
 	WalReceiverConn *connection = pgraft_other_server_connect(server, logical, &error);
 
 	if (connection == NULL)
@@ -441,14 +441,14 @@ List *
 pgraft_other_servers(void)
 {
 	PgraftStatusCopy status;
-	List			*others = NIL;
-	ListCell		*cell;
+	List *others = NIL;
+	ListCell *cell;
 
 	if (!pgraft_status_read(&status))
 		return NIL;
 	foreach(cell, read_servers(0))
 	{
-		Server			  *server = lfirst(cell);
+		Server *server = lfirst(cell);
 		PgraftOtherServer *other = palloc(sizeof(PgraftOtherServer));
 
 		if (server->node_id == status.page.node_id || server->role == ROLE_WITNESS)
@@ -476,7 +476,7 @@ pgraft_check_replication(PG_FUNCTION_ARGS)
 	foreach(cell, pgraft_other_servers())
 	{
 		PgraftOtherServer *server = lfirst(cell);
-		char			  *error;
+		char *error;
 
 		if (server->conninfo == NULL)
 			continue;

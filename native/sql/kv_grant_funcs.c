@@ -30,8 +30,8 @@ PG_FUNCTION_INFO_V1(pgraft_kv_has_privilege);
 static uint32
 rights_argument(FunctionCallInfo fcinfo, int number, const char *name)
 {
-	char  *list;
-	char  *word;
+	char *list;
+	char *word;
 	uint32 rights = 0;
 
 	pgraft_not_null(fcinfo, number, name);
@@ -69,9 +69,9 @@ static bool
 change_grant(FunctionCallInfo fcinfo, PgraftOp op, const char *function)
 {
 	StringInfoData request;
-	PgraftBytes	   role;
-	PgraftBytes	   prefix;
-	uint32		   rights;
+	PgraftBytes role;
+	PgraftBytes prefix;
+	uint32 rights;
 
 	role.data = role_argument(fcinfo, 0);
 	role.len = (int) strlen(role.data);
@@ -117,10 +117,10 @@ pgraft_kv_enforce_grants(PG_FUNCTION_ARGS)
 Datum
 pgraft_kv_grants(PG_FUNCTION_ARGS)
 {
-	PgraftRow		   row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 	const PgraftGrant *grants;
-	int				   count;
-	bool			   enforced;
+	int count;
+	bool enforced;
 
 	InitMaterializedSRF(fcinfo, 0);
 	grants = pgraft_access_grants(&count, &enforced);
@@ -138,7 +138,7 @@ pgraft_kv_grants(PG_FUNCTION_ARGS)
 Datum
 pgraft_kv_grants_enforced(PG_FUNCTION_ARGS)
 {
-	int	 count;
+	int count;
 	bool enforced;
 
 	(void) pgraft_access_grants(&count, &enforced);
@@ -149,9 +149,9 @@ pgraft_kv_grants_enforced(PG_FUNCTION_ARGS)
 Datum
 pgraft_kv_has_privilege(PG_FUNCTION_ARGS)
 {
-	char	   *role = role_argument(fcinfo, 0);
+	char *role = role_argument(fcinfo, 0);
 	PgraftBytes key = pgraft_key_argument(fcinfo, 1, PGRAFT_TEXT);
-	uint32		rights = rights_argument(fcinfo, 2, "right");
+	uint32 rights = rights_argument(fcinfo, 2, "right");
 
 	for (uint32 right = PGRAFT_RIGHT_READ; right <= PGRAFT_RIGHT_WRITE; right <<= 1)
 	{

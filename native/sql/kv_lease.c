@@ -25,8 +25,8 @@
 
 /* The leases that are bound to this session, allocated in TopMemoryContext. */
 static int64 *bound = NULL;
-static int	  bound_count = 0;
-static int	  bound_capacity = 0;
+static int bound_count = 0;
+static int bound_capacity = 0;
 
 static ProcessUtility_hook_type previous_process_utility = NULL;
 
@@ -64,7 +64,7 @@ pgraft_kv_lease_revoke(int64 lease)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	int64		   deleted;
+	int64 deleted;
 
 	build_request(&request, PGRAFT_OP_LEASE_REVOKE, lease);
 	response = pgraft_call_raw(&request, PGRAFT_CALL_WRITE);
@@ -84,7 +84,7 @@ static bool
 send_revocation(int64 lease)
 {
 	StringInfoData request;
-	bool		   sent;
+	bool sent;
 
 	build_request(&request, PGRAFT_OP_LEASE_REVOKE, lease);
 	sent = pgraft_send(&request);

@@ -71,8 +71,8 @@ pgraft_leases(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftRow	   row = {.columns = 0};
-	int32		   count;
+	PgraftRow row = {.columns = 0};
+	int32 count;
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_wire_begin(&request, PGRAFT_OP_LEASE_LIST);
@@ -96,9 +96,9 @@ pgraft_lease_keys(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftRow	   row = {.columns = 0};
-	int64		   lease = lease_argument(fcinfo, 0);
-	int32		   count;
+	PgraftRow row = {.columns = 0};
+	int64 lease = lease_argument(fcinfo, 0);
+	int32 count;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	pgraft_wire_begin(&request, PGRAFT_OP_LEASE_KEYS);

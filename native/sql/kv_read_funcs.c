@@ -49,9 +49,9 @@ PGRAFT_TEXT_AND_BYTEA(pgraft_kv_exists, exists);
 typedef struct RowTarget
 {
 	FunctionCallInfo fcinfo;
-	PgraftKind		 kind;
-	bool			 only_keys; /* the row of pgraft_kv_list_keys() */
-	MemoryContext	 per_row;
+	PgraftKind kind;
+	bool only_keys; /* the row of pgraft_kv_list_keys() */
+	MemoryContext per_row;
 } RowTarget;
 
 static RowTarget
@@ -65,9 +65,9 @@ row_target(FunctionCallInfo fcinfo, PgraftKind kind, bool only_keys)
 static void
 add_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key, PgraftBytes value)
 {
-	RowTarget	 *target = argument;
+	RowTarget *target = argument;
 	MemoryContext caller = MemoryContextSwitchTo(target->per_row);
-	PgraftRow	  row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_row_add(&row, pgraft_datum(key, target->kind, "key"), true);
 	if (!target->only_keys)
@@ -94,8 +94,8 @@ revision_argument(FunctionCallInfo fcinfo, int number, const char *name)
 static Datum
 get_entry(FunctionCallInfo fcinfo, PgraftKind kind)
 {
-	PgraftBytes		 key;
-	PgraftBytes		 value;
+	PgraftBytes key;
+	PgraftBytes value;
 	PgraftStoreEntry entry;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -118,7 +118,7 @@ Datum
 pgraft_kv_list_keys(PG_FUNCTION_ARGS)
 {
 	PgraftRange range = {PGRAFT_NO_BYTES, PGRAFT_NO_BYTES, PG_INT64_MAX, 0, false};
-	RowTarget	target;
+	RowTarget target;
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	target = row_target(fcinfo, PGRAFT_TEXT, true);
@@ -129,9 +129,9 @@ pgraft_kv_list_keys(PG_FUNCTION_ARGS)
 static Datum
 list(FunctionCallInfo fcinfo, PgraftKind kind)
 {
-	PgraftRange			  range = {PGRAFT_NO_BYTES, PGRAFT_NO_BYTES, PG_INT64_MAX, 0, true};
+	PgraftRange range = {PGRAFT_NO_BYTES, PGRAFT_NO_BYTES, PG_INT64_MAX, 0, true};
 	PgraftReadConsistency consistency = pgraft_consistency_argument(fcinfo, 4);
-	RowTarget			  target;
+	RowTarget target;
 
 	range.prefix = pgraft_prefix_argument(fcinfo, 0, kind);
 	if (!PG_ARGISNULL(1))
@@ -172,11 +172,11 @@ Datum
 pgraft_kv_get_stats(PG_FUNCTION_ARGS)
 {
 	PgraftStoreTotals totals;
-	PgraftStatusCopy  status;
-	PgraftRow		  row = {.columns = 0};
-	int64			  gets;
-	bool			  known;
-	int				  rc;
+	PgraftStatusCopy status;
+	PgraftRow row = {.columns = 0};
+	int64 gets;
+	bool known;
+	int rc;
 
 	InitMaterializedSRF(fcinfo, 0);
 	rc = pgraft_store_run(NULL, pgraft_store_totals, &totals);
@@ -207,10 +207,10 @@ pgraft_kv_hash(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess   access;
-	PgraftRow	   row = {.columns = 0};
-	int64		   revision = revision_argument(fcinfo, 0, "revision");
-	int64		   hash;
+	PgraftAccess access;
+	PgraftRow row = {.columns = 0};
+	int64 revision = revision_argument(fcinfo, 0, "revision");
+	int64 hash;
 
 	pgraft_access_begin(&access, true);
 	pgraft_access_require(&access, PGRAFT_RIGHT_READ, PGRAFT_NO_BYTES, true);

@@ -29,15 +29,15 @@
 /* The state of a call. */
 typedef struct Watch
 {
-	FunctionCallInfo   fcinfo;
-	PgraftAccess	   access;
+	FunctionCallInfo fcinfo;
+	PgraftAccess access;
 	PgraftStoreChanges page;
-	int64			   deadline_ns; /* CLOCK_BOOTTIME */
-	int64			   rows;		/* in all pages */
-	int64			   max_rows;
-	int64			   revision; /* of the current row */
-	PgraftKind		   kind;
-	MemoryContext	   per_row;
+	int64 deadline_ns; /* CLOCK_BOOTTIME */
+	int64 rows;		   /* in all pages */
+	int64 max_rows;
+	int64 revision; /* of the current row */
+	PgraftKind kind;
+	MemoryContext per_row;
 } Watch;
 
 /* Reads the next page.  If the store is not available, waits until the deadline. */
@@ -72,10 +72,10 @@ static void
 add_change(Watch *watch, const PgraftStoreEntry *entry)
 {
 	MemoryContext caller = MemoryContextSwitchTo(watch->per_row);
-	bool		  is_put = !PGRAFT_STORE_IS_DELETION(entry);
-	PgraftBytes	  key = {(const char *) (entry + 1), (int) entry->key_len};
-	PgraftBytes	  value = {key.data + key.len, (int) entry->value_len};
-	PgraftRow	  row = {.columns = 0};
+	bool is_put = !PGRAFT_STORE_IS_DELETION(entry);
+	PgraftBytes key = {(const char *) (entry + 1), (int) entry->key_len};
+	PgraftBytes value = {key.data + key.len, (int) entry->value_len};
+	PgraftRow row = {.columns = 0};
 
 	pgraft_row_add_bigint(&row, entry->mod_revision, true);
 	pgraft_row_add_text(&row, is_put ? "put" : "delete", true);
@@ -164,7 +164,7 @@ begin_watch(Watch *watch, FunctionCallInfo fcinfo)
 static Datum
 kv_watch(FunctionCallInfo fcinfo, PgraftKind kind)
 {
-	Watch				 watch = {.fcinfo = fcinfo, .kind = kind};
+	Watch watch = {.fcinfo = fcinfo, .kind = kind};
 	ErrorContextCallback context = {.previous = error_context_stack, .callback = add_error_context, .arg = &watch};
 
 	pgraft_require_preload();

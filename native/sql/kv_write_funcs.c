@@ -35,10 +35,10 @@ put(FunctionCallInfo fcinfo, PgraftKind kind, int64 lease, const char *function)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess   access;
-	PgraftBytes	   key;
-	PgraftBytes	   value;
-	int64		   revision;
+	PgraftAccess access;
+	PgraftBytes key;
+	PgraftBytes value;
+	int64 revision;
 
 	key = pgraft_key_argument(fcinfo, 0, kind);
 	value = pgraft_value_argument(fcinfo, 1, kind, "value");
@@ -85,8 +85,8 @@ static Datum *
 elements(FunctionCallInfo fcinfo, int number, const char *name, int *count)
 {
 	ArrayType *array;
-	Datum	  *values;
-	bool	  *nulls;
+	Datum *values;
+	bool *nulls;
 
 	pgraft_not_null(fcinfo, number, name);
 	array = PG_GETARG_ARRAYTYPE_P(number);
@@ -107,12 +107,12 @@ pgraft_kv_put_many(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess   access;
-	Datum		  *keys;
-	Datum		  *values;
-	int			   nkeys;
-	int			   nvalues;
-	int64		   revision;
+	PgraftAccess access;
+	Datum *keys;
+	Datum *values;
+	int nkeys;
+	int nvalues;
+	int64 revision;
 
 	keys = elements(fcinfo, 0, "keys", &nkeys);
 	values = elements(fcinfo, 1, "values", &nvalues);
@@ -167,8 +167,8 @@ delete_range(PgraftBytes key, PgraftBytes range_end, const char *function)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess   access;
-	int64		   deleted;
+	PgraftAccess access;
+	int64 deleted;
 
 	pgraft_prevent_write(function);
 	pgraft_wire_begin(&request, PGRAFT_OP_DELETE);
@@ -209,7 +209,7 @@ put_if(PgraftBytes key, PgraftBytes value, PgraftCompareTarget target, int64 num
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess   access;
+	PgraftAccess access;
 
 	pgraft_prevent_write(function);
 	pgraft_wire_begin(&request, PGRAFT_OP_TXN);
@@ -236,8 +236,8 @@ static Datum
 compare_and_set(FunctionCallInfo fcinfo, PgraftKind kind)
 {
 	static const char *const function = "pgraft_kv_compare_and_set()";
-	PgraftBytes				 key = pgraft_key_argument(fcinfo, 0, kind);
-	PgraftBytes				 value = pgraft_value_argument(fcinfo, 2, kind, "value");
+	PgraftBytes key = pgraft_key_argument(fcinfo, 0, kind);
+	PgraftBytes value = pgraft_value_argument(fcinfo, 2, kind, "value");
 
 	/* Version 0 means that the key does not exist. */
 	if (PG_ARGISNULL(1))
@@ -252,7 +252,7 @@ compare_and_set_revision(FunctionCallInfo fcinfo, PgraftKind kind)
 {
 	PgraftBytes key = pgraft_key_argument(fcinfo, 0, kind);
 	PgraftBytes value = pgraft_value_argument(fcinfo, 2, kind, "value");
-	int64		revision;
+	int64 revision;
 
 	revision = pgraft_position_argument(fcinfo, 1, "expected_mod_revision", "Use 0 for a key that does not exist.");
 	return put_if(key, value, PGRAFT_TARGET_MOD, revision, PGRAFT_NO_BYTES, "pgraft_kv_compare_and_set_revision()");
@@ -264,7 +264,7 @@ Datum
 pgraft_kv_compact(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	int64		   revision;
+	int64 revision;
 
 	revision = pgraft_position_argument(fcinfo, 0, "revision", "Use 0 for the current revision.");
 	pgraft_prevent_write("pgraft_kv_compact()");
@@ -279,7 +279,7 @@ pgraft_kv_reset(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	PgraftAccess   access;
+	PgraftAccess access;
 
 	pgraft_prevent_write("pgraft_kv_reset()");
 	pgraft_wire_begin(&request, PGRAFT_OP_RESET);

@@ -54,8 +54,8 @@ PG_FUNCTION_INFO_V1(pgraft_campaign);
 /* A session's key in the queue. */
 typedef struct QueueEntry
 {
-	char  key[PGRAFT_KEY_MAX];
-	int	  key_len;
+	char key[PGRAFT_KEY_MAX];
+	int key_len;
 	int64 token; /* create revision, or 0 if there is no entry */
 } QueueEntry;
 
@@ -63,16 +63,16 @@ typedef struct QueueEntry
 typedef struct Waiter
 {
 	FunctionCallInfo fcinfo;
-	PgraftBytes		 prefix;
-	PgraftBytes		 owner; /* the value of its key */
-	int64			 ttl_ns;
-	int64			 deadline_ns;
-	int64			 lease;
-	int64			 keep_alive_ns;	   /* when the lease must be renewed */
-	int64			 failing_since_ns; /* 0 if the last attempt succeeded */
-	QueueEntry		 own;
-	QueueEntry		 previous;	/* the entry directly before this one */
-	bool			 own_found; /* by the current scan */
+	PgraftBytes prefix;
+	PgraftBytes owner; /* the value of its key */
+	int64 ttl_ns;
+	int64 deadline_ns;
+	int64 lease;
+	int64 keep_alive_ns;	/* when the lease must be renewed */
+	int64 failing_since_ns; /* 0 if the last attempt succeeded */
+	QueueEntry own;
+	QueueEntry previous; /* the entry directly before this one */
+	bool own_found;		 /* by the current scan */
 } Waiter;
 
 /* ---------- arguments ---------- */
@@ -81,9 +81,9 @@ typedef struct Waiter
 static PgraftBytes
 queue_prefix(FunctionCallInfo fcinfo, const char *kind, int number)
 {
-	PgraftBytes	   text = PGRAFT_NO_BYTES;
+	PgraftBytes text = PGRAFT_NO_BYTES;
 	StringInfoData prefix;
-	int			   name_len;
+	int name_len;
 
 	if (!PG_ARGISNULL(number))
 		text = pgraft_from_varlena(PG_GETARG_VARLENA_PP(number), PGRAFT_TEXT, "name");
@@ -123,7 +123,7 @@ static int64
 deadline_argument(FunctionCallInfo fcinfo, int number)
 {
 	Interval *wait;
-	double	  ns;
+	double ns;
 
 	if (PG_ARGISNULL(number))
 		return PGRAFT_FOREVER;
@@ -154,9 +154,9 @@ keep_alive(Waiter *waiter)
 static void
 enter_queue(Waiter *waiter)
 {
-	QueueEntry	  *own = &waiter->own;
-	PgraftBytes	   key = {own->key, 0};
-	PgraftAccess   access;
+	QueueEntry *own = &waiter->own;
+	PgraftBytes key = {own->key, 0};
+	PgraftAccess access;
 	StringInfoData request;
 	PgraftResponse response;
 
@@ -179,7 +179,7 @@ enter_queue(Waiter *waiter)
 static void
 visit_entry(void *argument, const PgraftStoreEntry *entry, PgraftBytes key, PgraftBytes value)
 {
-	Waiter	   *waiter = argument;
+	Waiter *waiter = argument;
 	const char *digits = key.data + waiter->prefix.len;
 
 	if (key.len != waiter->prefix.len + LEASE_DIGITS ||
@@ -200,7 +200,7 @@ static bool
 entry_exists(const QueueEntry *entry)
 {
 	PgraftStoreGet get = {.key = {entry->key, entry->key_len}};
-	int			   rc = pgraft_store_run(NULL, pgraft_store_get, &get);
+	int rc = pgraft_store_run(NULL, pgraft_store_get, &get);
 
 	if (rc == PGRAFT_STORE_ABSENT)
 		return false;
@@ -214,7 +214,7 @@ static bool
 is_first(Waiter *waiter)
 {
 	PgraftRange range = {.prefix = waiter->prefix, .max_rows = PG_INT64_MAX};
-	bool		caught_up;
+	bool caught_up;
 
 	if (pgraft_boottime() >= waiter->keep_alive_ns)
 		keep_alive(waiter);
@@ -258,7 +258,7 @@ try_is_first(Waiter *waiter)
 	}
 	PG_CATCH();
 	{
-		int	  code = geterrcode();
+		int code = geterrcode();
 		int64 now = pgraft_boottime();
 
 		if (waiter->failing_since_ns == 0)
@@ -280,7 +280,7 @@ wait_for_turn(Waiter *waiter)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext per_attempt = AllocSetContextCreate(caller, "pgraft queue", ALLOCSET_DEFAULT_SIZES);
-	bool		  first;
+	bool first;
 
 	for (;;)
 	{
@@ -311,9 +311,9 @@ static Datum
 acquire(FunctionCallInfo fcinfo, const char *function, PgraftBytes prefix, PgraftBytes owner, const char *owner_kind,
 		int ttl, int session_bound)
 {
-	Waiter		  waiter = {.fcinfo = fcinfo, .prefix = prefix, .owner = owner};
-	PgraftRow	  row = {.columns = 0};
-	int64		  ttl_ms = pgraft_ttl_argument(fcinfo, ttl);
+	Waiter waiter = {.fcinfo = fcinfo, .prefix = prefix, .owner = owner};
+	PgraftRow row = {.columns = 0};
+	int64 ttl_ms = pgraft_ttl_argument(fcinfo, ttl);
 	volatile bool first = false;
 
 	waiter.ttl_ns = ttl_ms * PGRAFT_NS_PER_MS;

@@ -44,7 +44,7 @@ Datum
 pgraft_log_append(PG_FUNCTION_ARGS)
 {
 	PgraftBytes data;
-	int64		term;
+	int64 term;
 
 	pgraft_not_null(fcinfo, 0, "term");
 	term = PG_GETARG_INT64(0);
@@ -69,7 +69,7 @@ pgraft_replicate_entry(PG_FUNCTION_ARGS)
 static bool
 wait_for_index(FunctionCallInfo fcinfo, uint8 mode)
 {
-	int64		   index = pgraft_position_argument(fcinfo, 0, "index", NULL);
+	int64 index = pgraft_position_argument(fcinfo, 0, "index", NULL);
 	StringInfoData request;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_WAIT);
@@ -109,12 +109,12 @@ kind_name(int kind)
 Datum
 pgraft_log_get_entry(PG_FUNCTION_ARGS)
 {
-	StringInfoData	   request;
-	PgraftResponse	   response;
+	StringInfoData request;
+	PgraftResponse response;
 	PgraftWireLogEntry entry;
-	StringInfoData	   json;
-	char			  *data;
-	int64			   index = pgraft_position_argument(fcinfo, 0, "index", NULL);
+	StringInfoData json;
+	char *data;
+	int64 index = pgraft_position_argument(fcinfo, 0, "index", NULL);
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_GET);
 	pq_sendint64(&request, (uint64) index);
@@ -143,10 +143,10 @@ pgraft_log_get_entry(PG_FUNCTION_ARGS)
 static int
 list_page(FunctionCallInfo fcinfo, int64 from, int limit, int64 *last)
 {
-	StringInfoData	   request;
-	PgraftResponse	   response;
+	StringInfoData request;
+	PgraftResponse response;
 	PgraftWireLogEntry entry;
-	int				   count;
+	int count;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_LIST);
 	pq_sendint64(&request, (uint64) from);
@@ -156,7 +156,7 @@ list_page(FunctionCallInfo fcinfo, int64 from, int limit, int64 *last)
 	for (int i = 0; i < count; i++)
 	{
 		PgraftRow row = {.columns = 0};
-		char	 *data;
+		char *data;
 
 		pgraft_wire_get_log_entry(&response, &entry);
 		data = pgraft_text_or_null(entry.data);
@@ -180,8 +180,8 @@ pgraft_log_list(PG_FUNCTION_ARGS)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext per_page;
-	int64		  from = pgraft_position_argument(fcinfo, 0, "from_index", "Use 0 to start with the first entry.");
-	int32		  left;
+	int64 from = pgraft_position_argument(fcinfo, 0, "from_index", "Use 0 to start with the first entry.");
+	int32 left;
 
 	pgraft_not_null(fcinfo, 1, "max_rows");
 	left = PG_GETARG_INT32(1);
@@ -192,7 +192,7 @@ pgraft_log_list(PG_FUNCTION_ARGS)
 	while (left > 0)
 	{
 		int64 last = from;
-		int	  count;
+		int count;
 
 		MemoryContextSwitchTo(per_page);
 		count = list_page(fcinfo, from, Min(left, ENTRIES_PER_PAGE), &last);

@@ -67,7 +67,7 @@ Datum
 pgraft_members(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow		 row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -75,7 +75,7 @@ pgraft_members(PG_FUNCTION_ARGS)
 	for (int i = 0; i < status.nmembers; i++)
 	{
 		const PgraftMember *member = &status.members[i];
-		char			   *name = pgraft_lossy_text(member->name, sizeof(member->name));
+		char *name = pgraft_lossy_text(member->name, sizeof(member->name));
 
 		pgraft_row_add_int(&row, member->node_id, true);
 		pgraft_row_add_text(&row, name, name[0] != '\0');
@@ -110,7 +110,7 @@ Datum
 pgraft_member_health(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow		 row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -132,7 +132,7 @@ Datum
 pgraft_get_nodes(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow		 row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))
@@ -156,7 +156,7 @@ Datum
 pgraft_get_nodes_from_raft(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	StringInfoData	 json;
+	StringInfoData json;
 
 	if (!pgraft_status_read(&status))
 		PG_RETURN_NULL();
@@ -195,8 +195,8 @@ Datum
 pgraft_log_get_replication_status(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftRow		 row = {.columns = 0};
-	int64			 last;
+	PgraftRow row = {.columns = 0};
+	int64 last;
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (!pgraft_status_read(&status))

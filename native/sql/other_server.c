@@ -93,7 +93,7 @@ run(const PgraftOtherServer *server, List *statements, PgraftStatementResult *re
 PgraftStatementResult *
 pgraft_other_server_run(const PgraftOtherServer *server, List *statements)
 {
-	MemoryContext		   context = CurrentMemoryContext;
+	MemoryContext context = CurrentMemoryContext;
 	PgraftStatementResult *results = palloc0(sizeof(PgraftStatementResult) * list_length(statements));
 
 	for (int i = 0; i < list_length(statements); i++)

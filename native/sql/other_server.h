@@ -9,16 +9,16 @@ typedef struct PgraftOtherServer
 {
 	char *name;
 	char *conninfo; /* NULL: its address is not known */
-	bool  streams;	/* whether it follows the primary */
+	bool streams;	/* whether it follows the primary */
 } PgraftOtherServer;
 
 typedef struct PgraftStatementResult
 {
-	int	  sqlstate; /* 0 if there is none */
-	char *error;	/* NULL: success */
+	int sqlstate; /* 0 if there is none */
+	char *error;  /* NULL: success */
 } PgraftStatementResult;
 
-extern WalReceiverConn		 *pgraft_other_server_connect(const PgraftOtherServer *server, bool logical, char **error);
+extern WalReceiverConn *pgraft_other_server_connect(const PgraftOtherServer *server, bool logical, char **error);
 extern PgraftStatementResult *pgraft_other_server_run(const PgraftOtherServer *server, List *statements);
 
 #endif /* PGRAFT_OTHER_SERVER_H */

@@ -66,8 +66,8 @@ static int
 compare(const char *name, const char *configured)
 {
 	const char *used = GetConfigOption(name, false, false);
-	int			number;
-	bool		enabled;
+	int number;
+	bool enabled;
 
 	if (parse_number(name, configured, &number))
 		return (number > atoi(used)) - (number < atoi(used));
@@ -83,7 +83,7 @@ emit_override(FunctionCallInfo fcinfo, const PgraftOverride *override, const cha
 {
 	const char *name = override->name;
 	const char *used = GetConfigOptionByName(name, NULL, false);
-	int			order = compare(name, configured);
+	int order = compare(name, configured);
 
 	if (order == 0)
 		return;
@@ -121,19 +121,19 @@ is_serializable(const char *level)
 static const char *
 find_in_catalog(const char *name, bool (*matches)(const char *))
 {
-	Relation	catalog = table_open(DbRoleSettingRelationId, AccessShareLock);
+	Relation catalog = table_open(DbRoleSettingRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
 	const char *prefix = psprintf("%s=", name);
 	const char *found = NULL;
-	HeapTuple	tuple;
+	HeapTuple tuple;
 
 	while (found == NULL && HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		bool   missing;
-		Datum  array = heap_getattr(tuple, Anum_pg_db_role_setting_setconfig, RelationGetDescr(catalog), &missing);
+		bool missing;
+		Datum array = heap_getattr(tuple, Anum_pg_db_role_setting_setconfig, RelationGetDescr(catalog), &missing);
 		Datum *items;
-		bool  *nulls;
-		int	   count = 0;
+		bool *nulls;
+		int count = 0;
 
 		if (!missing)
 			deconstruct_array(DatumGetArrayTypeP(array), TEXTOID, -1, false, TYPALIGN_INT, &items, &nulls, &count);
@@ -167,13 +167,13 @@ emit_default(FunctionCallInfo fcinfo, const ConfigVariable *settings, const char
 static void
 emit_subscriptions(FunctionCallInfo fcinfo)
 {
-	Relation	catalog = table_open(SubscriptionRelationId, AccessShareLock);
+	Relation catalog = table_open(SubscriptionRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
-	HeapTuple	tuple;
+	HeapTuple tuple;
 
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
-		bool  missing;
+		bool missing;
 		Datum level = heap_getattr(tuple, Anum_pg_subscription_subsynccommit, RelationGetDescr(catalog), &missing);
 
 		if (!missing && is_below_on(TextDatumGetCString(level)))
@@ -192,8 +192,8 @@ static void
 emit_heartbeat(FunctionCallInfo fcinfo)
 {
 	static const char *const name = "pgraft.heartbeat_interval";
-	int						 election = atoi(GetConfigOption("pgraft.election_timeout", false, false));
-	int						 limit = Min(Max((3 * election + 5) / 10, 300) / 3, election / 4);
+	int election = atoi(GetConfigOption("pgraft.election_timeout", false, false));
+	int limit = Min(Max((3 * election + 5) / 10, 300) / 3, election / 4);
 
 	if (pgraft_setting(name)->source != PGC_S_DEFAULT && atoi(GetConfigOption(name, false, false)) > limit)
 		emit(fcinfo, name, GetConfigOptionByName(name, NULL, false), psprintf("%dms", limit),
@@ -203,10 +203,10 @@ emit_heartbeat(FunctionCallInfo fcinfo)
 Datum
 pgraft_overridden_settings(PG_FUNCTION_ARGS)
 {
-	ConfigVariable		 *settings;
+	ConfigVariable *settings;
 	const PgraftOverride *override;
-	const char			 *configured;
-	int					  timeout;
+	const char *configured;
+	int timeout;
 
 	pgraft_require_preload();
 	InitMaterializedSRF(fcinfo, 0);

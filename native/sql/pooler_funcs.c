@@ -94,7 +94,7 @@ await_change(FunctionCallInfo fcinfo, const char *known)
 	for (;;)
 	{
 		PgraftPoolerState state;
-		int64			  closing_ns;
+		int64 closing_ns;
 
 		pgraft_events_arm();
 		state = pgraft_poolers_state();
@@ -111,10 +111,10 @@ await_change(FunctionCallInfo fcinfo, const char *known)
 Datum
 pgraft_pooler_poll(PG_FUNCTION_ARGS)
 {
-	PgraftRow		  row = {.columns = 0};
+	PgraftRow row = {.columns = 0};
 	PgraftPoolerState state;
-	TimeLineID		  timeline;
-	XLogRecPtr		  position;
+	TimeLineID timeline;
+	XLogRecPtr position;
 
 	pgraft_require_preload();
 	record_report(fcinfo);

@@ -25,9 +25,9 @@ PG_FUNCTION_INFO_V1(pgraft_get_queue_status);
 typedef struct SlotCopy
 {
 	PgraftSlotState state;
-	int32			opcode;
-	char			head[HEAD_BYTES];
-	int				head_len; /* 0 if the request cannot be read */
+	int32 opcode;
+	char head[HEAD_BYTES];
+	int head_len; /* 0 if the request cannot be read */
 } SlotCopy;
 
 /* Returns false if the slot is free, or changed while it was copied. */
@@ -87,12 +87,12 @@ static void
 add_node(PgraftRow *row, const SlotCopy *copy)
 {
 	/* The id follows the version and the opcode, and in REPLACE_NODE the old id. */
-	int	 at = copy->opcode == PGRAFT_OP_REPLACE_NODE ? 6 : 2;
+	int at = copy->opcode == PGRAFT_OP_REPLACE_NODE ? 6 : 2;
 	bool has_node =
 		copy->head_len >= at + 4 && (copy->opcode == PGRAFT_OP_ADD_NODE || copy->opcode == PGRAFT_OP_REPLACE_NODE ||
 									 copy->opcode == PGRAFT_OP_REMOVE_NODE || copy->opcode == PGRAFT_OP_TRANSFER);
 	PgraftBytes address;
-	bool		has_address = (copy->opcode == PGRAFT_OP_ADD_NODE || copy->opcode == PGRAFT_OP_REPLACE_NODE) &&
+	bool has_address = (copy->opcode == PGRAFT_OP_ADD_NODE || copy->opcode == PGRAFT_OP_REPLACE_NODE) &&
 					   head_bytes(copy, at + 4, &address);
 
 	pgraft_row_add_int(row, (int32) head_u32(copy, at), has_node);

@@ -40,8 +40,8 @@ static QueryDesc *
 releasable_query(FunctionCallInfo fcinfo)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	QueryDesc	  *query = ActivePortal != NULL ? ActivePortal->queryDesc : NULL;
-	Snapshot	   snapshot;
+	QueryDesc *query = ActivePortal != NULL ? ActivePortal->queryDesc : NULL;
+	Snapshot snapshot;
 
 	if (query == NULL || result == NULL || !IsA(result, ReturnSetInfo) ||
 		result->econtext->ecxt_estate != query->estate)
@@ -102,7 +102,7 @@ check_client(void)
 bool
 pgraft_session_wait(FunctionCallInfo fcinfo, int64 deadline_ns)
 {
-	int64	   now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 	QueryDesc *query;
 
 	if (now >= deadline_ns)

@@ -10,7 +10,7 @@ bool
 pgraft_call_bool(StringInfo request, int flags)
 {
 	PgraftResponse response = pgraft_call(request, flags);
-	bool		   value = pgraft_wire_get_u8(&response) != 0;
+	bool value = pgraft_wire_get_u8(&response) != 0;
 
 	pgraft_wire_close(&response);
 	return value;
@@ -20,7 +20,7 @@ int64
 pgraft_call_int64(StringInfo request, int flags)
 {
 	PgraftResponse response = pgraft_call(request, flags);
-	int64		   value = pgraft_wire_get_i64(&response);
+	int64 value = pgraft_wire_get_i64(&response);
 
 	pgraft_wire_close(&response);
 	return value;

@@ -4,7 +4,7 @@
 
 #include "shmem/request.h"
 
-extern bool	 pgraft_call_bool(StringInfo request, int flags);
+extern bool pgraft_call_bool(StringInfo request, int flags);
 extern int64 pgraft_call_int64(StringInfo request, int flags);
 
 #endif /* PGRAFT_SINGLE_VALUE_H */

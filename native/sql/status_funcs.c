@@ -91,16 +91,16 @@ Datum
 pgraft_node_status(PG_FUNCTION_ARGS)
 {
 	static const char *const metrics_states[] = {"off", "serving", "failed"};
-	PgraftStatusCopy		 status;
-	PgraftStatus			*page = &status.page;
-	PgraftRow				 row = {.columns = 0};
-	bool					 known = pgraft_status_read(&status);
-	bool					 stored;
-	bool					 snapshot;
-	int64					 lease = pgraft_leader_lease_remaining();
-	char					*cluster_id;
-	char					*message;
-	char					*metrics;
+	PgraftStatusCopy status;
+	PgraftStatus *page = &status.page;
+	PgraftRow row = {.columns = 0};
+	bool known = pgraft_status_read(&status);
+	bool stored;
+	bool snapshot;
+	int64 lease = pgraft_leader_lease_remaining();
+	char *cluster_id;
+	char *message;
+	char *metrics;
 
 	/* An outdated page still identifies the node and the worker. */
 	if (!known)
@@ -156,9 +156,9 @@ Datum
 pgraft_get_cluster_status(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftStatus	*page = &status.page;
-	PgraftRow		 row = {.columns = 0};
-	bool			 known = pgraft_status_read(&status);
+	PgraftStatus *page = &status.page;
+	PgraftRow row = {.columns = 0};
+	bool known = pgraft_status_read(&status);
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_row_add_int(&row, known ? (int32) page->node_id : 0, known && page->node_id > 0);
@@ -206,8 +206,8 @@ Datum
 pgraft_log_get_stats(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftStatus	*page = &status.page;
-	PgraftRow		 row = {.columns = 0};
+	PgraftStatus *page = &status.page;
+	PgraftRow row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	if (pgraft_status_read(&status))
@@ -232,9 +232,9 @@ Datum
 pgraft_store_usage(PG_FUNCTION_ARGS)
 {
 	PgraftStatusCopy status;
-	PgraftStatus	*page = &status.page;
-	PgraftRow		 row = {.columns = 0};
-	bool			 known = pgraft_status_read(&status) && page->store_generation != 0 && page->revision >= 0;
+	PgraftStatus *page = &status.page;
+	PgraftRow row = {.columns = 0};
+	bool known = pgraft_status_read(&status) && page->store_generation != 0 && page->revision >= 0;
 
 	pgraft_row_add_bigint(&row, page->used_bytes, known);
 	pgraft_row_add_bigint(&row, page->quota_bytes, known);
@@ -264,10 +264,10 @@ lease_state(const PgraftLeaseInterval *lease, int64 now)
 Datum
 pgraft_lease_history(PG_FUNCTION_ARGS)
 {
-	PgraftRow				  row = {.columns = 0};
-	const PgraftStatus		 *status;
+	PgraftRow row = {.columns = 0};
+	const PgraftStatus *status;
 	const PgraftLeaseHistory *history;
-	int64					  next;
+	int64 next;
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_require_preload();

@@ -21,8 +21,8 @@ PG_FUNCTION_INFO_V1(pgraft_kv_txn);
 /* An element of one of the three lists, with its position for error messages. */
 typedef struct Element
 {
-	const char	   *list;
-	int				index;
+	const char *list;
+	int index;
 	JsonbContainer *object;
 } Element;
 
@@ -59,7 +59,7 @@ element_count(Jsonb *list, const char *name, int limit)
 static Element
 element_at(Jsonb *list, const char *name, int index)
 {
-	Element		element = {name, index, NULL};
+	Element element = {name, index, NULL};
 	JsonbValue *value = getIthJsonbValueFromContainer(&list->root, index);
 
 	if (value == NULL || value->type != jbvBinary || !JsonContainerIsObject(value->val.binary.data))
@@ -73,9 +73,9 @@ element_at(Jsonb *list, const char *name, int index)
 static void
 check_fields(const Element *element, const char *const *known)
 {
-	JsonbIterator	  *iterator = JsonbIteratorInit(element->object);
+	JsonbIterator *iterator = JsonbIteratorInit(element->object);
 	JsonbIteratorToken token;
-	JsonbValue		   field;
+	JsonbValue field;
 
 	(void) JsonbIteratorNext(&iterator, &field, true);
 	while ((token = JsonbIteratorNext(&iterator, &field, true)) != WJB_DONE)
@@ -114,9 +114,9 @@ static int64
 number_field(const Element *element, const char *name)
 {
 	JsonbValue *value = field_of(element, name);
-	char	   *text;
-	char	   *end;
-	int64		number;
+	char *text;
+	char *end;
+	int64 number;
 
 	if (value == NULL || value->type != jbvNumeric)
 		invalid(element, psprintf("field \"%s\" %s", name, value == NULL ? "is missing" : "is not a number"),
@@ -174,9 +174,9 @@ encode_compare(StringInfo request, PgraftAccess *access, const Element *element)
 	static const char *const targets[] = {"version", "create", "mod", "value", "lease", NULL};
 	static const char *const ops[] = {"=", ">", "<", "!=", NULL};
 	static const char *const fields[] = {"key", "target", "op", "value", NULL};
-	PgraftCompareTarget		 target;
-	PgraftCompareOp			 op;
-	PgraftBytes				 key;
+	PgraftCompareTarget target;
+	PgraftCompareOp op;
+	PgraftBytes key;
 
 	check_fields(element, fields);
 	key = key_field(element);
@@ -201,10 +201,10 @@ encode_op(StringInfo request, PgraftAccess *access, const Element *element)
 		{"op", "prefix", NULL},
 	};
 	PgraftJsonOp op;
-	PgraftBytes	 key;
-	PgraftBytes	 prefix;
-	int64		 limit = 0;
-	int64		 lease = PGRAFT_NO_LEASE;
+	PgraftBytes key;
+	PgraftBytes prefix;
+	int64 limit = 0;
+	int64 lease = PGRAFT_NO_LEASE;
 
 	op = word_field(element, "op", pgraft_txn_op_names,
 					"Use \"put\", \"get\", \"get_prefix\", \"delete\" or \"delete_prefix\".");
@@ -293,9 +293,9 @@ encode(StringInfo request, PgraftAccess *access, Jsonb *compares, Jsonb *success
 Datum
 pgraft_kv_txn(PG_FUNCTION_ARGS)
 {
-	StringInfoData	request;
-	PgraftResponse	response;
-	PgraftAccess	access;
+	StringInfoData request;
+	PgraftResponse response;
+	PgraftAccess access;
 	PgraftTxnShape *shape = palloc(sizeof(*shape));
 
 	for (int i = 0; i < 3; i++)

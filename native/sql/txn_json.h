@@ -21,7 +21,7 @@ extern const char *const pgraft_txn_op_names[];
 /* The operations to run if the conditions hold, or if they do not. */
 typedef struct PgraftTxnBranch
 {
-	int			 count;
+	int count;
 	PgraftJsonOp ops[PGRAFT_TXN_OPS_MAX];
 } PgraftTxnBranch;
 
@@ -29,7 +29,7 @@ typedef struct PgraftTxnShape
 {
 	PgraftTxnBranch success;
 	PgraftTxnBranch failure;
-	bool			reads; /* has operations that return values */
+	bool reads; /* has operations that return values */
 } PgraftTxnShape;
 
 extern Jsonb *pgraft_txn_decode(PgraftResponse *response, const PgraftTxnShape *shape);

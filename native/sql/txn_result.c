@@ -19,7 +19,7 @@
 typedef struct JsonbInState
 {
 	JsonbParseState *parseState;
-	JsonbValue		*result;
+	JsonbValue *result;
 } JsonbInState;
 
 #define pushJsonbValue(state, token, value) ((state)->result = pushJsonbValue(&(state)->parseState, token, value))
@@ -59,10 +59,10 @@ add_number(JsonbInState *state, const char *name, int64 number)
 static void
 add_bytes(JsonbInState *state, const char *name, PgraftBytes bytes)
 {
-	char	   *text = pgraft_text_or_null(bytes);
+	char *text = pgraft_text_or_null(bytes);
 	const void *octets = bytes.data;
-	int			size;
-	int			len;
+	int size;
+	int len;
 
 	if (text != NULL)
 	{
@@ -90,9 +90,9 @@ add_entry_fields(JsonbInState *state, const PgraftWireEntry *entry)
 static void
 decode_range(JsonbInState *state, PgraftResponse *response, PgraftJsonOp op)
 {
-	int64			count = pgraft_wire_get_i64(response);
-	bool			more = pgraft_wire_get_u8(response) != 0;
-	int32			rows = pgraft_wire_get_i32(response);
+	int64 count = pgraft_wire_get_i64(response);
+	bool more = pgraft_wire_get_u8(response) != 0;
+	int32 rows = pgraft_wire_get_i32(response);
 	PgraftWireEntry entry;
 
 	if (op == PGRAFT_JSON_GET && rows == 0)
@@ -126,10 +126,10 @@ decode_range(JsonbInState *state, PgraftResponse *response, PgraftJsonOp op)
 Jsonb *
 pgraft_txn_decode(PgraftResponse *response, const PgraftTxnShape *shape)
 {
-	JsonbInState		   state = {0};
+	JsonbInState state = {0};
 	const PgraftTxnBranch *branch;
-	bool				   succeeded;
-	int					   count;
+	bool succeeded;
+	int count;
 
 	succeeded = pgraft_wire_get_u8(response) != 0;
 	branch = succeeded ? &shape->success : &shape->failure;

@@ -37,11 +37,11 @@
 static struct
 {
 	MemoryContext context; /* NULL: nothing cached yet */
-	PgraftGrant	 *grants;
-	int			  count;
-	uint64		  opening; /* of the store; 0: cache is invalid */
-	int64		  version;
-	bool		  enforced;
+	PgraftGrant *grants;
+	int count;
+	uint64 opening; /* of the store; 0: cache is invalid */
+	int64 version;
+	bool enforced;
 } cache;
 
 /* Whether a superuser's requests must state that they are exempt from grants. */
@@ -59,8 +59,8 @@ pgraft_is_public(const char *role)
 static void
 cache_grants(const PgraftStoreGrants *query, MemoryContext context)
 {
-	Size		 at = 0;
-	int			 count = 0;
+	Size at = 0;
+	int count = 0;
 	PgraftGrant *grants;
 
 	for (; at < query->used; count++)
@@ -70,7 +70,7 @@ cache_grants(const PgraftStoreGrants *query, MemoryContext context)
 	for (int i = 0; i < count; i++)
 	{
 		const PgraftStoreGrant *row = (const PgraftStoreGrant *) (query->buffer + at);
-		const char			   *role = (const char *) (row + 1);
+		const char *role = (const char *) (row + 1);
 
 		grants[i].rights = row->rights;
 		memcpy(NameStr(grants[i].role), role, Min(row->role_len, NAMEDATALEN - 1));
@@ -95,8 +95,8 @@ static bool
 update_cache(void)
 {
 	PgraftStoreGrants query = {.known_opening = cache.opening, .known_version = cache.version};
-	MemoryContext	  context = NULL;
-	int				  rc;
+	MemoryContext context = NULL;
+	int rc;
 
 	while ((rc = pgraft_store_run(NULL, pgraft_store_grants, &query)) == PGRAFT_STORE_TOO_SMALL)
 	{
@@ -184,14 +184,14 @@ static const PgraftRequiredRight *
 first_missing(const PgraftAccess *access)
 {
 	/* For each grant: 0 not checked, 1 user has the role, 2 user does not. */
-	char					  *roles = palloc0(cache.count + 1);
+	char *roles = palloc0(cache.count + 1);
 	const PgraftRequiredRight *missing_right = NULL;
-	ListCell				  *cell;
+	ListCell *cell;
 
 	foreach(cell, access->needs)
 	{
 		const PgraftRequiredRight *need = lfirst(cell);
-		uint32					   missing = need->rights;
+		uint32 missing = need->rights;
 
 		CHECK_FOR_INTERRUPTS();
 		for (int j = 0; j < cache.count && missing != 0; j++)
@@ -368,7 +368,7 @@ pgraft_access_call_raw(PgraftAccess *access, StringInfo request, int flags)
 	{
 		StringInfoData authorized;
 		PgraftResponse response;
-		int64		   version;
+		int64 version;
 
 		if (choose_version(access, &version))
 		{

@@ -16,7 +16,7 @@ pgraft_barrier(void)
 {
 	StringInfoData request;
 	PgraftResponse response;
-	int64		   revision;
+	int64 revision;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_BARRIER);
 	response = pgraft_call(&request, 0);

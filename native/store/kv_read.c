@@ -56,7 +56,7 @@ run_consistently(PgraftReadConsistency consistency, PgraftAccess *access, Pgraft
 				 int64 *at_revision)
 {
 	int64 wanted = *at_revision;
-	int	  result;
+	int result;
 
 	if (wanted != 0 || consistency == PGRAFT_READ_LOCAL)
 	{
@@ -94,11 +94,11 @@ begin_reading(PgraftAccess *access, PgraftReadConsistency consistency, PgraftByt
 static bool
 fetch_value(PgraftAccess *access, PgraftBytes key, PgraftBytes *value)
 {
-	StringInfoData	request;
-	PgraftResponse	response;
+	StringInfoData request;
+	PgraftResponse response;
 	PgraftWireEntry entry;
-	int64			count;
-	int32			rows;
+	int64 count;
+	int32 rows;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_RANGE);
 	pgraft_wire_put_range(&request, key, PGRAFT_NO_BYTES, 1, 0, value == NULL ? PGRAFT_RANGE_COUNT_ONLY : 0);
@@ -127,8 +127,8 @@ bool
 pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftBytes *value)
 {
 	PgraftStoreGet get = {.key = key};
-	PgraftAccess   access;
-	int			   result;
+	PgraftAccess access;
+	int result;
 
 	begin_reading(&access, consistency, key, false);
 	if (value != NULL)
@@ -171,8 +171,8 @@ pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_r
 				  PgraftBytes *value)
 {
 	PgraftStoreGet get = {.key = key, .at_revision = at_revision};
-	PgraftAccess   access;
-	int			   result;
+	PgraftAccess access;
+	int result;
 
 	begin_reading(&access, consistency, key, false);
 	get.capacity = VALUE_BYTES;
@@ -205,8 +205,8 @@ emit_page(const PgraftStoreScan *scan, PgraftRowSink sink, void *argument)
 	while (at < scan->used)
 	{
 		const PgraftStoreEntry *entry = (const PgraftStoreEntry *) (scan->buffer + at);
-		PgraftBytes				key;
-		PgraftBytes				value;
+		PgraftBytes key;
+		PgraftBytes value;
 
 		key.data = scan->buffer + at + sizeof(*entry);
 		key.len = entry->key_len;
@@ -226,9 +226,9 @@ pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range, P
 {
 	PgraftStoreScan scan = {
 		.prefix = range->prefix, .at_revision = range->at_revision, .with_values = range->with_values};
-	char		 after[PGRAFT_KEY_MAX];
-	int64		 left = range->max_rows;
-	bool		 first = true;
+	char after[PGRAFT_KEY_MAX];
+	int64 left = range->max_rows;
+	bool first = true;
 	PgraftAccess access;
 
 	begin_reading(&access, consistency, range->prefix, true);
@@ -276,7 +276,7 @@ int64
 pgraft_read_revision(PgraftReadConsistency consistency)
 {
 	PgraftStoreTotals totals;
-	int				  result;
+	int result;
 
 	if (consistency == PGRAFT_READ_LOCAL)
 		result = pgraft_store_run(NULL, pgraft_store_totals, &totals);

@@ -13,16 +13,16 @@ typedef struct PgraftRange
 {
 	PgraftBytes prefix;
 	PgraftBytes start_after; /* empty: start at the first key */
-	int64		max_rows;
-	int64		at_revision; /* 0: the current revision */
-	bool		with_values;
+	int64 max_rows;
+	int64 at_revision; /* 0: the current revision */
+	bool with_values;
 } PgraftRange;
 
-extern bool	 pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftBytes *value);
-extern bool	 pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision,
-							   PgraftStoreEntry *entry, PgraftBytes *value);
-extern void	 pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range, PgraftRowSink sink,
-							   void *argument);
+extern bool pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftBytes *value);
+extern bool pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision,
+							  PgraftStoreEntry *entry, PgraftBytes *value);
+extern void pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range, PgraftRowSink sink,
+							  void *argument);
 extern int64 pgraft_read_revision(PgraftReadConsistency consistency);
 
 #endif /* PGRAFT_KV_READ_H */

@@ -34,13 +34,13 @@
 
 #define CHECK_INTERVAL_NS (100 * PGRAFT_NS_PER_MS)
 
-static sigjmp_buf			 guard_jump;
-static pthread_t			 guard_thread;
+static sigjmp_buf guard_jump;
+static pthread_t guard_thread;
 static volatile sig_atomic_t guard_armed = 0;
-static PgraftFault			*guard_fault = NULL;
+static PgraftFault *guard_fault = NULL;
 
 /* Whether another library has a handler for one of the signals. */
-static bool	 shared = false;
+static bool shared = false;
 static int64 checked_ns = 0;
 
 /* Its handlers, during a call. */
@@ -144,7 +144,7 @@ pgraft_guard_assertion(const char *message)
 bool
 pgraft_guarded(PgraftGuarded body, void *argument, int *result, PgraftFault *fault)
 {
-	int64		  now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 	volatile bool finished = false;
 
 	/* There is only one place to jump to. */

@@ -5,7 +5,7 @@
 typedef struct PgraftFault
 {
 	const void *address; /* NULL: unknown */
-	char		text[256];
+	char text[256];
 } PgraftFault;
 
 typedef int (*PgraftGuarded)(void *argument);

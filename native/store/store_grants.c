@@ -26,7 +26,7 @@ static int
 read_state(PgraftStoreHandle *store, int64 *version, bool *enforced)
 {
 	int64 number = 0;
-	int	  rc;
+	int rc;
 
 	*version = 0;
 	rc = pgraft_store_read_meta(store, "grants_enforced", &number);
@@ -44,7 +44,7 @@ int
 pgraft_store_check_authorization(PgraftStoreHandle *store, PgraftStoreAuthorization *authorization)
 {
 	bool enforced;
-	int	 rc;
+	int rc;
 
 	rc = read_state(store, &authorization->current, &enforced);
 	if (rc != MDB_SUCCESS || !enforced)
@@ -77,9 +77,9 @@ int
 pgraft_store_grants(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreGrants *grants = request;
-	MDB_val			   key;
-	MDB_val			   data;
-	int				   rc;
+	MDB_val key;
+	MDB_val data;
+	int rc;
 
 	grants->used = 0;
 	grants->needed = 0;
@@ -95,8 +95,8 @@ pgraft_store_grants(PgraftStoreHandle *store, void *request)
 		 rc = mdb_cursor_get(store->grants, &key, &data, MDB_NEXT))
 	{
 		PgraftStoreGrant grant;
-		Size			 size;
-		char			*row = grants->buffer + grants->used;
+		Size size;
+		char *row = grants->buffer + grants->used;
 
 		rc = parse_grant(data, &grant);
 		if (rc != MDB_SUCCESS)

@@ -15,8 +15,8 @@
 struct PgraftStoreAuthorization
 {
 	uint64 opening; /* of the store; 0: not checked */
-	int64  version; /* of the grants */
-	int64  current; /* latest version found in the store */
+	int64 version;	/* of the grants */
+	int64 current;	/* latest version found in the store */
 };
 
 /* A row in the buffer of pgraft_store_grants, followed by role and prefix. */
@@ -34,16 +34,16 @@ typedef struct PgraftStoreGrants
 {
 	/* request */
 	uint64 known_opening;
-	int64  known_version;
-	char  *buffer; /* MAXALIGNed */
-	Size   capacity;
+	int64 known_version;
+	char *buffer; /* MAXALIGNed */
+	Size capacity;
 	/* answer */
 	uint64 opening;
-	int64  version;
-	bool   enforced;
-	bool   unchanged; /* no grants were returned */
-	Size   used;
-	Size   needed; /* total size if it did not fit */
+	int64 version;
+	bool enforced;
+	bool unchanged; /* no grants were returned */
+	Size used;
+	Size needed; /* total size if it did not fit */
 } PgraftStoreGrants;
 
 extern int pgraft_store_grants(PgraftStoreHandle *store, void *request);

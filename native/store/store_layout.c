@@ -82,7 +82,7 @@ pgraft_store_read_meta(PgraftStoreHandle *store, const char *name, int64 *value)
 {
 	MDB_val key = {strlen(name), unconstify(char *, name)};
 	MDB_val data;
-	int		rc;
+	int rc;
 
 	rc = mdb_get(store->txn, store->meta, &key, &data);
 	if (rc != MDB_SUCCESS)
@@ -101,7 +101,7 @@ int
 pgraft_store_resolve_revision(PgraftStoreHandle *store, int64 *at_revision, int64 *revision)
 {
 	int64 compacted;
-	int	  rc;
+	int rc;
 
 	rc = pgraft_store_read_meta(store, "revision", revision);
 	if (rc == MDB_SUCCESS)
@@ -144,9 +144,9 @@ int
 pgraft_store_find_version(PgraftStoreHandle *store, MDB_val key, int64 at_revision, unsigned char *position)
 {
 	unsigned char wanted[PGRAFT_STORE_POSITION_SIZE] = {0};
-	MDB_val		  data = {PGRAFT_STORE_POSITION_SIZE, wanted};
-	uint64		  inverse;
-	int			  rc;
+	MDB_val data = {PGRAFT_STORE_POSITION_SIZE, wanted};
+	uint64 inverse;
+	int rc;
 
 	write_u64(wanted, ~(uint64) at_revision);
 	rc = mdb_cursor_get(store->lookup, &key, &data, MDB_GET_BOTH_RANGE);
@@ -207,10 +207,10 @@ int
 pgraft_store_read_version(PgraftStoreHandle *store, MDB_val wanted_key, const unsigned char *position,
 						  PgraftStoreEntry *entry, const char **value)
 {
-	MDB_val		key = {PGRAFT_STORE_POSITION_SIZE, unconstify(unsigned char *, position)};
-	MDB_val		data;
+	MDB_val key = {PGRAFT_STORE_POSITION_SIZE, unconstify(unsigned char *, position)};
+	MDB_val data;
 	const char *own_key;
-	int			rc;
+	int rc;
 
 	rc = mdb_get(store->txn, store->revisions, &key, &data);
 	if (rc == MDB_NOTFOUND)

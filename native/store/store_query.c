@@ -19,11 +19,11 @@ int
 pgraft_store_get(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreGet *get = request;
-	MDB_val			key = {get->key.len, unconstify(char *, get->key.data)};
-	unsigned char	position[PGRAFT_STORE_POSITION_SIZE];
-	const char	   *value;
-	int64			at_revision = get->at_revision;
-	int				rc;
+	MDB_val key = {get->key.len, unconstify(char *, get->key.data)};
+	unsigned char position[PGRAFT_STORE_POSITION_SIZE];
+	const char *value;
+	int64 at_revision = get->at_revision;
+	int rc;
 
 	rc = pgraft_store_resolve_revision(store, &at_revision, &get->revision);
 	if (rc == MDB_SUCCESS)
@@ -72,7 +72,7 @@ static int
 scan_begin(PgraftStoreHandle *store, PgraftStoreScan *scan, MDB_val *key)
 {
 	MDB_val data;
-	int		rc;
+	int rc;
 
 	if (scan->after.len > 0 && !precedes(scan->after, scan->prefix))
 	{
@@ -131,9 +131,9 @@ int
 pgraft_store_scan(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreScan *scan = request;
-	MDB_val			 key;
-	int				 visited = 0;
-	int				 rc;
+	MDB_val key;
+	int visited = 0;
+	int rc;
 
 	scan->used = 0;
 	scan->rows = 0;
@@ -146,9 +146,9 @@ pgraft_store_scan(PgraftStoreHandle *store, void *request)
 
 	for (rc = scan_begin(store, scan, &key);; rc = mdb_cursor_get(store->scan, &key, &(MDB_val) {0}, MDB_NEXT_NODUP))
 	{
-		unsigned char	 position[PGRAFT_STORE_POSITION_SIZE];
+		unsigned char position[PGRAFT_STORE_POSITION_SIZE];
 		PgraftStoreEntry entry;
-		const char		*value;
+		const char *value;
 
 		if (rc == MDB_NOTFOUND)
 			break;
@@ -200,12 +200,12 @@ int
 pgraft_store_changes(PgraftStoreHandle *store, void *request)
 {
 	PgraftStoreChanges *changes = request;
-	MDB_val				key;
-	MDB_val				data;
-	int64				newest;
-	int64				compacted;
-	int					visited = 0;
-	int					rc;
+	MDB_val key;
+	MDB_val data;
+	int64 newest;
+	int64 compacted;
+	int visited = 0;
+	int rc;
 
 	changes->used = 0;
 	changes->rows = 0;
@@ -227,10 +227,10 @@ pgraft_store_changes(PgraftStoreHandle *store, void *request)
 		 rc = mdb_cursor_get(store->history, &key, &data, MDB_NEXT))
 	{
 		PgraftStorePosition at;
-		PgraftStoreEntry	entry;
-		const char		   *entry_key;
-		const char		   *value;
-		Size				size;
+		PgraftStoreEntry entry;
+		const char *entry_key;
+		const char *value;
+		Size size;
 
 		if (rc == MDB_NOTFOUND)
 			break;
@@ -286,7 +286,7 @@ pgraft_store_totals(PgraftStoreHandle *store, void *request)
 	const struct
 	{
 		const char *name;
-		int64	   *value;
+		int64 *value;
 	} fields[] = {
 		{"revision", &totals->revision},
 		{"compacted", &totals->compacted},
@@ -298,7 +298,7 @@ pgraft_store_totals(PgraftStoreHandle *store, void *request)
 		{"deletes", &totals->deletes},
 	};
 	MDB_stat statistics;
-	int		 rc;
+	int rc;
 
 	for (int i = 0; i < (int) lengthof(fields); i++)
 	{

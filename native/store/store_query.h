@@ -22,13 +22,13 @@ typedef struct PgraftStoreGet
 {
 	/* request */
 	PgraftBytes key;
-	int64		at_revision; /* 0: the current revision */
-	char	   *buffer;		 /* receives the value, or NULL */
-	Size		capacity;
+	int64 at_revision; /* 0: the current revision */
+	char *buffer;	   /* receives the value, or NULL */
+	Size capacity;
 	/* answer */
 	PgraftStoreEntry entry;
-	Size			 needed;   /* size of the value if it did not fit */
-	int64			 revision; /* the store's revision */
+	Size needed;	/* size of the value if it did not fit */
+	int64 revision; /* the store's revision */
 } PgraftStoreGet;
 
 /*
@@ -40,20 +40,20 @@ typedef struct PgraftStoreScan
 {
 	/* request; at_revision is fixed by the first page */
 	PgraftBytes prefix;
-	PgraftBytes after;		 /* start after this key, unless it is empty */
-	int64		at_revision; /* 0: the current revision */
-	int64		max_rows;
-	bool		with_values;
-	char	   *buffer; /* MAXALIGNed */
-	Size		capacity;
+	PgraftBytes after; /* start after this key, unless it is empty */
+	int64 at_revision; /* 0: the current revision */
+	int64 max_rows;
+	bool with_values;
+	char *buffer; /* MAXALIGNed */
+	Size capacity;
 	/* answer */
-	Size  used;
+	Size used;
 	int64 rows;
-	bool  done;					/* there are no more keys */
-	char  last[PGRAFT_KEY_MAX]; /* the last key visited */
-	int	  last_len;				/* 0: none */
-	Size  needed;				/* size of the first row if it did not fit */
-	int64 revision;				/* the store's revision */
+	bool done;				   /* there are no more keys */
+	char last[PGRAFT_KEY_MAX]; /* the last key visited */
+	int last_len;			   /* 0: none */
+	Size needed;			   /* size of the first row if it did not fit */
+	int64 revision;			   /* the store's revision */
 } PgraftStoreScan;
 
 /*
@@ -65,18 +65,18 @@ typedef struct PgraftStoreScan
 typedef struct PgraftStoreChanges
 {
 	/* request */
-	PgraftBytes			prefix;
+	PgraftBytes prefix;
 	PgraftStorePosition from; /* revision 0: start after the current revision */
-	int64				max_rows;
-	char			   *buffer; /* MAXALIGNed */
-	Size				capacity;
+	int64 max_rows;
+	char *buffer; /* MAXALIGNed */
+	Size capacity;
 	/* answer; same row format as for a scan */
-	Size				used;
-	int64				rows;
-	PgraftStorePosition next;	/* start of the next page */
-	bool				done;	/* there are no more changes */
-	bool				enough; /* max_rows was reached */
-	Size				needed; /* size of the first row if it did not fit */
+	Size used;
+	int64 rows;
+	PgraftStorePosition next; /* start of the next page */
+	bool done;				  /* there are no more changes */
+	bool enough;			  /* max_rows was reached */
+	Size needed;			  /* size of the first row if it did not fit */
 } PgraftStoreChanges;
 
 /* pgraft_store_totals: the counters of the store. */

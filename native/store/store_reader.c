@@ -56,10 +56,10 @@ typedef struct StoreId
 } StoreId;
 
 static PgraftStoreHandle store;
-static uint64			 openings = 0;
-static StoreId			 opened;	/* generation 0: none */
-static StoreId			 corrupted; /* the same */
-static bool				 cleanup_registered = false;
+static uint64 openings = 0;
+static StoreId opened;	  /* generation 0: none */
+static StoreId corrupted; /* the same */
+static bool cleanup_registered = false;
 
 /* Why the last query returned PGRAFT_STORE_UNAVAILABLE. */
 static const char *reason;
@@ -123,7 +123,7 @@ open_tables(void *argument)
 
 static const struct
 {
-	MDB_cursor	 **cursor;
+	MDB_cursor **cursor;
 	const MDB_dbi *table;
 } cursors[] = {{&store.scan, &store.keys},
 			   {&store.lookup, &store.keys},
@@ -160,7 +160,7 @@ static void
 try_step(PgraftGuarded step)
 {
 	PgraftFault fault;
-	int			rc;
+	int rc;
 
 	(void) pgraft_guarded(step, NULL, &rc, &fault);
 }
@@ -262,7 +262,7 @@ static int
 guarded_step(PgraftGuarded step, void *argument, int64 generation)
 {
 	PgraftFault fault;
-	int			rc = MDB_SUCCESS;
+	int rc = MDB_SUCCESS;
 
 	if (!pgraft_guarded(step, argument, &rc, &fault))
 		give_up(generation, pstrdup(fault.text));
@@ -279,7 +279,7 @@ static int
 guarded_begin(MDB_txn **txn)
 {
 	PgraftFault fault;
-	int			rc = MDB_SUCCESS;
+	int rc = MDB_SUCCESS;
 
 	if (!pgraft_guarded(begin_transaction, txn, &rc, &fault))
 		ereport(FATAL,
@@ -307,8 +307,8 @@ static bool
 open_store(StoreId wanted)
 {
 	char path[MAXPGPATH];
-	int	 rc;
-	int	 files = 0;
+	int rc;
+	int files = 0;
 
 	while (files < FILES_PER_ENVIRONMENT && AcquireExternalFD())
 		files++;
@@ -352,8 +352,8 @@ open_store(StoreId wanted)
 typedef struct GuardedQuery
 {
 	PgraftStoreAuthorization *authorization; /* NULL: not required */
-	PgraftStoreQuery		  query;
-	void					 *request;
+	PgraftStoreQuery query;
+	void *request;
 } GuardedQuery;
 
 /* Renews the transaction, runs the query and resets the transaction. */
@@ -361,7 +361,7 @@ static int
 run_query(void *argument)
 {
 	GuardedQuery *guarded = argument;
-	int			  rc;
+	int rc;
 
 	rc = mdb_txn_renew(store.txn);
 	if (rc != MDB_SUCCESS)
@@ -412,8 +412,8 @@ int
 pgraft_store_run(PgraftStoreAuthorization *authorization, PgraftStoreQuery query, void *request)
 {
 	GuardedQuery guarded = {authorization, query, request};
-	StoreId		 current;
-	int			 rc;
+	StoreId current;
+	int rc;
 
 	pgraft_require_preload();
 	register_cleanup();

@@ -17,9 +17,9 @@
  */
 #define PGRAFT_STORE_UNAVAILABLE 1000006
 
-extern int	 pgraft_store_run(PgraftStoreAuthorization *authorization, PgraftStoreQuery query, void *request);
+extern int pgraft_store_run(PgraftStoreAuthorization *authorization, PgraftStoreQuery query, void *request);
 extern int64 pgraft_store_opened(void);
-extern void	 pgraft_store_close_replaced(void);
+extern void pgraft_store_close_replaced(void);
 PGRAFT_NORETURN extern void pgraft_store_error(int result, int64 at_revision);
 
 #endif /* PGRAFT_STORE_READER_H */

@@ -75,7 +75,7 @@ void
 pgraft_store_release_request(void)
 {
 	static int64 last_generation = -1; /* of this worker */
-	int64		 generation = pgraft_store_generation();
+	int64 generation = pgraft_store_generation();
 
 	if (generation == last_generation)
 		return;

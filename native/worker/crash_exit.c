@@ -314,8 +314,8 @@ run_watchdog(void *argument)
 	for (;;)
 	{
 		const char *reason;
-		uint64		entered;
-		int64		now;
+		uint64 entered;
+		int64 now;
 
 		wait_for_check();
 		entered = pg_atomic_read_u64(&entered_at);
@@ -353,11 +353,11 @@ limit_exit(void *argument)
 static void
 start_thread(void *(*body)(void *) )
 {
-	pthread_t	   thread;
+	pthread_t thread;
 	pthread_attr_t attributes;
-	sigset_t	   all;
-	sigset_t	   before;
-	int			   error;
+	sigset_t all;
+	sigset_t before;
+	int error;
 
 	sigfillset(&all);
 	sigdelset(&all, SIGSEGV);

@@ -57,9 +57,9 @@ static int
 probe_disk(const char *directory)
 {
 	char *path = psprintf("%s/tmp/probe", directory);
-	char  block[8192] = {0};
-	int	  error = 0;
-	int	  fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	char block[8192] = {0};
+	int error = 0;
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
 	if (fd < 0)
 		error = errno;
@@ -113,8 +113,8 @@ remove_directory(const char *directory)
 static void
 remove_unfinished_copies(const char *directory)
 {
-	char		  *raft = psprintf("%s/raft", directory);
-	DIR			  *groups = opendir(raft);
+	char *raft = psprintf("%s/raft", directory);
+	DIR *groups = opendir(raft);
 	struct dirent *group;
 
 	remove_directory(psprintf("%s/snapshot", directory));
@@ -135,7 +135,7 @@ pgraft_data_directory_prepare(void)
 {
 	const char *directory = pgraft_data_directory();
 	const char *reason;
-	int			error;
+	int error;
 
 	/* The engine handles file names as UTF-8 text. */
 	if (!pg_verify_mbstr(PG_UTF8, directory, strlen(directory), true) ||

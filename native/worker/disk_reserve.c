@@ -52,9 +52,9 @@ void
 pgraft_disk_reserve_keep(void)
 {
 	static int64 due = 0;
-	const char	*path;
-	struct stat	 status;
-	int			 fd;
+	const char *path;
+	struct stat status;
+	int fd;
 
 	if (pgraft_boottime() < due)
 		return;

@@ -70,8 +70,8 @@ List *
 pgraft_engine_settings(void)
 {
 	List *lines = NIL;
-	char  programs[MAXPGPATH];
-	int	  count;
+	char programs[MAXPGPATH];
+	int count;
 #if PG_VERSION_NUM >= 160000
 	struct config_generic **settings = get_guc_variables(&count);
 #else

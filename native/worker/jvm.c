@@ -44,8 +44,8 @@
 
 typedef jint(JNICALL *CreateJavaVM)(JavaVM **vm, void **env, void *arguments);
 
-static JNIEnv	*env = NULL;
-static jclass	 worker_class = NULL;
+static JNIEnv *env = NULL;
+static jclass worker_class = NULL;
 static jmethodID boot_method;
 static jmethodID tick_method;
 static jmethodID reload_method;
@@ -53,11 +53,11 @@ static jmethodID shutdown_method;
 
 /* The incomplete line that this thread has printed. */
 static __thread char line[1024];
-static __thread int	 line_len = 0;
+static __thread int line_len = 0;
 
 /* Set while this thread creates the JVM. "printed" contains the output since then. */
 static __thread bool starting = false;
-static char			 printed[512] = "";
+static char printed[512] = "";
 
 /* ---------- entering and leaving the JVM ---------- */
 
@@ -70,7 +70,7 @@ static void
 enter_jvm(sigset_t *before)
 {
 	static const int own[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT};
-	sigset_t		 block;
+	sigset_t block;
 
 	/* Java can take long, or crash.  So no lightweight lock may be held; each one holds off interrupts. */
 	Assert(InterruptHoldoffCount == 0 && CritSectionCount == 0);
@@ -109,8 +109,8 @@ end_line(void)
 static jint JNICALL
 print_hook(FILE *stream, const char *format, va_list arguments)
 {
-	int	 room = (int) sizeof(line) - line_len;
-	int	 len = vsnprintf(line + line_len, room, format, arguments);
+	int room = (int) sizeof(line) - line_len;
+	int len = vsnprintf(line + line_len, room, format, arguments);
 	bool ends;
 
 	line_len += Max(0, Min(len, room - 1));
@@ -178,15 +178,15 @@ set_hook(JavaVMOption *option, char *hook, void *function)
 static const char *
 create(CreateJavaVM create_vm, bool archive)
 {
-	List		  *texts = pgraft_jvm_option_texts(archive);
-	int			   count = list_length(texts);
-	JavaVMOption  *options = palloc0(sizeof(*options) * (count + 3));
+	List *texts = pgraft_jvm_option_texts(archive);
+	int count = list_length(texts);
+	JavaVMOption *options = palloc0(sizeof(*options) * (count + 3));
 	JavaVMInitArgs arguments;
-	JavaVM		  *vm;
-	ListCell	  *cell;
-	sigset_t	   before;
-	jint		   error;
-	int			   i = 0;
+	JavaVM *vm;
+	ListCell *cell;
+	sigset_t before;
+	jint error;
+	int i = 0;
 
 	/* The hooks come first, so that they receive messages about the other options. */
 	set_hook(&options[i++], "abort", (void *) abort_hook);
@@ -223,10 +223,10 @@ pending_exception(void)
 {
 	jthrowable exception = (*env)->ExceptionOccurred(env);
 	jclass class;
-	jmethodID	to_string;
-	jstring		text;
+	jmethodID to_string;
+	jstring text;
 	const char *utf;
-	char	   *copy;
+	char *copy;
 
 	(*env)->ExceptionClear(env);
 	if (exception == NULL)
@@ -272,10 +272,10 @@ find_worker(void)
 const char *
 pgraft_jvm_create(bool archive)
 {
-	void		*library;
+	void *library;
 	CreateJavaVM create_vm;
-	const char	*reason;
-	sigset_t	 before;
+	const char *reason;
+	sigset_t before;
 
 	pgraft_jvm_environment_prepare();
 	library = dlopen(pgraft_libjvm, RTLD_NOW | RTLD_GLOBAL);
@@ -306,18 +306,18 @@ pgraft_jvm_create(bool archive)
 static jobjectArray
 byte_arrays(List *texts)
 {
-	jclass		 bytes_class = (*env)->FindClass(env, "[B");
+	jclass bytes_class = (*env)->FindClass(env, "[B");
 	jobjectArray array = (*env)->NewObjectArray(env, list_length(texts), bytes_class, NULL);
-	ListCell	*cell;
-	int			 i = 0;
+	ListCell *cell;
+	int i = 0;
 
 	if (array == NULL)
 		return NULL;
 	foreach(cell, texts)
 	{
 		const char *text = lfirst(cell);
-		jsize		len = (jsize) strlen(text);
-		jbyteArray	bytes = (*env)->NewByteArray(env, len);
+		jsize len = (jsize) strlen(text);
+		jbyteArray bytes = (*env)->NewByteArray(env, len);
 
 		if (bytes == NULL)
 			return NULL;
@@ -351,10 +351,10 @@ log_exception(void)
 const char *
 pgraft_jvm_boot(List *settings)
 {
-	const char	*reason = NULL;
+	const char *reason = NULL;
 	jobjectArray array;
-	jobject		 shared;
-	sigset_t	 before;
+	jobject shared;
+	sigset_t before;
 
 	enter_jvm(&before);
 	if ((*env)->PushLocalFrame(env, LOCAL_REFERENCES) == 0)
@@ -381,9 +381,9 @@ PgraftTick
 pgraft_jvm_tick(void)
 {
 	PgraftStatus *status = pgraft_status();
-	const char	 *failure;
-	sigset_t	  before;
-	jint		  result;
+	const char *failure;
+	sigset_t before;
+	jint result;
 
 	enter_jvm(&before);
 	result = (*env)->CallStaticIntMethod(env, worker_class, tick_method);

@@ -14,8 +14,8 @@ typedef enum PgraftTick
 
 extern const char *pgraft_jvm_create(bool archive);
 extern const char *pgraft_jvm_boot(List *settings);
-extern PgraftTick  pgraft_jvm_tick(void);
-extern void		   pgraft_jvm_reload(List *settings);
-extern void		   pgraft_jvm_shutdown(void);
+extern PgraftTick pgraft_jvm_tick(void);
+extern void pgraft_jvm_reload(List *settings);
+extern void pgraft_jvm_shutdown(void);
 
 #endif /* PGRAFT_JVM_H */

@@ -27,7 +27,7 @@ static bool
 resolve(const char *name, char path[MAXPGPATH])
 {
 	char *resolved = realpath(name, NULL);
-	bool  fits;
+	bool fits;
 
 	if (resolved == NULL)
 		return false;
@@ -41,7 +41,7 @@ static char *
 engine_directory(void)
 {
 	Dl_info info;
-	char	path[MAXPGPATH];
+	char path[MAXPGPATH];
 
 	if (dladdr((void *) pgraft_jvm_option_texts, &info) == 0 || !resolve(info.dli_fname, path))
 		ereport(FATAL, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not determine the path of pgraft.so")));
@@ -67,9 +67,9 @@ static char *
 class_path(const char *directory)
 {
 	StringInfoData path;
-	List		  *jars = NIL;
-	ListCell	  *cell;
-	DIR			  *dir = AllocateDir(directory);
+	List *jars = NIL;
+	ListCell *cell;
+	DIR *dir = AllocateDir(directory);
 	struct dirent *entry;
 
 	while ((entry = ReadDir(dir, directory)) != NULL)
@@ -106,10 +106,10 @@ lmdb_library(void)
 static int
 java_release(void)
 {
-	char  path[MAXPGPATH];
-	char  line[256];
+	char path[MAXPGPATH];
+	char line[256];
 	FILE *file;
-	int	  release = 0;
+	int release = 0;
 
 	/* <home>/lib/server/libjvm.so and <home>/release */
 	if (!resolve(pgraft_libjvm, path))
@@ -149,12 +149,12 @@ static bool
 selects_collector(List *options)
 {
 	static const char begin[] = "-XX:+Use";
-	ListCell		 *cell;
+	ListCell *cell;
 
 	foreach(cell, options)
 	{
 		const char *option = lfirst(cell);
-		size_t		len = strlen(option);
+		size_t len = strlen(option);
 
 		if (strncmp(option, begin, sizeof(begin) - 1) == 0 && strcmp(option + len - 2, "GC") == 0)
 			return true;
@@ -243,10 +243,10 @@ add_archive(List *options, const char *engine)
 List *
 pgraft_jvm_option_texts(bool archive)
 {
-	char	   *engine = engine_directory();
+	char *engine = engine_directory();
 	const char *directory = pgraft_data_directory();
-	List	   *own = user_options();
-	List	   *options = NIL;
+	List *own = user_options();
+	List *options = NIL;
 
 	if (!selects_collector(own))
 		options = lappend(options, "-XX:+UseSerialGC");

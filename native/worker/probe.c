@@ -67,7 +67,7 @@
 #define PRIMARY_SPACE (8 * BLCKSZ)
 #define STANDBY_SPACE (16 * 1024 * 1024)
 
-static emit_log_hook_type			  previous_log_hook = NULL;
+static emit_log_hook_type previous_log_hook = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
 
 /* ---------- progress ---------- */
@@ -110,7 +110,7 @@ static void
 see_message(void)
 {
 	static int64 last_wait = 0;
-	int64		 wait = is_at(PGRAFT_PROBE_LOG) ? last_progress() : 0;
+	int64 wait = is_at(PGRAFT_PROBE_LOG) ? last_progress() : 0;
 
 	if (wait != 0 && wait == last_wait)
 		note_progress();
@@ -131,7 +131,7 @@ void
 pgraft_probe_see_wal(void)
 {
 	static XLogRecPtr last = InvalidXLogRecPtr;
-	XLogRecPtr		  flushed = RecoveryInProgress() ? last : GetFlushRecPtr(NULL);
+	XLogRecPtr flushed = RecoveryInProgress() ? last : GetFlushRecPtr(NULL);
 
 	Assert(flushed >= last);
 	if (flushed != last && (is_at(PGRAFT_PROBE_WRITE) || (is_at(PGRAFT_PROBE_READ) && is_wal_on_data_disk())))
@@ -169,7 +169,7 @@ is_temporary(int error)
 typedef struct Address
 {
 	struct sockaddr_storage name;
-	socklen_t				length; /* 0: none */
+	socklen_t length; /* 0: none */
 } Address;
 
 /* The first Unix socket and the first address in listen_addresses, as pg_ctl uses them. */
@@ -180,7 +180,7 @@ static void
 find_unix_socket(void)
 {
 	struct sockaddr_un *name = (struct sockaddr_un *) &unix_socket.name;
-	List			   *directories;
+	List *directories;
 
 	if (!SplitDirectoriesString(pstrdup(Unix_socket_directories), ',', &directories) || directories == NIL)
 		return;
@@ -193,11 +193,11 @@ find_unix_socket(void)
 static void
 find_tcp_port(void)
 {
-	struct addrinfo	 hints = {.ai_socktype = SOCK_STREAM};
+	struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found;
-	List			*hosts;
-	char			*host;
-	char			 port[8];
+	List *hosts;
+	char *host;
+	char port[8];
 
 	if (!SplitGUCList(pstrdup(ListenAddresses), ',', &hosts) || hosts == NIL)
 		return;
@@ -249,8 +249,8 @@ connect_to(const Address *address)
 static bool
 is_answered(pgsocket connection)
 {
-	uint32	request[2] = {pg_hton32(sizeof(request)), pg_hton32(NEGOTIATE_GSS_CODE)};
-	char	answer;
+	uint32 request[2] = {pg_hton32(sizeof(request)), pg_hton32(NEGOTIATE_GSS_CODE)};
+	char answer;
 	ssize_t received;
 
 	while (send(connection, request, sizeof(request), MSG_NOSIGNAL) < 0)
@@ -269,7 +269,7 @@ static bool
 can_connect(void)
 {
 	pgsocket connection = connect_to(&unix_socket);
-	bool	 answered;
+	bool answered;
 
 	if (connection == PGINVALID_SOCKET)
 		connection = connect_to(&tcp_port);
@@ -288,7 +288,7 @@ static void
 omit_from_log(ErrorData *message)
 {
 	struct ucred client;
-	socklen_t	 length = sizeof(client);
+	socklen_t length = sizeof(client);
 
 	if (message->elevel == LOG && MyProc == NULL && MyProcPort != NULL &&
 		getsockopt(MyProcPort->sock, SOL_SOCKET, SO_PEERCRED, &client, &length) == 0 && client.pid != 0 &&
@@ -330,8 +330,8 @@ static bool
 can_use(const char *path)
 {
 	static char buffer[2 * BLOCK_SIZE];
-	int			file = open(path, O_RDWR | O_DIRECT | O_CLOEXEC);
-	bool		failed;
+	int file = open(path, O_RDWR | O_DIRECT | O_CLOEXEC);
+	bool failed;
 
 	if (file < 0)
 		return errno != EIO && errno != EROFS;
@@ -364,8 +364,8 @@ can_write(void)
 {
 	TimeLineID timeline;
 	XLogRecPtr end;
-	XLogSegNo  segment;
-	char	   path[MAXPGPATH];
+	XLogSegNo segment;
+	char path[MAXPGPATH];
 
 	if (RecoveryInProgress())
 		return true;

@@ -3,7 +3,7 @@
 #define PGRAFT_PROBE_H
 
 extern PGDLLEXPORT void pgraft_probe_main(Datum argument);
-extern void				pgraft_probe_register(void);
-extern void				pgraft_probe_see_wal(void);
+extern void pgraft_probe_register(void);
+extern void pgraft_probe_see_wal(void);
 
 #endif /* PGRAFT_PROBE_H */

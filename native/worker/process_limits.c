@@ -51,7 +51,7 @@ soft_limit(int resource)
 static int64
 read_number(const char *path)
 {
-	FILE	 *file = AllocateFile(path, "r");
+	FILE *file = AllocateFile(path, "r");
 	long long number = -1;
 
 	if (file == NULL)
@@ -106,8 +106,8 @@ wait_for_unlock(void *argument)
 static const char *
 control_group(void)
 {
-	FILE	   *file = AllocateFile("/proc/self/cgroup", "r");
-	char		line[MAXPGPATH];
+	FILE *file = AllocateFile("/proc/self/cgroup", "r");
+	char line[MAXPGPATH];
 	const char *directory = NULL;
 
 	if (file == NULL)
@@ -129,11 +129,11 @@ control_group(void)
 static int
 startable_threads(void)
 {
-	pthread_t	   threads[THREADS_NEEDED];
+	pthread_t threads[THREADS_NEEDED];
 	pthread_attr_t attributes;
-	sigset_t	   all;
-	sigset_t	   before;
-	int			   count = 0;
+	sigset_t all;
+	sigset_t before;
+	int count = 0;
 
 	sigfillset(&all);
 	pthread_attr_init(&attributes);
@@ -153,8 +153,8 @@ startable_threads(void)
 static const char *
 check_threads(void)
 {
-	int			missing = THREADS_NEEDED - startable_threads();
-	int64		limit = soft_limit(RLIMIT_NPROC);
+	int missing = THREADS_NEEDED - startable_threads();
+	int64 limit = soft_limit(RLIMIT_NPROC);
 	const char *group = control_group();
 	const char *scope = "the user that runs the server";
 	const char *setting = "ulimit -u, or LimitNPROC in systemd";

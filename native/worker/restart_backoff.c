@@ -33,9 +33,9 @@ static char path[MAXPGPATH] = "";
 int
 pgraft_backoff_begin(void)
 {
-	int		  starts = 0;
+	int starts = 0;
 	long long server_start = 0;
-	FILE	 *file;
+	FILE *file;
 
 	snprintf(path, sizeof(path), "%s/boot.marker", pgraft_data_directory());
 	file = AllocateFile(path, "r");

@@ -103,7 +103,7 @@ static void
 update_accepting(void)
 {
 	PgraftStatus *status = pgraft_status();
-	int64		  now = pgraft_boottime();
+	int64 now = pgraft_boottime();
 
 	if (now - status->accepting_ns >= ACCEPTING_NS)
 		status->accepting_ns = pgraft_server_accepts_connections() ? now : 0;
@@ -121,7 +121,7 @@ static void
 report_exit(void)
 {
 	PgraftStatus *status = pgraft_status();
-	const char	 *reason = pgraft_crash_reason();
+	const char *reason = pgraft_crash_reason();
 
 	if (reason == NULL && exit_reason != NULL)
 		pgraft_event_report(PGRAFT_EVENT_WORKER_STOPPED, "%s", exit_reason);
@@ -142,7 +142,7 @@ static void
 worker_exits(int code, Datum argument)
 {
 	PgraftStatus *status = pgraft_status();
-	bool		  had_lease = pgraft_leader_lease_term() != 0;
+	bool had_lease = pgraft_leader_lease_term() != 0;
 
 	status->lease_expiry_ns = 0;
 	status->store_generation = 0;
@@ -275,13 +275,13 @@ serve(void)
 {
 	int64 started = pgraft_boottime();
 	int64 trim_due = started + FIRST_TRIM_NS;
-	bool  stable = false;
-	bool  stopping = false;
+	bool stable = false;
+	bool stopping = false;
 
 	for (;;)
 	{
 		PgraftTick tick;
-		bool	   urgent;
+		bool urgent;
 
 		heartbeat();
 		update_accepting();
@@ -338,8 +338,8 @@ void
 pgraft_worker_main(Datum argument)
 {
 	const char *reason;
-	int			starts;
-	int			pause;
+	int starts;
+	int pause;
 
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);

@@ -38,7 +38,7 @@ register_sender(void)
 	for (int i = 0; i < max_wal_senders; i++)
 	{
 		WalSnd *entry = &WalSndCtl->walsnds[i];
-		bool	found;
+		bool found;
 
 		SpinLockAcquire(&entry->mutex);
 		found = entry->pid == 0;
@@ -59,10 +59,10 @@ register_sender(void)
 Datum
 hang_as_sender(PG_FUNCTION_ARGS)
 {
-	char			*name = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	char *name = text_to_cstring(PG_GETARG_TEXT_PP(0));
 	ReplicationSlot *slot = SearchNamedReplicationSlot(name, true);
-	WalSnd			*entry = register_sender();
-	bool			 counts;
+	WalSnd *entry = register_sender();
+	bool counts;
 
 	pqsignal(SIGTERM, end);
 #if PG_VERSION_NUM >= 180000

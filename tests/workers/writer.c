@@ -66,15 +66,15 @@ writer_main(Datum late)
 Datum
 start_writer(PG_FUNCTION_ARGS)
 {
-	BackgroundWorker		worker = {.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-									  .bgw_start_time = BgWorkerStart_RecoveryFinished,
-									  .bgw_restart_time = BGW_NEVER_RESTART,
-									  .bgw_name = "writer",
-									  .bgw_type = "writer",
-									  .bgw_function_name = "writer_main",
-									  .bgw_main_arg = PG_GETARG_DATUM(1)};
+	BackgroundWorker worker = {.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+							   .bgw_start_time = BgWorkerStart_RecoveryFinished,
+							   .bgw_restart_time = BGW_NEVER_RESTART,
+							   .bgw_name = "writer",
+							   .bgw_type = "writer",
+							   .bgw_function_name = "writer_main",
+							   .bgw_main_arg = PG_GETARG_DATUM(1)};
 	BackgroundWorkerHandle *handle;
-	const char			   *library = TextDatumGetCString(PG_GETARG_DATUM(2));
+	const char *library = TextDatumGetCString(PG_GETARG_DATUM(2));
 
 	strlcpy(worker.bgw_library_name, library, sizeof(worker.bgw_library_name));
 	text_to_cstring_buffer(PG_GETARG_TEXT_PP(0), worker.bgw_extra, sizeof(worker.bgw_extra));

@@ -59,8 +59,8 @@ typedef int (*CondTimedwait)(pthread_cond_t *, pthread_mutex_t *, const struct t
 typedef int (*MutexTimedlock)(pthread_mutex_t *, const struct timespec *);
 
 static const _Atomic int64_t *settings;
-static CondTimedwait		  real_cond_timedwait;
-static MutexTimedlock		  real_mutex_timedlock;
+static CondTimedwait real_cond_timedwait;
+static MutexTimedlock real_mutex_timedlock;
 
 static void
 fail(const char *what)
@@ -73,8 +73,8 @@ __attribute__((constructor)) static void
 prepare(void)
 {
 	const char *path = getenv("CLOCKS_FILE");
-	int			fd = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
-	void	   *mapped;
+	int fd = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+	void *mapped;
 
 	if (fd < 0)
 		fail("clocks: open");
@@ -213,7 +213,7 @@ static struct timespec
 translate(const struct timespec *shown)
 {
 	struct timespec translated = *shown;
-	int64_t			nanos;
+	int64_t nanos;
 
 	if (settings == NULL || shown->tv_sec > INT64_MAX / SECOND - 1)
 		return translated;

@@ -209,7 +209,7 @@ mode_argument(int flags, va_list arguments)
 	{ \
 		int (*real)(const char *, int, ...) = (int (*)(const char *, int, ...)) dlsym(RTLD_NEXT, #name); \
 		va_list arguments; \
-		mode_t	mode; \
+		mode_t mode; \
 		va_start(arguments, flags); \
 		mode = mode_argument(flags, arguments); \
 		va_end(arguments); \
@@ -221,7 +221,7 @@ mode_argument(int flags, va_list arguments)
 	{ \
 		int (*real)(int, const char *, int, ...) = (int (*)(int, const char *, int, ...)) dlsym(RTLD_NEXT, #name); \
 		va_list arguments; \
-		mode_t	mode; \
+		mode_t mode; \
 		va_start(arguments, flags); \
 		mode = mode_argument(flags, arguments); \
 		va_end(arguments); \

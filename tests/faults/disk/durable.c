@@ -70,7 +70,7 @@ static int
 lock_state(void)
 {
 	char path[PATH_MAX];
-	int	 lock;
+	int lock;
 
 	format(path, "%s/files", getenv("POWERCUT_DISK"));
 	lock = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -102,7 +102,7 @@ make_directory(const char *path)
 static void
 make_parents(const char *path)
 {
-	char  parent[PATH_MAX];
+	char parent[PATH_MAX];
 	char *slash;
 
 	format(parent, "%s", path);
@@ -122,15 +122,15 @@ make_parents(const char *path)
 static void
 keep_content(int fd, const file_id id, bool in_place)
 {
-	char	kept[PATH_MAX];
-	char	fresh[PATH_MAX];
-	char	block[BLOCK_SIZE];
-	char	before[BLOCK_SIZE];
-	off_t	offset = 0;
+	char kept[PATH_MAX];
+	char fresh[PATH_MAX];
+	char block[BLOCK_SIZE];
+	char before[BLOCK_SIZE];
+	off_t offset = 0;
 	ssize_t length;
-	char	source[64];
-	int		in;
-	int		out;
+	char source[64];
+	int in;
+	int out;
 
 	/* the descriptor may be write-only */
 	snprintf(source, sizeof(source), "/proc/self/fd/%d", fd);
@@ -170,10 +170,10 @@ keep_content(int fd, const file_id id, bool in_place)
 static void
 keep_name(const char *relative, const file_id id)
 {
-	char	name[PATH_MAX];
-	char	fresh[PATH_MAX];
-	char	target[PATH_MAX];
-	char	before[PATH_MAX];
+	char name[PATH_MAX];
+	char fresh[PATH_MAX];
+	char target[PATH_MAX];
+	char before[PATH_MAX];
 	ssize_t length;
 
 	format(name, "%s/tree%s", getenv("POWERCUT_DISK"), relative);
@@ -194,9 +194,9 @@ keep_name(const char *relative, const file_id id)
 static void
 remove_all(const char *path)
 {
-	DIR			  *directory;
+	DIR *directory;
 	struct dirent *entry;
-	char		   child[PATH_MAX];
+	char child[PATH_MAX];
 
 	if (unlink(path) == 0)
 		return;
@@ -219,10 +219,10 @@ remove_all(const char *path)
 static void
 remove_stale(const char *real, const char *durable)
 {
-	DIR			  *directory = opendir(durable);
+	DIR *directory = opendir(durable);
 	struct dirent *entry;
-	struct stat	   status;
-	char		   path[PATH_MAX];
+	struct stat status;
+	char path[PATH_MAX];
 
 	if (directory == NULL)
 		fail("opendir", durable);
@@ -247,14 +247,14 @@ remove_stale(const char *real, const char *durable)
 static void
 mirror(const char *relative)
 {
-	char		   real[PATH_MAX];
-	char		   durable[PATH_MAX];
-	char		   path[PATH_MAX];
-	char		   child[PATH_MAX];
-	DIR			  *directory;
+	char real[PATH_MAX];
+	char durable[PATH_MAX];
+	char path[PATH_MAX];
+	char child[PATH_MAX];
+	DIR *directory;
 	struct dirent *entry;
-	struct stat	   status;
-	file_id		   id;
+	struct stat status;
+	file_id id;
 
 	format(real, "%s%s", getenv("POWERCUT_DIR"), relative);
 	format(durable, "%s/tree%s", getenv("POWERCUT_DISK"), relative);
@@ -290,17 +290,17 @@ mirror(const char *relative)
 void
 record(int fd)
 {
-	char		path[PATH_MAX];
+	char path[PATH_MAX];
 	struct stat status;
-	file_id		id;
-	file_id		named;
-	int			saved = errno;
+	file_id id;
+	file_id named;
+	int saved = errno;
 
 	if (is_state_kept() && path_of(fd, path) && !is_lost(fd, false) && fstat(fd, &status) == 0)
 	{
 		bool is_file = identify(fd, "", AT_EMPTY_PATH, id);
 		bool in_place = status.st_size >= WAL_SEGMENT_SIZE;
-		int	 lock;
+		int lock;
 
 		if (is_file && in_place)
 			keep_content(fd, id, true);
@@ -350,7 +350,7 @@ static void __attribute__((constructor))
 keep_all(void)
 {
 	static const char *const suffixes[] = {"", ".pgraft"};
-	char					 path[PATH_MAX];
+	char path[PATH_MAX];
 
 	if (getenv("POWERCUT_KEEP_ALL") == NULL)
 		return;

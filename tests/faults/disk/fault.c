@@ -45,14 +45,14 @@
 
 /* The active fault, and how much of its BYTES is used. */
 static pthread_mutex_t faults = PTHREAD_MUTEX_INITIALIZER;
-static ino_t		   fault_file;
-static long			   fault_used;
+static ino_t fault_file;
+static long fault_used;
 
 static void
 log_failure(const char *control, char call, const char *path)
 {
 	char hits[PATH_MAX];
-	int	 fd;
+	int fd;
 
 	format(hits, "%s.hits", control);
 	fd = open(hits, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
@@ -96,15 +96,15 @@ ssize_t
 allowed(char call, const char *path, ssize_t bytes)
 {
 	const char *control = getenv("POWERCUT_FAULT");
-	char		error[16];
-	char		calls[16];
-	char		part[PATH_MAX];
-	long		after;
+	char error[16];
+	char calls[16];
+	char part[PATH_MAX];
+	long after;
 	struct stat status;
-	FILE	   *file;
-	bool		matches;
-	ssize_t		result = bytes;
-	int			saved = errno;
+	FILE *file;
+	bool matches;
+	ssize_t result = bytes;
+	int saved = errno;
 
 	if (control == NULL || !is_below_root(path) || (file = fopen(control, "re")) == NULL)
 	{
@@ -147,11 +147,11 @@ bool
 is_lost(int fd, bool lose)
 {
 	const char *control = getenv("POWERCUT_FAULT");
-	char		list[PATH_MAX];
-	file_id		id;
-	char		line[sizeof(file_id)];
-	FILE	   *file;
-	bool		found = false;
+	char list[PATH_MAX];
+	file_id id;
+	char line[sizeof(file_id)];
+	FILE *file;
+	bool found = false;
 
 	if (control == NULL || !identify(fd, "", AT_EMPTY_PATH, id))
 		return false;

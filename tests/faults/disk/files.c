@@ -27,7 +27,7 @@ void
 format(char *buffer, const char *pattern, ...)
 {
 	va_list arguments;
-	int		length;
+	int length;
 
 	va_start(arguments, pattern);
 	length = vsnprintf(buffer, PATH_MAX, pattern, arguments);
@@ -63,9 +63,9 @@ is_below_root(const char *path)
 bool
 path_of(int fd, char *path)
 {
-	char	link[64];
+	char link[64];
 	ssize_t length;
-	int		saved = errno;
+	int saved = errno;
 
 	if (getenv("POWERCUT_DIR") == NULL)
 		return false;

@@ -47,9 +47,9 @@
 #define CHUNK_BYTES_MAX (1 << 20)
 #define CHUNK_BYTES_MIN 256
 
-static JavaVM	*vm;
+static JavaVM *vm;
 static jvmtiEnv *jvmti;
-static char		 directory[PATH_MAX / 2];
+static char directory[PATH_MAX / 2];
 
 /*
  * The errors that "throw" and "fail" use.  Created in advance, because the heap
@@ -59,8 +59,8 @@ static jobject injected;
 static jobject plain;
 
 static jobject chunks[CHUNKS_MAX];
-static int	   chunk_count;
-static bool	   exhausting;
+static int chunk_count;
+static bool exhausting;
 
 static void
 fail(const char *what)
@@ -78,9 +78,9 @@ path_of(char *path, const char *name)
 static void
 log_event(const char *format, ...)
 {
-	char	path[PATH_MAX];
+	char path[PATH_MAX];
 	va_list arguments;
-	FILE   *file;
+	FILE *file;
 
 	path_of(path, "events");
 	file = fopen(path, "a");
@@ -97,7 +97,7 @@ static char *
 name_of(JNIEnv *env, jthread thread)
 {
 	jvmtiThreadInfo info;
-	char		   *name;
+	char *name;
 
 	if ((*jvmti)->GetThreadInfo(jvmti, thread, &info) != JVMTI_ERROR_NONE)
 		return NULL;
@@ -173,8 +173,8 @@ static jthread
 find_thread(JNIEnv *env, const char *name)
 {
 	jthread *threads;
-	jthread	 found = NULL;
-	jint	 count;
+	jthread found = NULL;
+	jint count;
 
 	if ((*jvmti)->GetAllThreads(jvmti, &count, &threads) != JVMTI_ERROR_NONE)
 		return NULL;
@@ -196,7 +196,7 @@ static void
 list_threads(JNIEnv *env, FILE *answer)
 {
 	jthread *threads;
-	jint	 count;
+	jint count;
 
 	if ((*jvmti)->GetAllThreads(jvmti, &count, &threads) != JVMTI_ERROR_NONE)
 		return;
@@ -215,7 +215,7 @@ list_threads(JNIEnv *env, FILE *answer)
 static void
 throw_in(JNIEnv *env, const char *name, jobject thrown, FILE *answer)
 {
-	jthread	   thread = find_thread(env, name);
+	jthread thread = find_thread(env, name);
 	jvmtiError error = JVMTI_ERROR_INVALID_THREAD;
 
 	if (thread != NULL)
@@ -230,7 +230,7 @@ throw_in(JNIEnv *env, const char *name, jobject thrown, FILE *answer)
 static void
 suspend(JNIEnv *env, const char *name, FILE *answer)
 {
-	jthread	   thread = find_thread(env, name);
+	jthread thread = find_thread(env, name);
 	jvmtiError error = JVMTI_ERROR_INVALID_THREAD;
 
 	if (thread != NULL)
@@ -245,7 +245,7 @@ suspend(JNIEnv *env, const char *name, FILE *answer)
 static long
 fill(JNIEnv *env, jsize smallest)
 {
-	long  total = 0;
+	long total = 0;
 	jsize bytes = CHUNK_BYTES_MAX;
 
 	while (bytes >= smallest && chunk_count < CHUNKS_MAX)
@@ -277,9 +277,9 @@ release(JNIEnv *env)
 static void
 exit_jvm(JNIEnv *env, bool orderly)
 {
-	jclass	  runtime_class = (*env)->FindClass(env, "java/lang/Runtime");
+	jclass runtime_class = (*env)->FindClass(env, "java/lang/Runtime");
 	jmethodID get = (*env)->GetStaticMethodID(env, runtime_class, "getRuntime", "()Ljava/lang/Runtime;");
-	jobject	  runtime = (*env)->CallStaticObjectMethod(env, runtime_class, get);
+	jobject runtime = (*env)->CallStaticObjectMethod(env, runtime_class, get);
 	jmethodID end = (*env)->GetMethodID(env, runtime_class, orderly ? "exit" : "halt", "(I)V");
 
 	(*env)->CallVoidMethod(env, runtime, end, (jint) 3);
@@ -346,9 +346,9 @@ execute(JNIEnv *env, char *command, FILE *answer)
 static bool
 next_command(JNIEnv *env)
 {
-	char  path[PATH_MAX];
-	char  fresh[PATH_MAX];
-	char  command[1024];
+	char path[PATH_MAX];
+	char fresh[PATH_MAX];
+	char command[1024];
 	FILE *file;
 
 	path_of(path, "command");
@@ -376,7 +376,7 @@ static void *
 serve(void *nothing)
 {
 	JavaVMAttachArgs arguments = {JNI_VERSION_10, "fault injection", NULL};
-	JNIEnv			*env;
+	JNIEnv *env;
 
 	if ((*vm)->AttachCurrentThreadAsDaemon(vm, (void **) &env, &arguments) != JNI_OK)
 		fail("attach");
@@ -397,7 +397,7 @@ make_error(JNIEnv *env, const char *name)
 {
 	jclass class = (*env)->FindClass(env, name);
 	jmethodID make = (*env)->GetMethodID(env, class, "<init>", "(Ljava/lang/String;)V");
-	jstring	  text = (*env)->NewStringUTF(env, "injected by a test");
+	jstring text = (*env)->NewStringUTF(env, "injected by a test");
 
 	return (*env)->NewGlobalRef(env, (*env)->NewObject(env, class, make, text));
 }
@@ -418,8 +418,8 @@ on_vm_init(jvmtiEnv *ti, JNIEnv *env, jthread thread)
 static void
 delay(void)
 {
-	char		 path[PATH_MAX];
-	FILE		*file;
+	char path[PATH_MAX];
+	FILE *file;
 	unsigned int seconds;
 
 	path_of(path, "delay");
@@ -434,9 +434,9 @@ delay(void)
 JNIEXPORT jint JNICALL
 Agent_OnLoad(JavaVM *loaded, char *options, void *reserved)
 {
-	jvmtiCapabilities	capabilities;
+	jvmtiCapabilities capabilities;
 	jvmtiEventCallbacks callbacks;
-	char				path[PATH_MAX];
+	char path[PATH_MAX];
 
 	(void) reserved;
 	vm = loaded;

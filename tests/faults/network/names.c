@@ -19,7 +19,7 @@ getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
 	int (*original)(const char *, const char *, const struct addrinfo *, struct addrinfo **) =
 		dlsym(RTLD_NEXT, "getaddrinfo");
 	const char *suffix = name == NULL ? NULL : strstr(name, SUFFIX);
-	char		address[64];
+	char address[64];
 
 	if (suffix == NULL)
 		return original(name, service, hints, result);

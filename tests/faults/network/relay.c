@@ -50,32 +50,32 @@
 typedef struct Piece
 {
 	struct Piece *next;
-	int64_t		  due;
-	size_t		  length;
-	size_t		  sent;
-	char		  data[PIECE_BYTES];
+	int64_t due;
+	size_t length;
+	size_t sent;
+	char data[PIECE_BYTES];
 } Piece;
 
 /* One direction of a connection. */
 typedef struct
 {
-	int		from; /* -1 after end of file */
-	int		to;
-	bool	used;
-	bool	connecting; /* "to" is not connected yet */
-	bool	finished;	/* all data was sent, and "to" was shut down */
-	int		other;		/* the other direction */
-	Piece  *first;
-	Piece  *last;
-	size_t	queued;
+	int from; /* -1 after end of file */
+	int to;
+	bool used;
+	bool connecting; /* "to" is not connected yet */
+	bool finished;	 /* all data was sent, and "to" was shut down */
+	int other;		 /* the other direction */
+	Piece *first;
+	Piece *last;
+	size_t queued;
 	int64_t last_due;
 } Pipe;
 
-static Pipe				  pipes[PIPES_MAX];
-static const char		 *file;
-static long				  delay_ms;
-static long				  jitter_ms;
-static long				  rate;
+static Pipe pipes[PIPES_MAX];
+static const char *file;
+static long delay_ms;
+static long jitter_ms;
+static long rate;
 static unsigned long long held;
 
 static void
@@ -109,9 +109,9 @@ release(void)
 static void
 read_settings(void)
 {
-	char  path[4096];
-	char  fresh[4096];
-	long  before[3] = {delay_ms, jitter_ms, rate};
+	char path[4096];
+	char fresh[4096];
+	long before[3] = {delay_ms, jitter_ms, rate};
 	FILE *settings = fopen(file, "r");
 	FILE *stats;
 
@@ -216,7 +216,7 @@ drop(int i)
 static bool
 receive(Pipe *pipe)
 {
-	Piece  *piece = malloc(sizeof(Piece));
+	Piece *piece = malloc(sizeof(Piece));
 	ssize_t length;
 	int64_t now = now_us();
 
@@ -259,7 +259,7 @@ send_due(Pipe *pipe)
 {
 	while (pipe->first != NULL && pipe->first->due <= now_us())
 	{
-		Piece  *piece = pipe->first;
+		Piece *piece = pipe->first;
 		ssize_t length = send(pipe->to, piece->data + piece->sent, piece->length - piece->sent, MSG_NOSIGNAL);
 
 		if (length < 0)
@@ -285,7 +285,7 @@ send_due(Pipe *pipe)
 static bool
 connected(Pipe *pipe)
 {
-	int		  error = 0;
+	int error = 0;
 	socklen_t length = sizeof(error);
 
 	pipe->connecting = false;
@@ -320,7 +320,7 @@ static void
 serve(int listener, const struct sockaddr_in *target)
 {
 	static struct pollfd polls[2 * PIPES_MAX + 1];
-	int64_t				 last_read = 0;
+	int64_t last_read = 0;
 
 	for (;;)
 	{
@@ -366,8 +366,8 @@ main(int argc, char **argv)
 {
 	struct sockaddr_in address = {.sin_family = AF_INET};
 	struct sockaddr_in target = {.sin_family = AF_INET};
-	int				   listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	int				   yes = 1;
+	int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int yes = 1;
 
 	if (argc != 5 || listener < 0 || inet_pton(AF_INET, argv[2], &target.sin_addr) != 1)
 		fail("usage: relay LISTEN_PORT ADDRESS PORT FILE");

@@ -79,8 +79,8 @@ public final class HandshakeServer {
         final boolean replaced = recorded != null
                 && !recorded.directory().equals(shown.directory())
                 && registered
-                        .filter(known ->
-                                (known.removed() && !listed) || known.directory().equals(shown.directory()))
+                        .filter(known -> (known.removed() && !listed)
+                                || known.directory().equals(shown.directory()))
                         .isPresent();
         final boolean binding = identity.identity().member() && !replaced;
         final Optional<KnownDirectory> objection = participates

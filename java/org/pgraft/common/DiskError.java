@@ -33,8 +33,8 @@ public final class DiskError {
                 return Optional.of(new EngineException(
                         "the disk of directory \"" + directory + "\" fails: " + cause.getMessage(),
                         "Check the free space of the file system, and look for disk errors in the kernel log. The node"
-                            + " restarts automatically when the disk works again. If the disk is broken, replace the"
-                            + " node with pgraft_replace_node().",
+                                + " restarts automatically when the disk works again. If the disk is broken, replace"
+                                + " the node with pgraft_replace_node().",
                         thrown));
             }
         }

@@ -19,8 +19,8 @@ public final class Errors {
     /** How to add a node that was removed. */
     public static final String ADD_REMOVED_NODE =
             "To add a removed server again, stop it, delete its pgraft directory and the file pgraft.identity in its"
-                + " data directory, replace pgraft.initial_cluster by pgraft.node_id, pgraft.address and pgraft.port,"
-                + " start it, and run pgraft_add_node() on a member.";
+                    + " data directory, replace pgraft.initial_cluster by pgraft.node_id, pgraft.address and"
+                    + " pgraft.port, start it, and run pgraft_add_node() on a member.";
 
     /** What to do about a server that runs, but does not take part in the cluster. */
     public static final String RUN_DOCTOR =

@@ -71,8 +71,8 @@ final class InitRequestHandler {
                             : Errors.wrongState(
                                     "this node was asked to join a cluster but is not a member of it",
                                     "Run pgraft_add_node() on a member. Alternatively, stop the server, delete its"
-                                        + " pgraft directory and the file pgraft.identity in its data directory, and"
-                                        + " start it again."));
+                                            + " pgraft directory and the file pgraft.identity in its data directory,"
+                                            + " and start it again."));
         }
         return unlessClusterExists(deadlineNanos, () -> create(deadlineNanos));
     }

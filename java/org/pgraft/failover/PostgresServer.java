@@ -61,7 +61,8 @@ public interface PostgresServer {
         NO_FAILOVER(
                 "the configuration files turn off pgraft or failover, so this server would not start again",
                 "On {server}, add pgraft to shared_preload_libraries, and set pgraft.failover = on. Check"
-                    + " postgresql.auto.conf too. To stop using pgraft, first run SELECT pgraft_failover_disable()."),
+                        + " postgresql.auto.conf too. To stop using pgraft, first run SELECT"
+                        + " pgraft_failover_disable()."),
         /** The server works, because a reload ignores such an error. */
         PREVENTS_START(
                 "this server would not start again, because of an error in its configuration; see its log",

@@ -358,7 +358,8 @@ public final class PrimaryDecision {
                 .filter(winner -> isComplete(winner, state)
                         || (stopped
                                 && written.epoch() == state.lastEpoch()
-                                && rules.mayLose(state.lossMax(), written.position() - state.commonWith(winner.end()))));
+                                && rules.mayLose(
+                                        state.lossMax(), written.position() - state.commonWith(winner.end()))));
     }
 
     /** Whether a server has everything that the last primary has written, and that one writes nothing more. */

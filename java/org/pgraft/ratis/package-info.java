@@ -7,8 +7,8 @@
  *
  * <p>Threads: those of Ratis. One of them applies entries to the store.
  *
- * <p>Start reading at {@link org.pgraft.ratis.RatisServer}; {@link org.pgraft.ratis.RatisGroup} translates
- * requests, {@link org.pgraft.ratis.RatisStateMachine} applies the log, and
- * {@link org.pgraft.ratis.RatisProperties} has all settings.
+ * <p>Start reading at {@link org.pgraft.ratis.RatisServer}; {@link org.pgraft.ratis.RatisGroup} translates requests,
+ * {@link org.pgraft.ratis.RatisStateMachine} applies the log, and {@link org.pgraft.ratis.RatisProperties} has all
+ * settings.
  */
 package org.pgraft.ratis;

@@ -12,8 +12,8 @@ public final class TlsAlerts {
     /** What to do about {@link #WRONG_SECRET}. */
     public static final String REPEAT_SETUP =
             "On a new machine with a wrong secret, repeat pgraft_cluster setup with --new-secret. On a member that was"
-                + " off while the authority was renewed, install the new ca.crt, and a certificate and key that belong"
-                + " to it.";
+                    + " off while the authority was renewed, install the new ca.crt, and a certificate and key that"
+                    + " belong to it.";
 
     public static final String ANY = "Received fatal alert: (\\w+)";
 

@@ -14,8 +14,8 @@ public enum Activity {
             ServerState.VOTING,
             "its user data is not used",
             "{server} is a witness, so it has no copy of the primary. A superuser can read its old data there after"
-                + " SET pgraft.fence_reads = off. When you no longer need it, replace its data directory by a new one"
-                + " (initdb)."),
+                    + " SET pgraft.fence_reads = off. When you no longer need it, replace its data directory by a new"
+                    + " one (initdb)."),
     STARTING(
             ServerState.STARTING,
             "its engine is starting",

@@ -79,8 +79,8 @@ public final class RestoreWatch implements AutoCloseable {
             final WalEnd required = known.required(own.node(), state);
             LOG.warn(
                     "the files of this server are older than the WAL that it had confirmed: they end at {} on timeline"
-                        + " {}, before {} on timeline {}. It takes no part in elections until it has caught up with a"
-                        + " primary.",
+                            + " {}, before {} on timeline {}. It takes no part in elections until it has caught up with"
+                            + " a primary.",
                     WalEnd.lsn(own.flushedEnd().position()),
                     own.flushedEnd().epoch(),
                     WalEnd.lsn(required.position()),

@@ -7,7 +7,6 @@
  * <p>Threads: the thread that starts the engine, and the threads of Ratis after the log is open. All classes may block
  * on the disk.
  *
- * <p>Start reading at {@link org.pgraft.ratis.storage.LogSegments} and
- * {@link org.pgraft.ratis.storage.DurableVotes}.
+ * <p>Start reading at {@link org.pgraft.ratis.storage.LogSegments} and {@link org.pgraft.ratis.storage.DurableVotes}.
  */
 package org.pgraft.ratis.storage;

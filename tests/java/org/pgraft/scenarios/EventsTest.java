@@ -191,8 +191,8 @@ final class EventsTest extends ClusterTest {
                 // Longer than the timeout of a snapshot, because a late timeout must not end a later snapshot.
                 session.run(
                         "DO $$ DECLARE i int := 0; BEGIN WHILE i < 1100 OR clock_timestamp() < now() + interval '35 s'"
-                            + " LOOP i := i + 1; PERFORM pgraft_kv_put('key', i::text); PERFORM pgraft_snapshot(); END"
-                            + " LOOP; END $$");
+                                + " LOOP i := i + 1; PERFORM pgraft_kv_put('key', i::text); PERFORM pgraft_snapshot();"
+                                + " END LOOP; END $$");
             } catch (SQLException e) {
                 throw new CompletionException(e);
             }
@@ -244,8 +244,8 @@ final class EventsTest extends ClusterTest {
                 other
                         .rows(
                                 "SELECT format('%s %s %s', p->>'revision', p->>'event', coalesce(p->>'key',"
-                                    + " p->>'key_base64')) FROM unnest(?::json[]) WITH ORDINALITY AS t(p, n) ORDER BY"
-                                    + " n",
+                                        + " p->>'key_base64')) FROM unnest(?::json[]) WITH ORDINALITY AS t(p, n) ORDER"
+                                        + " BY n",
                                 other.connection().createArrayOf("json", payloads.toArray()))
                         .stream()
                         .map(row -> row.get(0))

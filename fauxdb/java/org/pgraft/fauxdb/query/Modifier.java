@@ -162,9 +162,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         for (int length = 1; length < path.steps().size(); length++) {
             Object parent = path.prefix(length).get(document);
             int position = Path.position(path.steps().get(length));
-            if (parent instanceof List
-                    ? position < 0
-                    : parent != Values.MISSING && !(parent instanceof Document)) {
+            if (parent instanceof List ? position < 0 : parent != Values.MISSING && !(parent instanceof Document)) {
                 throw Code.PathNotViable.error(
                         "Cannot create field '" + path.steps().get(length) + "' in element "
                                 + new Document(path.steps().get(length - 1), parent).toString(true));

@@ -100,8 +100,11 @@ public final class Catalog {
         return Json.read(text.substring(MARK.length()));
     }
 
-    /** The collections for which the role has a privilege, by name.
- * @param database null for all */
+    /**
+     * The collections for which the role has a privilege, by name.
+     *
+     * @param database null for all
+     */
     public static List<Table> list(Work work, String database) {
         return tables(
                 work,

@@ -164,8 +164,11 @@ public final class Collection {
     /** A document that is ready to be written. */
     public record Prepared(byte[] bson, String json) {}
 
-    /** Checks a new document, and puts its _id first.
- * @param bson the encoded document, or null */
+    /**
+     * Checks a new document, and puts its _id first.
+     *
+     * @param bson the encoded document, or null
+     */
     public Prepared prepare(Document document, byte[] bson) {
         Object id = document.containsKey("_id") ? document.get("_id") : Bson.newId();
         if (List.of("array", "regex", "undefined").contains(Values.type(id))) {

@@ -149,8 +149,8 @@ public final class Schema {
 
     /**
      * Makes a unique index a multikey index, if it still exists.
- * @param part the name of one of its indexes in
-     * PostgreSQL
+     *
+     * @param part the name of one of its indexes in PostgreSQL
      */
     public void allowArrays(String part) {
         Stream.ofNullable(find())

@@ -159,8 +159,11 @@ record Message(byte[] bytes) {
         return new String(bytes, buffer.arrayOffset() + start, length, StandardCharsets.UTF_8);
     }
 
-    /** The bytes before the document of a reply.
- * @param more whether another reply follows without a request */
+    /**
+     * The bytes before the document of a reply.
+     *
+     * @param more whether another reply follows without a request
+     */
     byte[] replyHeader(int id, int responseTo, boolean more, int documentLength) {
         ByteBuffer header = ByteBuffer.allocate(HEADER + (isQuery() ? 20 : 5)).order(ByteOrder.LITTLE_ENDIAN);
         header.putInt(header.capacity() + documentLength).putInt(id).putInt(responseTo);

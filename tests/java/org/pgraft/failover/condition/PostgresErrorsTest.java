@@ -42,8 +42,8 @@ final class PostgresErrorsTest {
             delimiter = '|',
             value = {
                 "FATAL: no pg_hba.conf entry for replication connection from host \"10.0.0.3\", user \"repl\", no"
-                    + " encryption | Add this line to pg_hba.conf on n1, and run SELECT pg_reload_conf() there: host"
-                    + " replication,all repl 10.0.0.3/32 scram",
+                        + " encryption | Add this line to pg_hba.conf on n1, and run SELECT pg_reload_conf() there:"
+                        + " host replication,all repl 10.0.0.3/32 scram",
                 "FATAL: no pg_hba.conf entry for replication connection from host \"fd00::3\", user \"repl\", no"
                         + " encryption | repl fd00::3/128",
                 "FATAL: pg_hba.conf rejects replication connection for host \"10.0.0.3\", user \"repl\" | Correct the"
