@@ -10,12 +10,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** All files that contain the version agree. */
+/** All files that contain the version or the status of pgraft agree. */
 final class ReleaseTest {
     @Test
     void when_the_version_changes_then_all_files_have_the_new_one() throws IOException {
         final String version = first("pom.xml", "<artifactId>pgraft</artifactId>\\s*<version>([^<]+)</version>");
         assertEquals(version, first("pgraft.control", "default_version = '([^']+)'"));
+        assertEquals(version, first("native/prelude.h", "PGRAFT_VERSION\\s+\"(.*)\""));
+        assertEquals(version, first("CHANGELOG.md", "## (\\S+)"));
+        assertEquals(version, first("SECURITY.md", "Version (\\S+)"));
+        assertEquals(version + ".0", first("packaging/debian/changelog", "pgraft \\((.*?)\\)"));
         assertTrue(Files.exists(Path.of("sql/pgraft--" + version + ".sql")));
 
         final String meta = Files.readString(Path.of("META.json"));
@@ -28,6 +32,15 @@ final class ReleaseTest {
         }
         assertEquals(2, count, "versions of the distribution and of the extension");
         assertTrue(meta.contains("\"file\": \"sql/pgraft--" + version + ".sql\""));
+    }
+
+    @Test
+    void when_the_version_is_not_released_then_all_files_say_so() throws IOException {
+        final boolean released = !first("CHANGELOG.md", "## (.*)").endsWith("(not released)");
+        assertEquals(released ? "stable" : "unstable", first("META.json", "\"release_status\": \"(.*)\""));
+        for (String page : new String[] {"README.md", "SECURITY.md"}) {
+            assertEquals(released, !Files.readString(Path.of(page)).contains("not released"), page);
+        }
     }
 
     private static String first(String file, String pattern) throws IOException {

@@ -45,7 +45,7 @@ final class DocumentationTest {
         assertListed(Commands.names(), "docs/compatibility.md");
         assertListed(Operators.names(), "docs/compatibility.md");
         for (Path source : files("java", ".java")) {
-            assertListed(found("(?:\\(values, |gauge\\(|\\.build\\()\"([a-z_]+)\"", source), "docs/settings.md");
+            assertListed(found("(?:values,|gauge\\(|\\.build\\()\\s*\"([a-z_]+)\"", source), "docs/settings.md");
         }
     }
 
