@@ -4,7 +4,7 @@
 
 #include "shmem/shared.h"
 
-/* Event kinds, in the order of org.pgraft.common.EventKind. */
+/* Event kinds, with the numbers of org.pgraft.common.EventKind. */
 typedef enum PgraftEventKind
 {
 	PGRAFT_EVENT_WORKER_STARTED = 1,
