@@ -50,7 +50,7 @@ final class FormationTest extends ClusterTest {
             SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings
             WHERE sourcefile LIKE '%/test.conf' AND name NOT IN
               ('cluster_name', 'fsync', 'listen_addresses', 'log_line_prefix', 'max_connections', 'port',
-               'shared_buffers', 'unix_socket_directories')\
+               'pgraft.jvm_options', 'shared_buffers', 'unix_socket_directories')\
             """);
     }
 
