@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,9 @@ final class ServiceManagerTest extends ClusterTest {
         Await.until("another server is the primary", () -> old.truth("SELECT pg_is_in_recovery()"));
         cluster.awaitStreaming();
         assertEquals(process, process(old), "the main process");
+        assumeTrue(
+                old.truth("SELECT setting LIKE '%--with-systemd%' FROM pg_config WHERE name = 'CONFIGURE'"),
+                "PostgreSQL was built without support for systemd");
         assertFalse(messages(old).contains("STOPPING=1"), () -> messages(old));
 
         cluster.stop(old, "fast");
