@@ -8,8 +8,8 @@
  * Some functions also ignore SIGTERM.  In that case, the server restarts.
  *
  * New transactions can block each record again, and a role chooses how many records there
- * are.  So if replay has hardly advanced for some seconds, the server ends all sessions,
- * and is fenced until replay is no longer awaited.
+ * are.  So if replay has waited for most of some seconds, or has hardly advanced, the server
+ * ends all sessions, and is fenced until replay is no longer awaited.
  *
  * A session needs no transaction to block replay: DROP DATABASE waits for all processes.
  *
@@ -58,6 +58,8 @@ typedef struct Period
 	int64 ends_ns;	  /* BOOTTIME, 0: none has begun */
 	XLogRecPtr start; /* position of replay at its start */
 	int blocked;	  /* rounds in which a session could be the cause, minus the others */
+	int waiting;	  /* the same for those of them in which replay has certainly waited */
+	XLogRecPtr last;  /* position of replay in the last round */
 } Period;
 
 static Period period;
@@ -189,12 +191,17 @@ evict(void)
 void
 pgraft_blockers_watch(XLogRecPtr replayed)
 {
-	period.blocked += replay_may_wait_for_session() ? 1 : -1;
+	bool blocked = replay_may_wait_for_session();
+
+	period.blocked += blocked ? 1 : -1;
+	/* A role can put much WAL between the records that it blocks, so the distance alone proves no progress. */
+	period.waiting += blocked && (replay_waits_for() != 0 || replayed == period.last) ? 1 : -1;
+	period.last = replayed;
 	if (pgraft_boottime() < period.ends_ns)
 		return;
-	if (period.ends_ns != 0 && period.blocked > 0 && replayed - period.start < PERIOD_BYTES)
+	if (period.ends_ns != 0 && (period.waiting > 0 || (period.blocked > 0 && replayed - period.start < PERIOD_BYTES)))
 		evict();
-	period = (Period) {.ends_ns = pgraft_boottime() + PERIOD_NS, .start = replayed};
+	period = (Period) {.ends_ns = pgraft_boottime() + PERIOD_NS, .start = replayed, .last = replayed};
 }
 
 /* Called when replay is no longer awaited. */

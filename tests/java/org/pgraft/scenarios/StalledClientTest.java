@@ -155,6 +155,23 @@ final class StalledClientTest extends ClusterTest {
     @ValueSource(strings = {"0", "-1"})
     void when_new_clients_block_replay_again_and_again_then_a_standby_takes_over(String delay, FailoverCluster cluster)
             throws Exception {
+        assertEviction(cluster, delay, "FOR i IN 1..1000 LOOP LOCK item; COMMIT; END LOOP;");
+    }
+
+    /** Replay is blocked most of the time, but its position advances fast. */
+    @Test
+    @Tag("long")
+    void when_much_wal_is_between_the_locks_that_clients_block_then_a_standby_takes_over(FailoverCluster cluster)
+            throws Exception {
+        assertEviction(cluster, "-1", """
+            FOR i IN 1..40 LOOP
+              LOCK item; COMMIT;
+              PERFORM pg_logical_emit_message(true, 'filler', repeat('x', 2000000)); COMMIT;
+            END LOOP;""");
+    }
+
+    /** Expects a failover, although clients of a standby block the replay of these statements again and again. */
+    private static void assertEviction(FailoverCluster cluster, String delay, String statements) throws Exception {
         TestNode failed = prepare(cluster);
         TestNode attacked = cluster.standbys().get(0);
         attacked.set("max_standby_streaming_delay", delay);
@@ -169,7 +186,7 @@ final class StalledClientTest extends ClusterTest {
             Await.until(
                     "a client stalls",
                     () -> attacked.truth("SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'ClientWrite'"));
-            failed.rows("DO $$ BEGIN FOR i IN 1..1000 LOOP LOCK item; COMMIT; END LOOP; END $$");
+            failed.rows("DO $$ BEGIN " + statements + " END $$");
             assertFailover(cluster, failed);
             assertEquals(before + 1, attacked.logged(evicted));
             Await.until(attacked + " admits clients again", () -> {
