@@ -8,7 +8,7 @@
  * Some functions also ignore SIGTERM.  In that case, the server restarts.
  *
  * New transactions can block each record again, and a role chooses how many records there
- * are.  So if replay has waited for most of some seconds, or has hardly advanced, the server
+ * are.  So if replay mostly waits or hardly advances for some seconds, the server
  * ends all sessions, and is fenced until replay is no longer awaited.
  *
  * A session needs no transaction to block replay: DROP DATABASE waits for all processes.

@@ -44,9 +44,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the failover of the PostgreSQL primary on this node. In each round, {@link ServerControl} tells the local server
- * what to do, and this class sends the server's report to the leader. The leader's answer renews the primary lease. On
- * the leader, {@link FailoverLeader} elects the primary. Without failover, only the status of the node is reported.
+ * Runs the failover of the PostgreSQL primary on this node. In each round, {@link ServerControl} controls the local
+ * server, and this class sends the server's report to the leader. The leader's answer renews the primary lease. On the
+ * leader, {@link FailoverLeader} elects the primary. Without failover, only the status of the node is reported.
  *
  * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any
  * thread.

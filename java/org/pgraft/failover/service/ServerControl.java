@@ -22,9 +22,8 @@ import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.rebuild.ServerRebuild;
 
 /**
- * Tells the local server what to do. {@link ServerDecision} decides what the server shall become. This class delays the
- * action until its conditions are met: the files are prepared, a loss of commits is recorded, and the leader allows a
- * restart.
+ * Controls the local server. {@link ServerDecision} decides what the server shall become. This class delays the action
+ * until its conditions are met: the files are prepared, a loss of commits is recorded, and the leader allows a restart.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */

@@ -146,7 +146,7 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
     }
 
     @Test
-    void when_only_an_excluded_server_has_some_commits_then_nobody_wins() {
+    void when_only_an_excluded_server_has_some_commits_then_no_server_wins() {
         excluded.add(2);
         reports.remove(1);
         primaryExpired = true;

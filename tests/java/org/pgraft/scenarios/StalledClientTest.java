@@ -167,7 +167,8 @@ final class StalledClientTest extends ClusterTest {
             FOR i IN 1..40 LOOP
               LOCK item; COMMIT;
               PERFORM pg_logical_emit_message(true, 'filler', repeat('x', 2000000)); COMMIT;
-            END LOOP;""");
+            END LOOP;\
+            """);
     }
 
     /** Expects a failover, although clients of a standby block the replay of these statements again and again. */

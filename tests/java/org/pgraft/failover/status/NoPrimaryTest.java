@@ -56,7 +56,7 @@ final class NoPrimaryTest {
     }
 
     @Test
-    void when_nobody_else_may_have_all_commits_then_the_hint_names_the_missing_servers_and_the_price()
+    void when_no_other_server_may_have_all_commits_then_the_hint_names_the_missing_servers_and_the_loss()
             throws PgraftException {
         servers.reports.remove(3);
         assertEquals(
