@@ -7,7 +7,7 @@ SHELL := /bin/bash
 MVN ?= mvn
 
 ifndef PG_CONFIG
-PG_CONFIG := $(shell scripts/find_pg_config)
+PG_CONFIG := $(shell tools/find_pg_config)
 endif
 JAVA_HOME := $(shell scripts/find_java_home)
 export JAVA_HOME
@@ -79,31 +79,31 @@ require-jdk:
 install: all ## install pgraft into the PostgreSQL server (DESTDIR=DIR)
 	$(PGXS_MAKE) install
 
-# The command-line tools are installed once per machine. They are links to the directory with the shared scripts.
+# The command-line tools are installed once per machine. They are links to the directory with their files.
 prefix ?= /usr/local
 bindir ?= $(prefix)/bin
 datadir ?= $(prefix)/share
 mandir ?= $(datadir)/man
 completiondir ?= $(datadir)/bash-completion/completions
 TOOLS := pgraft_cluster pgraft_certificates
-TOOL_FILES := $(addprefix scripts/,$(TOOLS) lib.sh find_pg_config) $(wildcard scripts/cluster_*.sh)
+TOOL_FILES := $(addprefix tools/,$(TOOLS) lib.sh find_pg_config) $(wildcard tools/cluster_*.sh)
 
 install-tools: ## install pgraft_cluster and pgraft_certificates (prefix=/usr/local, DESTDIR=DIR)
-	install -d '$(DESTDIR)$(bindir)' '$(DESTDIR)$(datadir)/pgraft/scripts' '$(DESTDIR)$(mandir)/man1' \
+	install -d '$(DESTDIR)$(bindir)' '$(DESTDIR)$(datadir)/pgraft/tools' '$(DESTDIR)$(mandir)/man1' \
 		'$(DESTDIR)$(completiondir)'
-	install -m 755 $(TOOL_FILES) '$(DESTDIR)$(datadir)/pgraft/scripts/'
-	for tool in $(TOOLS); do ln -srf "$(DESTDIR)$(datadir)/pgraft/scripts/$$tool" "$(DESTDIR)$(bindir)/$$tool"; done
+	install -m 755 $(TOOL_FILES) '$(DESTDIR)$(datadir)/pgraft/tools/'
+	for tool in $(TOOLS); do ln -srf "$(DESTDIR)$(datadir)/pgraft/tools/$$tool" "$(DESTDIR)$(bindir)/$$tool"; done
 	install -m 644 $(TOOLS:%=docs/man/%.1) '$(DESTDIR)$(mandir)/man1/'
-	install -m 644 scripts/completion/pgraft_cluster.bash '$(DESTDIR)$(completiondir)/pgraft_cluster'
+	install -m 644 tools/completion/pgraft_cluster.bash '$(DESTDIR)$(completiondir)/pgraft_cluster'
 
 uninstall-tools: ## undo install-tools
 	rm -f $(TOOLS:%='$(DESTDIR)$(bindir)/%') $(TOOLS:%='$(DESTDIR)$(mandir)/man1/%.1') \
 		'$(DESTDIR)$(completiondir)/pgraft_cluster'
-	rm -rf '$(DESTDIR)$(datadir)/pgraft/scripts'
+	rm -rf '$(DESTDIR)$(datadir)/pgraft/tools'
 	-rmdir '$(DESTDIR)$(datadir)/pgraft'
 
 install-pooler: all ## install pgraft_pooler and its agent (prefix=/usr/local, DESTDIR=DIR)
-	install -D -m 755 -t '$(DESTDIR)$(datadir)/pgraft-pooler' scripts/pgraft_pooler
+	install -D -m 755 -t '$(DESTDIR)$(datadir)/pgraft-pooler' tools/pgraft_pooler
 	install -m 644 $(TARGET)/pgraft-pooler.jar '$(DESTDIR)$(datadir)/pgraft-pooler/'
 	install -D -m 644 -t '$(DESTDIR)$(mandir)/man1' docs/man/pgraft_pooler.1
 	install -d '$(DESTDIR)$(bindir)'
@@ -199,12 +199,13 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 # warnings in man, nor in mandoc if it is installed.
 lint: | require-jdk ## check the layout of all sources, the scripts and the man pages
 	tests/style
-	shellcheck -x -P scripts $(filter-out scripts/cluster_%.sh scripts/completion,$(wildcard scripts/*)) \
-		scripts/completion/* .ci/run packaging/container/entrypoint \
+	shellcheck -x -P SCRIPTDIR $(filter-out tools/cluster_%.sh tools/completion %.md,$(wildcard tools/*)) \
+		tools/completion/*
+	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint \
 		$(addprefix tests/,analyze check style docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
-	shellcheck -x -a -P scripts scripts/pgraft_cluster
+	shellcheck -x -a -P tools tools/pgraft_cluster
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
 		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*
 	@for page in docs/man/*.1 fauxdb/docs/*.1; do \

@@ -21,7 +21,7 @@ install-engine: uninstall-engine
 	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft'
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(DESTDIR)$(pkglibdir)/pgraft.so'
 	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(DESTDIR)$(pkglibdir)/pgraft/'
-	$(INSTALL_SCRIPT) scripts/class_archive '$(DESTDIR)$(pkglibdir)/pgraft/'
+	$(INSTALL_SCRIPT) tools/class_archive '$(DESTDIR)$(pkglibdir)/pgraft/'
 
 uninstall-engine:
 	rm -f '$(DESTDIR)$(pkglibdir)/pgraft.so' '$(DESTDIR)$(pkglibdir)'/pgraft/*.jar \

@@ -61,7 +61,7 @@ by_name(const ListCell *a, const ListCell *b)
 /*
  * Lists all jars, because the JVM does not expand wildcards here. The order is
  * fixed, because the class archive is valid only for the class path with which
- * it was created (scripts/class_archive).
+ * it was created (tools/class_archive).
  */
 static char *
 class_path(const char *directory)

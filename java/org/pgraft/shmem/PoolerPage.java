@@ -11,7 +11,7 @@ import java.util.List;
  * <p>Any thread may call the methods.
  */
 public final class PoolerPage {
-    /** An agent reports once per second. {@code scripts/cluster_poolers.sh} has the same limit. */
+    /** An agent reports once per second. {@code tools/cluster_poolers.sh} has the same limit. */
     static final long SILENCE_MILLIS = 5000;
 
     private static final int COUNT = 0;

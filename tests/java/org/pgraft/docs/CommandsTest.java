@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 final class CommandsTest {
     private static final Pattern COMMAND = Pattern.compile("(?:sudo )?"
-            + "(?:make|git|psql|pgraft_\\w+|scripts/\\S+|apt|systemctl|docker|curl|cp|install"
+            + "(?:make|git|psql|pgraft_\\w+|scripts/\\S+|tools/\\S+|apt|systemctl|docker|curl|cp|install"
             + "|SELECT|CREATE|ALTER|GRANT|SET) .*");
 
     private static List<String> each(Function<Document.Block, String> check) {

@@ -29,7 +29,7 @@ final class NamesTest {
     private static final Pattern MAKE =
             Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
     private static final Pattern PATH =
-            Pattern.compile("(?<![\\w./…-])(?:scripts|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
+            Pattern.compile("(?<![\\w./…-])(?:scripts|tools|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
     private static final Pattern TOOL = Pattern.compile(
             "\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler)((?: --[a-z-]+ (?:'[^']*'|\\S+))*) ([a-z][a-z-]+)");
 
@@ -61,7 +61,7 @@ final class NamesTest {
         check(
                 TOOL,
                 20,
-                name -> read(Path.of("scripts", name.group(1))).matches("(?s).*\n  " + name.group(3) + "\\s.*")
+                name -> read(Path.of("tools", name.group(1))).matches("(?s).*\n  " + name.group(3) + "\\s.*")
                         || name.group(3).equals("help"));
     }
 
@@ -77,7 +77,7 @@ final class NamesTest {
                             || environment.contains("${" + variable.group(1)));
         });
         check(Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler) [^`\n|;&]*"), 40, call -> {
-            String help = read(Path.of("scripts", call.group(1)));
+            String help = read(Path.of("tools", call.group(1)));
             return Pattern.compile(" (--[a-z-]+)")
                     .matcher(call.group())
                     .results()

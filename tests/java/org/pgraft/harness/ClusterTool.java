@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Runs {@code scripts/pgraft_cluster} with fixed options. JSON output is evaluated with jq. */
+/** Runs {@code tools/pgraft_cluster} with fixed options. JSON output is evaluated with jq. */
 public record ClusterTool(List<String> options) {
-    static final Path SCRIPT = Path.of("scripts/pgraft_cluster").toAbsolutePath();
+    static final Path SCRIPT = Path.of("tools/pgraft_cluster").toAbsolutePath();
 
     public ClusterTool(String... options) {
         this(List.of(options));

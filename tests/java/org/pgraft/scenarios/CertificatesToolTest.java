@@ -15,14 +15,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.Output;
 
-/** {@code scripts/pgraft_certificates}, which creates a certificate authority and member certificates. */
+/** {@code tools/pgraft_certificates}, which creates a certificate authority and member certificates. */
 final class CertificatesToolTest {
     @TempDir
     Path directory;
 
     private Output tool(String... arguments) {
         List<String> command = new ArrayList<>(List.of(
-                Path.of("scripts/pgraft_certificates").toAbsolutePath().toString(), "--dir", directory.toString()));
+                Path.of("tools/pgraft_certificates").toAbsolutePath().toString(), "--dir", directory.toString()));
         command.addAll(List.of(arguments));
         return Command.run(command);
     }

@@ -107,7 +107,7 @@ final class ClusterSecretTest extends ClusterSetupFixture {
                                 "-c",
                                 script,
                                 "pgraft_cluster",
-                                Path.of("scripts").toAbsolutePath().toString()))
+                                Path.of("tools").toAbsolutePath().toString()))
                         .orFail("check_secret")
                         .text());
     }
@@ -130,7 +130,7 @@ final class ClusterSecretTest extends ClusterSetupFixture {
                 "-c",
                 script,
                 "pgraft_cluster",
-                Path.of("scripts").toAbsolutePath().toString()));
+                Path.of("tools").toAbsolutePath().toString()));
         assertTrue(
                 refused.text().contains("the certificate of n2 or of this machine is not valid at the present time"),
                 refused.text());

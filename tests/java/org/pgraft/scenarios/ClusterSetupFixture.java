@@ -85,7 +85,7 @@ abstract class ClusterSetupFixture {
                 "-c",
                 SERVER,
                 "pgraft_cluster",
-                Path.of("scripts").toAbsolutePath().toString(),
+                Path.of("tools").toAbsolutePath().toString(),
                 parent.resolve(name).toString(),
                 name));
         command.addAll(List.of(MEMBERS.split(" ")));

@@ -170,7 +170,7 @@ final class ClusterSetupTest extends ClusterSetupFixture {
                 check_addresses
                 """,
                 "pgraft_cluster",
-                Path.of("scripts").toAbsolutePath().toString(),
+                Path.of("tools").toAbsolutePath().toString(),
                 members));
         assertEquals(2, output.status(), output::text);
         assertTrue(output.text().contains(reason), output.text());
@@ -218,7 +218,7 @@ final class ClusterSetupTest extends ClusterSetupFixture {
                             HOST=([n3]=10.0.0.3) RAFT_PORT=([n3]=7001)
                             """ + situation + "\nrequest_restart",
                         "pgraft_cluster",
-                        Path.of("scripts").toAbsolutePath().toString()))
+                        Path.of("tools").toAbsolutePath().toString()))
                 .orFail("setup")
                 .text();
     }

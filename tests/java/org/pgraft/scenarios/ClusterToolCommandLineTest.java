@@ -25,7 +25,7 @@ import org.pgraft.harness.Output;
 /** Help, shell completion, manual page and installation of {@code pgraft_cluster}. Needs no server. */
 final class ClusterToolCommandLineTest {
     private static final Path COMPLETION =
-            Path.of("scripts/completion/pgraft_cluster.bash").toAbsolutePath();
+            Path.of("tools/completion/pgraft_cluster.bash").toAbsolutePath();
 
     @TempDir
     Path directory;
@@ -259,11 +259,12 @@ final class ClusterToolCommandLineTest {
         Output list = Command.run(List.of(script("pgraft_certificates"), "--dir", directory.toString(), "list"));
         assertNotEquals(0, list.status());
         assertTrue(list.text().contains("or specify its directory with --dir"), list.text());
-        String help = Command.run(List.of(script("packages"), "--help"))
+        String packages = Path.of("scripts/packages").toAbsolutePath().toString();
+        String help = Command.run(List.of(packages, "--help"))
                 .orFail("packages --help")
                 .text();
         assertTrue(help.contains("--tests") && help.contains("--dry-run"), help);
-        assertTrue(Command.run(List.of(script("packages"), "--nonsense")).text().contains("packages --help"));
+        assertTrue(Command.run(List.of(packages, "--nonsense")).text().contains("packages --help"));
     }
 
     @Test

@@ -20,7 +20,7 @@ import org.pgraft.harness.Command;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Ports;
 
-/** Uses {@code scripts/pgraft_cluster} like a user at a shell, with local servers. */
+/** Uses {@code tools/pgraft_cluster} like a user at a shell, with local servers. */
 @Tag("cluster")
 @Tag("processes")
 final class ClusterToolTest {
@@ -349,7 +349,7 @@ final class ClusterToolTest {
                                 "-c",
                                 ". \"$1\"; service_files \"'postgresql@17-main.service'\"",
                                 "bash",
-                                Path.of("scripts/cluster_checks.sh")
+                                Path.of("tools/cluster_checks.sh")
                                         .toAbsolutePath()
                                         .toString()))
                         .orFail("service_files")

@@ -155,7 +155,7 @@ final class StartWithoutPgraftTest extends ClusterTest {
         String scripts = Command.run(List.of(
                         "sh",
                         "-c",
-                        "cd \"$1\" && tar -cz scripts/pgraft_cluster scripts/*.sh | base64 -w 0",
+                        "cd \"$1\" && tar -cz tools/pgraft_cluster tools/*.sh | base64 -w 0",
                         "sh",
                         Path.of("").toAbsolutePath().toString()))
                 .orFail("tar")
@@ -167,7 +167,7 @@ final class StartWithoutPgraftTest extends ClusterTest {
                         """
                         cd "$1"
                         echo "$2" | base64 -d | tar -xz
-                        PG_CONFIG=$3/pg_config scripts/pgraft_cluster detach "$4" 2>&1
+                        PG_CONFIG=$3/pg_config tools/pgraft_cluster detach "$4" 2>&1
                         """,
                         "sh",
                         node.host().directory(),

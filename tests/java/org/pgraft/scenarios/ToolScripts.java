@@ -13,7 +13,7 @@ final class ToolScripts {
     private ToolScripts() {}
 
     static String script(String name) {
-        return Path.of("scripts", name).toAbsolutePath().toString();
+        return Path.of("tools", name).toAbsolutePath().toString();
     }
 
     /** Output of the doctor's functions. The script replaces quick(), which queries the servers. */

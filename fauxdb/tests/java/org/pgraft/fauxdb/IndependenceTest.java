@@ -57,6 +57,7 @@ final class IndependenceTest {
                 "native",
                 "sql",
                 "scripts",
+                "tools",
                 "packaging/debian",
                 "packaging/container/Dockerfile",
                 "packaging/container/entrypoint")) {

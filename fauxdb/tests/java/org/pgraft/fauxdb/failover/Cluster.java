@@ -75,7 +75,7 @@ final class Cluster implements AutoCloseable {
     /** Runs pgraft_cluster. */
     String control(String... arguments) {
         return Programs.run(Stream.concat(
-                        Stream.of("../scripts/pgraft_cluster", "--dir", directory + "/cluster"), Stream.of(arguments))
+                        Stream.of("../tools/pgraft_cluster", "--dir", directory + "/cluster"), Stream.of(arguments))
                 .toList());
     }
 

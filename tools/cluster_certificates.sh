@@ -5,7 +5,7 @@
 CERTIFICATES=''
 
 sign() { # sign [--days N] COMMAND [ARGUMENT…]: runs pgraft_certificates
-	"$REPO/scripts/pgraft_certificates" --dir "$CERTIFICATES" "$@" >/dev/null
+	"$TOOL_DIR/pgraft_certificates" --dir "$CERTIFICATES" "$@" >/dev/null
 }
 
 # tls_settings: prints the settings for TLS, one per line

@@ -56,7 +56,7 @@ read_init_options() {
 		usage_error "$DIR is not empty" 'Choose another --dir.'
 	fi
 
-	PG_CONFIG=${PG_CONFIG:-$("$REPO/scripts/find_pg_config" || true)}
+	PG_CONFIG=${PG_CONFIG:-$("$TOOL_DIR/find_pg_config" || true)}
 	[ -n "$PG_CONFIG" ] || die "PostgreSQL with server headers not found" 'Specify its pg_config with --pg-config.'
 	"$PG_CONFIG" --version >/dev/null 2>&1 ||
 		usage_error "$PG_CONFIG is not a working pg_config" 'Specify the path of the program pg_config of your server.'

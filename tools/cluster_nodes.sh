@@ -57,7 +57,7 @@ READ_ONLY_HINT='There may be no primary. To use any server, remove target_sessio
 CREATE_EXTENSION='SET client_min_messages = warning; CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public'
 
 find_psql() {
-	PSQL=$(command -v psql) || PSQL=$("$("$REPO/scripts/find_pg_config")" --bindir 2>/dev/null)/psql
+	PSQL=$(command -v psql) || PSQL=$("$("$TOOL_DIR/find_pg_config")" --bindir 2>/dev/null)/psql
 	[ -x "$PSQL" ] || die "--dsn needs psql" "Install psql, for example with apt install postgresql-client."
 }
 
