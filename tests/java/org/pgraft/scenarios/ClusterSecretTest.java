@@ -89,7 +89,7 @@ final class ClusterSecretTest extends ClusterSetupFixture {
     void when_another_machine_has_another_secret_then_setup_names_it() {
         String script = """
             . "$1/lib.sh"
-            for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
+            for part in output nodes local servers machine credentials setup; do . "$1/cluster_$part.sh"; done
             begin_output
             timeout() { shift; "$@"; }
             openssl() { echo 'BEGIN CERTIFICATE'; [ "$3" != 10.0.0.2:7001 ] || echo 'Verify return code: 0 (ok)'; }
@@ -116,7 +116,7 @@ final class ClusterSecretTest extends ClusterSetupFixture {
     void when_a_certificate_is_not_valid_yet_then_setup_names_the_clocks_and_not_the_secret() {
         String script = """
             . "$1/lib.sh"
-            for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
+            for part in output nodes local servers machine credentials setup; do . "$1/cluster_$part.sh"; done
             begin_output
             timeout() { shift; "$@"; }
             openssl() { printf '%s\\n' 'BEGIN CERTIFICATE' 'Verify return code: 9 (certificate is not yet valid)'; }

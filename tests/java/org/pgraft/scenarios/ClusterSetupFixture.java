@@ -19,7 +19,7 @@ abstract class ClusterSetupFixture {
     /** Replaces the functions that need a server, root or a network. The server stores its password in a file. */
     private static final String SERVER = """
         . "$1/lib.sh"
-        for part in output nodes local servers certificates machine setup; do . "$1/cluster_$part.sh"; done
+        for part in output nodes local servers certificates machine credentials setup; do . "$1/cluster_$part.sh"; done
         directory=$2 MEMBER_FILES=$2/pgraft UNITS=$2/units
         shift 2
         begin_output

@@ -156,7 +156,7 @@ final class ClusterSetupTest extends ClusterSetupFixture {
                 "-c",
                 """
                 . "$1/lib.sh"
-                for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
+                for part in output nodes local servers machine credentials setup; do . "$1/cluster_$part.sh"; done
                 getent() {
                 	case $2 in
                 		localhost) echo 127.0.0.1 STREAM ;;
@@ -210,7 +210,9 @@ final class ClusterSetupTest extends ClusterSetupFixture {
                         "-c",
                         """
                             . "$1/lib.sh"
-                            for part in output nodes local servers machine setup; do . "$1/cluster_$part.sh"; done
+                            for part in output nodes local servers machine credentials setup; do
+                              . "$1/cluster_$part.sh"
+                            done
                             begin_output
                             is_member() { false; }
                             running_primary() { :; }
