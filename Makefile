@@ -58,7 +58,7 @@ $(TARGET)/pgraft.so: $(SOURCES) $(TARGET)/configured
 	@echo "building pgraft for $(PG_VERSION) with the JDK in $(JAVA_HOME)"
 	@rm -rf $(TARGET)/lib
 	@# The plugin does not know which C files include a header.
-	@[ -z "$$(find native -name '*.h' -newer $@ 2>&1)" ] || rm -rf $(TARGET)/nar
+	@[ -z "$$(find native \( -name '*.h' -o -name '*.java' \) -newer $@ 2>&1)" ] || rm -rf $(TARGET)/nar
 	@$(MAVEN) -q -Dpg.include=$(PG_INCLUDE) -Dmaven.test.skip=true package
 	@cp $$(find $(TARGET)/nar -name 'libpgraft-$(VERSION).so') $@
 

@@ -52,6 +52,7 @@
     <clean.plugin.version>3.5.0</clean.plugin.version>
     <compiler.plugin.version>3.14.1</compiler.plugin.version>
     <dependency.plugin.version>3.9.0</dependency.plugin.version>
+    <exec.plugin.version>3.6.4</exec.plugin.version>
     <jar.plugin.version>3.5.0</jar.plugin.version>
     <resources.plugin.version>3.4.0</resources.plugin.version>
     <cyclonedx.plugin.version>2.9.1</cyclonedx.plugin.version>
@@ -219,6 +220,32 @@
         <version>${resources.plugin.version}</version>
       </plugin>
       <plugin>
+        <!-- the C headers of the shared memory, translated for Java; see native/shmem/README.md -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>${exec.plugin.version}</version>
+        <executions>
+          <execution>
+            <id>shared-memory</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>native/shmem/GenerateLayout.java</argument>
+                <argument>native/shmem</argument>
+                <argument>${project.build.directory}/generated-sources/layout</argument>
+                <argument>${project.build.directory}/jni</argument>
+              </arguments>
+              <sourceRoot>${project.build.directory}/generated-sources/layout</sourceRoot>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>${compiler.plugin.version}</version>
@@ -285,6 +312,7 @@
           <java>
             <includes>
               <include>java/**/*.java</include>
+              <include>native/**/*.java</include>
               <include>tests/java/**/*.java</include>
             </includes>
             <palantirJavaFormat>

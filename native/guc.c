@@ -53,14 +53,10 @@ static const struct config_enum_entry crash_actions[] = {{"restart_worker", PGRA
 static const struct config_enum_entry durabilities[] = {
 	{"quorum", 0, false}, {"strict", 1, false}, {"async", 2, false}, {NULL, 0, false}};
 
-/* Same order as in org.pgraft.config.LogLevel. */
 static const struct config_enum_entry log_levels[] = {
 	{"debug", 0, false}, {"info", 1, false}, {"warning", 2, false}, {"error", 3, false}, {NULL, 0, false}};
 
-/*
- * Same order as in org.pgraft.config.TlsMode, followed by alternative spellings
- * for booleans.
- */
+/* The hidden entries are alternative spellings for booleans. */
 static const struct config_enum_entry tls_modes[] = {{"off", 0, false}, {"accept", 1, false}, {"prefer", 2, false},
 													 {"on", 3, false},	{"false", 0, true},	  {"no", 0, true},
 													 {"0", 0, true},	{"true", 3, true},	  {"yes", 3, true},

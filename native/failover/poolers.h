@@ -13,6 +13,24 @@ typedef enum PgraftPoolerState
 	PGRAFT_POOLER_PRIMARY
 } PgraftPoolerState;
 
+/* The name that pgraft_pooler_poll() returns, and org.pgraft.pooler.ServerView reads. */
+static inline const char *
+pgraft_pooler_state_name(PgraftPoolerState state)
+{
+	switch (state)
+	{
+		case PGRAFT_POOLER_CLOSING:
+			return "closing";
+		case PGRAFT_POOLER_STANDBY:
+			return "standby";
+		case PGRAFT_POOLER_PRIMARY:
+			return "primary";
+		case PGRAFT_POOLER_UNAVAILABLE:
+			break;
+	}
+	return "unavailable";
+}
+
 /* Any process. */
 extern PgraftPoolerState pgraft_poolers_state(void);
 extern int pgraft_poolers_limit_seconds(void);

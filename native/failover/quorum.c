@@ -181,7 +181,7 @@ pgraft_quorum_check(void)
 		pg_write_barrier();
 		failover->quorum_applied = generation;
 	}
-	else if (failover->problem != PGRAFT_PROBLEM_FILES && pgraft_boottime() > reload_due)
+	else if (failover->problem != PGRAFT_PROBLEM_INVALID_FILES && pgraft_boottime() > reload_due)
 	{
 		/* Not while the configuration files contain errors: a reload would only log them again. */
 		kill(PostmasterPid, SIGHUP);

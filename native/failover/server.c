@@ -147,30 +147,30 @@ find_problem(bool standby, bool restarting)
 
 		found = pgraft_config_check(&error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
-		if (found == PGRAFT_PROBLEM_FILES && before != found)
+		if (found == PGRAFT_PROBLEM_INVALID_FILES && before != found)
 			ereport(
 				WARNING,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("the configuration files contain errors"),
 				 errdetail("Until they are corrected, this server cannot work as a new primary, and does not restart."),
 				 errhint("The view pg_file_settings shows the errors.")));
-		if (found == PGRAFT_PROBLEM_GUARD && before != found)
+		if (found == PGRAFT_PROBLEM_NO_FAILOVER && before != found)
 			ereport(WARNING,
 					(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("the configuration files turn off pgraft or failover"),
 					 errdetail("This server is a member of a cluster, and would not start again."),
 					 errhint("Add pgraft to shared_preload_libraries, and set pgraft.failover = on.")));
 		/* There can be several errors, and each is shown when those before it are corrected. */
-		if (found == PGRAFT_PROBLEM_START && strncmp(error, reported, sizeof(reported) - 1) != 0)
+		if (found == PGRAFT_PROBLEM_PREVENTS_START && strncmp(error, reported, sizeof(reported) - 1) != 0)
 			ereport(WARNING, (errcode(ERRCODE_CONFIG_FILE_ERROR),
 							  errmsg("this server would not start again, because of an error in its configuration"),
 							  errdetail_internal("%s", error),
 							  errhint("Correct it. Until then, this server does not restart, so a switchover waits.")));
-		strlcpy(reported, found == PGRAFT_PROBLEM_START ? error : "", sizeof(reported));
+		strlcpy(reported, found == PGRAFT_PROBLEM_PREVENTS_START ? error : "", sizeof(reported));
 	}
 	if (found != PGRAFT_PROBLEM_NONE)
 		return found;
 	if (standby && pgraft_delay_needs_restart())
 		return PGRAFT_PROBLEM_FORKED;
-	return standby && pgraft_replay_needs_restart() ? PGRAFT_PROBLEM_LIMITS : PGRAFT_PROBLEM_NONE;
+	return standby && pgraft_replay_needs_restart() ? PGRAFT_PROBLEM_LOW_LIMITS : PGRAFT_PROBLEM_NONE;
 }
 
 /*

@@ -28,6 +28,7 @@
 #include <pthread.h>
 #include <time.h>
 
+#include "generated_layout.h"
 #include "shmem/events.h"
 #include "shmem/watch.h"
 
@@ -299,34 +300,7 @@ pgraft_events_arm(void)
 const char *
 pgraft_event_kind_name(int64 kind)
 {
-	/* In the order of PgraftEventKind. */
-	static const char *const names[] = {"unknown",
-										"worker_started",
-										"worker_stopped",
-										"worker_died",
-										"engine_failed",
-										"leader_changed",
-										"lease_acquired",
-										"lease_lost",
-										"lease_released",
-										"member_added",
-										"member_removed",
-										"snapshot_taken",
-										"snapshot_installed",
-										"store_rebuilt",
-										"certificates_reloaded",
-										"certificates_refused",
-										"primary_elected",
-										"primary_lost",
-										"server_rebuilt",
-										"commits_lost",
-										"failover_paused",
-										"failover_resumed",
-										"quorum_changed",
-										"primary_fenced",
-										"server_closing",
-										"server_reopened"};
+	static const char *const names[] = PGRAFT_EVENT_NAMES;
 
-	StaticAssertStmt(lengthof(names) == PGRAFT_EVENT_SERVER_REOPENED + 1, "each event needs a name");
 	return names[kind > 0 && kind < (int64) lengthof(names) ? kind : 0];
 }

@@ -2,7 +2,7 @@
  * failover_page.h
  *	  The part of the shared memory for failover; see shared.h.
  *
- * org.pgraft.shmem.FailoverPage has the same layout.
+ * org.pgraft.shmem.FailoverPage is the side of the engine.
  */
 #ifndef PGRAFT_FAILOVER_PAGE_H
 #define PGRAFT_FAILOVER_PAGE_H
@@ -13,7 +13,7 @@
 #define PGRAFT_SENDERS_MAX	  1024
 #define PGRAFT_SLOT_NAME_SIZE 64
 
-/* What the server shall do, in the order of org.pgraft.failover.PostgresServer.Action. */
+/* What the server shall do.  Java: org.pgraft.failover.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
 	PGRAFT_FAILOVER_NONE = 0,
@@ -27,7 +27,7 @@ typedef enum PgraftFailoverAction
 	PGRAFT_FAILOVER_STOP = 7   /* stop as requested; no other server takes over */
 } PgraftFailoverAction;
 
-/* Role of the server, in the order of org.pgraft.failover.ServerReport.Role. */
+/* Role of the server.  Java: org.pgraft.failover.ServerReport.Role. */
 typedef enum PgraftServerRole
 {
 	PGRAFT_SERVER_PRIMARY = 0,
@@ -35,22 +35,23 @@ typedef enum PgraftServerRole
 	PGRAFT_SERVER_FAILED = 2 /* recovery has failed */
 } PgraftServerRole;
 
-/* What a server cannot solve alone, in the order of org.pgraft.failover.PostgresServer.Problem. */
+/* What a server cannot solve alone.  Java: org.pgraft.failover.PostgresServer.Problem. */
 typedef enum PgraftServerProblem
 {
 	PGRAFT_PROBLEM_NONE = 0,
-	PGRAFT_PROBLEM_FILES = 1,  /* the configuration files contain errors */
-	PGRAFT_PROBLEM_LIMITS = 2, /* replay needs a restart with higher settings */
-	PGRAFT_PROBLEM_GUARD = 3,  /* the configuration files turn off pgraft or
-								* failover; see guard.c */
-	PGRAFT_PROBLEM_START = 4,  /* other errors in the configuration; see
-								* start_check.c */
-	PGRAFT_PROBLEM_FORKED = 5  /* a restart must remove WAL; see delay.c */
+	PGRAFT_PROBLEM_INVALID_FILES = 1,  /* the configuration files contain errors */
+	PGRAFT_PROBLEM_LOW_LIMITS = 2,	   /* replay needs a restart with higher settings */
+	PGRAFT_PROBLEM_NO_FAILOVER = 3,	   /* the configuration files turn off pgraft or
+										* failover; see guard.c */
+	PGRAFT_PROBLEM_PREVENTS_START = 4, /* other errors in the configuration; see
+										* start_check.c */
+	PGRAFT_PROBLEM_FORKED = 5		   /* a restart must remove WAL; see delay.c */
 } PgraftServerProblem;
 
 /* With these problems, the server would not start again. */
 #define PGRAFT_PREVENTS_START(problem) \
-	((problem) == PGRAFT_PROBLEM_FILES || (problem) == PGRAFT_PROBLEM_GUARD || (problem) == PGRAFT_PROBLEM_START)
+	((problem) == PGRAFT_PROBLEM_INVALID_FILES || (problem) == PGRAFT_PROBLEM_NO_FAILOVER || \
+	 (problem) == PGRAFT_PROBLEM_PREVENTS_START)
 
 /* Whether the server may start without pgraft.  See guard.c. */
 typedef enum PgraftGuard
@@ -60,7 +61,7 @@ typedef enum PgraftGuard
 	PGRAFT_GUARD_REMOVE = 2	  /* it may */
 } PgraftGuard;
 
-/* In the order of org.pgraft.failover.ServerReport.UserData. */
+/* Whether the server has data of users.  Java: org.pgraft.failover.ServerReport.UserData. */
 typedef enum PgraftUserData
 {
 	PGRAFT_USER_DATA_UNKNOWN = 0,
@@ -68,9 +69,10 @@ typedef enum PgraftUserData
 	PGRAFT_USER_DATA_PRESENT = 2
 } PgraftUserData;
 
-/* What probe.c does now, in the order of org.pgraft.failover.ServerReport.Fault. */
+/* What probe.c does now. */
 typedef enum PgraftProbeStep
 {
+	PGRAFT_PROBE_NONE = 0,
 	PGRAFT_PROBE_CONNECT = 1,
 	PGRAFT_PROBE_LOG = 2,
 	PGRAFT_PROBE_READ = 3,

@@ -13,6 +13,7 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
+#include "generated_layout.h"
 #include "guc.h"
 #include "shmem/pooler_page.h"
 #include "shmem/shared.h"
@@ -25,18 +26,6 @@ static shmem_request_hook_type previous_request_hook = NULL;
 static shmem_startup_hook_type previous_startup_hook = NULL;
 
 StaticAssertDecl(sizeof(PgraftShared) <= HEADER_SIZE, "the header must fit in front of the status page");
-StaticAssertDecl(sizeof(PgraftSlot) == PGRAFT_SLOT_SIZE, "the slot size must match org.pgraft.shmem");
-StaticAssertDecl(offsetof(PgraftSlot, data) == PGRAFT_SLOT_SIZE - PGRAFT_SLOT_DATA_SIZE,
-				 "the offset of slot data must match org.pgraft.shmem");
-StaticAssertDecl(offsetof(PgraftStatus, message) == 39 * sizeof(int64), "the status page must match org.pgraft.shmem");
-StaticAssertDecl(offsetof(PgraftMember, host) == 72 && sizeof(PgraftMember) == 400,
-				 "the layout of members must match org.pgraft.shmem");
-StaticAssertDecl(offsetof(PgraftShared, ready) == 80 &&
-					 offsetof(PgraftShared, worker_procno) == 80 + PGRAFT_SLOTS_MAX / 8,
-				 "the header must match org.pgraft.shmem");
-StaticAssertDecl(offsetof(PgraftShared, watched) == 1128 && offsetof(PgraftShared, store_changed) == 1136,
-				 "the words for watches must match org.pgraft.shmem");
-StaticAssertDecl(sizeof(PgraftEvent) == 512, "an event must not contain padding");
 
 /* ---------- creation ---------- */
 
@@ -45,10 +34,8 @@ static void
 compute_layout(PgraftShared *shared)
 {
 	memset(shared, 0, sizeof(*shared));
-	shared->magic = PGRAFT_SHARED_MAGIC;
-	shared->version = PGRAFT_SHARED_VERSION;
+	shared->fingerprint = PGRAFT_LAYOUT_FINGERPRINT;
 	shared->nslots = pgraft_max_requests;
-	shared->slot_size = PGRAFT_SLOT_SIZE;
 	shared->nlarge = pgraft_large_buffers;
 	shared->large_size = PGRAFT_LARGE_SIZE;
 	shared->off_status = HEADER_SIZE;
@@ -63,7 +50,7 @@ compute_layout(PgraftShared *shared)
 	shared->off_poolers = TYPEALIGN(64, shared->off_failover + sizeof(PgraftFailover));
 	shared->off_slots =
 		TYPEALIGN(4096, shared->off_poolers + sizeof(PgraftPoolerPage) + MaxBackends * sizeof(PgraftPooler));
-	shared->off_large = shared->off_slots + (uint64) shared->nslots * PGRAFT_SLOT_SIZE;
+	shared->off_large = shared->off_slots + (uint64) shared->nslots * sizeof(PgraftSlot);
 	shared->total = shared->off_large + (uint64) shared->nlarge * PGRAFT_LARGE_SIZE;
 }
 
@@ -132,7 +119,7 @@ pgraft_shared_install_hooks(void)
 static char *
 part_at(uint64 offset)
 {
-	Assert(pgraft_shared != NULL && pgraft_shared->magic == PGRAFT_SHARED_MAGIC);
+	Assert(pgraft_shared != NULL && pgraft_shared->fingerprint == PGRAFT_LAYOUT_FINGERPRINT);
 	Assert(offset <= pgraft_shared->total);
 	return (char *) pgraft_shared + offset;
 }

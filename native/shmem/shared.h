@@ -3,10 +3,8 @@
  *	  Layout of the memory that sessions, the worker and its engine share.
  *
  * The header contains the place of each part, which shared.c computes.  The engine
- * maps the area as one direct buffer.  Its view of the layout is
- * org.pgraft.shmem.SharedLayout; change both together and increment
- * PGRAFT_SHARED_VERSION.  Integers are in native byte order, and each part is aligned
- * to 8 bytes.
+ * maps the area as one direct buffer.  The build translates this file for Java; see
+ * README.md.  Integers are in native byte order, and each part is aligned to 8 bytes.
  *
  * Writers:
  *   - header and slot words: any process, by atomic operations
@@ -25,16 +23,12 @@
 
 #include "shmem/failover_page.h"
 
-#define PGRAFT_SHARED_MAGIC	  UINT64CONST(0x5047524146543031)
-#define PGRAFT_SHARED_VERSION 12
-
 #define PGRAFT_SLOTS_MAX		 4096
 #define PGRAFT_LARGE_MAX		 64
 #define PGRAFT_MEMBERS_MAX		 32
 #define PGRAFT_LEASE_HISTORY_MAX 256
 #define PGRAFT_EVENTS_MAX		 512
 
-#define PGRAFT_SLOT_SIZE	  8192
 #define PGRAFT_SLOT_DATA_SIZE 8128
 #define PGRAFT_LARGE_SIZE	  1310720
 
@@ -73,7 +67,7 @@ typedef struct PgraftSlot
 	int32 in_large;
 	int64 deadline_ns; /* BOOTTIME at which the session stops waiting */
 	int64 submitted_ns;
-	int64 reserved[2];
+	int64 reserved[2]; /* a slot fills two pages of memory */
 	char data[PGRAFT_SLOT_DATA_SIZE];
 } PgraftSlot;
 
@@ -89,6 +83,31 @@ typedef enum PgraftWorkerState
 	PGRAFT_WORKER_WAITING = 5 /* not yet a member of a cluster */
 } PgraftWorkerState;
 
+/* What the worker does after a round of the engine. */
+typedef enum PgraftTick
+{
+	PGRAFT_TICK_CONTINUE = 0,
+	PGRAFT_TICK_FAILED = 1, /* restart the worker */
+	PGRAFT_TICK_STOPPED = 2 /* exit: the engine has stopped, as requested */
+} PgraftTick;
+
+/* Role of the node in Raft.  Java: org.pgraft.common.EngineStatus.Role. */
+typedef enum PgraftRaftRole
+{
+	PGRAFT_RAFT_NONE = 0,
+	PGRAFT_RAFT_FOLLOWER = 1,
+	PGRAFT_RAFT_CANDIDATE = 2,
+	PGRAFT_RAFT_LEADER = 3,
+	PGRAFT_RAFT_LEARNER = 4
+} PgraftRaftRole;
+
+typedef enum PgraftMetricsState
+{
+	PGRAFT_METRICS_OFF = 0,
+	PGRAFT_METRICS_SERVING = 1,
+	PGRAFT_METRICS_FAILED = 2 /* the port could not be opened */
+} PgraftMetricsState;
+
 /* Log indexes are -1 if unknown.  Fields named _ns are on CLOCK_BOOTTIME. */
 typedef struct PgraftStatus
 {
@@ -101,7 +120,7 @@ typedef struct PgraftStatus
 	int64 lease_expiry_ns;
 	int64 store_generation; /* 0: no store is open */
 	int64 node_id;
-	int64 role; /* see pgraft_role_name() */
+	int64 role; /* a PgraftRaftRole */
 	int64 term;
 	int64 leader_id; /* 0: unknown */
 	int64 last_log_index;
@@ -125,7 +144,7 @@ typedef struct PgraftStatus
 	int64 store_size_bytes;
 	int64 quota_bytes;
 	int64 used_bytes;	 /* part of the quota used by current keys */
-	int64 metrics_state; /* 0 off, 1 serving, 2 failed */
+	int64 metrics_state; /* a PgraftMetricsState */
 	int64 jvm_heap_used;
 	int64 jvm_heap_max;
 	int64 members_count;
@@ -137,7 +156,7 @@ typedef struct PgraftStatus
 	char metrics_message[256];
 } PgraftStatus;
 
-/* Health of a member, in the order of org.pgraft.common.EngineStatus.Health. */
+/* Health of a member.  Java: org.pgraft.common.EngineStatus.Health. */
 typedef enum PgraftHealth
 {
 	PGRAFT_HEALTH_UNKNOWN = 0,
@@ -211,10 +230,8 @@ typedef struct PgraftEvents
 
 typedef struct PgraftShared
 {
-	uint64 magic;
-	uint32 version;
+	uint64 fingerprint; /* of the layout; stays first, so that each jar finds it */
 	uint32 nslots;
-	uint32 slot_size;
 	uint32 nlarge;
 	uint32 large_size;
 	uint32 reserved;

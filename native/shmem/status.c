@@ -15,6 +15,7 @@
  */
 #include "prelude.h"
 
+#include "generated_layout.h"
 #include "guc.h"
 #include "shmem/leader_lease.h"
 #include "shmem/status.h"
@@ -158,7 +159,7 @@ pgraft_worker_waits(void)
 const char *
 pgraft_role_name(int64 role)
 {
-	static const char *const names[] = {"none", "follower", "candidate", "leader", "learner"};
+	static const char *const names[] = PGRAFT_RAFT_NAMES;
 
 	return role >= 0 && role < (int64) lengthof(names) ? names[role] : "unknown";
 }

@@ -30,9 +30,6 @@
 PG_FUNCTION_INFO_V1(pgraft_pooler_poll);
 PG_FUNCTION_INFO_V1(pgraft_poolers);
 
-/* In the order of PgraftPoolerState. */
-static const char *const state_names[] = {"unavailable", "closing", "standby", "primary"};
-
 /* The request to pause that this session has last returned, 0: none. */
 static int64 known_closing_ns = 0;
 
@@ -99,7 +96,7 @@ await_change(FunctionCallInfo fcinfo, const char *known)
 		pgraft_events_arm();
 		state = pgraft_poolers_state();
 		closing_ns = state == PGRAFT_POOLER_CLOSING ? PGRAFT_READ(pgraft_pooler_page()->closing_ns) : 0;
-		if (strcmp(known, state_names[state]) != 0 || closing_ns != known_closing_ns ||
+		if (strcmp(known, pgraft_pooler_state_name(state)) != 0 || closing_ns != known_closing_ns ||
 			!pgraft_session_wait(fcinfo, deadline_ns))
 		{
 			known_closing_ns = closing_ns;
@@ -125,7 +122,7 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 		ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
 						errmsg("terminating connection because the server is being stopped")));
 	position = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
-	pgraft_row_add_text(&row, state_names[state], true);
+	pgraft_row_add_text(&row, pgraft_pooler_state_name(state), true);
 	pgraft_row_add_bigint(&row, timeline, true);
 	pgraft_row_add(&row, LSNGetDatum(position), true);
 	pgraft_row_emit(fcinfo, &row);

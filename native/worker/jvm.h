@@ -4,13 +4,7 @@
 
 #include "nodes/pg_list.h"
 
-/* Result of a tick of the engine. */
-typedef enum PgraftTick
-{
-	PGRAFT_TICK_CONTINUE = 0,
-	PGRAFT_TICK_FAILED = 1, /* restart the worker */
-	PGRAFT_TICK_STOPPED = 2
-} PgraftTick;
+#include "shmem/shared.h"
 
 extern const char *pgraft_jvm_create(bool archive);
 extern const char *pgraft_jvm_boot(List *settings);

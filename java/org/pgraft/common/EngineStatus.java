@@ -192,8 +192,8 @@ public record EngineStatus(
     }
 
     /**
-     * The health of a member. Members exchange the ordinal numbers. The order must match {@code PgraftHealth} in
-     * {@code native/shmem/shared.h}.
+     * The health of a member. Members exchange the ordinal numbers. {@code PgraftHealth} in
+     * {@code native/shmem/shared.h} has the same names.
      */
     public enum Health {
         /** Not measured, or not for long enough. */

@@ -2,49 +2,39 @@ package org.pgraft.common;
 
 /**
  * Events that the engine reports. The worker reports others, for example the crash of the JVM. {@code PgraftEventKind}
- * in {@code native/shmem/shared.h} lists all events with their names in SQL; the codes must match.
+ * in {@code native/shmem/events.h} lists all events, with the same names.
  */
 public enum EventKind {
-    ENGINE_FAILED(4),
+    ENGINE_FAILED,
     /** The Raft group has another leader, or none. */
-    LEADER_CHANGED(5),
+    LEADER_CHANGED,
     /** This node acquired the leader lease. */
-    LEASE_ACQUIRED(6),
+    LEASE_ACQUIRED,
     /** The leader lease of this node expired or was cleared. */
-    LEASE_LOST(7),
+    LEASE_LOST,
     /** This node released its leader lease. */
-    LEASE_RELEASED(8),
-    MEMBER_ADDED(9),
-    MEMBER_REMOVED(10),
-    SNAPSHOT_TAKEN(11),
+    LEASE_RELEASED,
+    MEMBER_ADDED,
+    MEMBER_REMOVED,
+    SNAPSHOT_TAKEN,
     /** A snapshot from the leader replaced the store of this node. */
-    SNAPSHOT_INSTALLED(12),
+    SNAPSHOT_INSTALLED,
     /** The store of this node was rebuilt from snapshot and log. */
-    STORE_REBUILT(13),
-    CERTIFICATES_RELOADED(14),
+    STORE_REBUILT,
+    CERTIFICATES_RELOADED,
     /** A reload found invalid certificates; the previous ones stay in use. */
-    CERTIFICATES_REFUSED(15),
+    CERTIFICATES_REFUSED,
     /** A PostgreSQL server was elected as the primary. */
-    PRIMARY_ELECTED(16),
+    PRIMARY_ELECTED,
     /** The primary was lost, has restarted or hands over, and another one is being elected. */
-    PRIMARY_LOST(17),
+    PRIMARY_LOST,
     /** The data of this server was replaced by a copy of the primary. */
-    SERVER_REBUILT(18),
+    SERVER_REBUILT,
     /** The last primary has returned with commits that the new one does not have. */
-    COMMITS_LOST(19),
+    COMMITS_LOST,
     /** An operator has paused failover. */
-    FAILOVER_PAUSED(20),
-    FAILOVER_RESUMED(21),
+    FAILOVER_PAUSED,
+    FAILOVER_RESUMED,
     /** Other servers count for commits. */
-    QUORUM_CHANGED(22);
-
-    private final int code;
-
-    EventKind(int code) {
-        this.code = code;
-    }
-
-    public int code() {
-        return code;
-    }
+    QUORUM_CHANGED
 }

@@ -17,8 +17,8 @@ import org.pgraft.failover.condition.PostgresErrors;
  */
 public interface PostgresServer {
     /**
-     * What a server can do itself. The order is that of {@code PgraftFailoverAction} in
-     * {@code native/shmem/failover_page.h}.
+     * What a server can do itself. {@code PgraftFailoverAction} in {@code native/shmem/failover_page.h} has the same
+     * names.
      */
     enum Action {
         /** Continue. */
@@ -40,8 +40,8 @@ public interface PostgresServer {
     }
 
     /**
-     * What the server cannot solve alone. The order is that of {@code PgraftServerProblem} in
-     * {@code native/shmem/failover_page.h}.
+     * What the server cannot solve alone. {@code PgraftServerProblem} in {@code native/shmem/failover_page.h} has the
+     * same names.
      */
     enum Problem {
         NONE("", ""),

@@ -62,10 +62,7 @@ public record ServerReport(
         PRESENT
     }
 
-    /**
-     * Why clients cannot use a server, or cannot add data. The order is that of {@code PgraftProbeStep} in
-     * {@code native/shmem/failover_page.h}.
-     */
+    /** Why clients cannot use a server, or cannot add data. */
     public enum Fault {
         NONE("", ""),
         CONNECTIONS(

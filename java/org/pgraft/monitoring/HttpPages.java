@@ -14,9 +14,9 @@ import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.metrics.Health;
 import org.pgraft.metrics.MetricsServer;
 import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.Headers.PgraftMetricsState;
 import org.pgraft.shmem.PoolerPage;
 import org.pgraft.shmem.StatusPage;
-import org.pgraft.shmem.StatusPage.MetricsState;
 import org.pgraft.tls.HttpsCertificate;
 import org.pgraft.tls.TokenFile;
 import org.slf4j.Logger;
@@ -73,7 +73,7 @@ public final class HttpPages implements AutoCloseable {
         }
         tried = true;
         if (!settings.enabled()) {
-            sharedStatus.metrics(MetricsState.OFF, "");
+            sharedStatus.metrics(PgraftMetricsState.OFF, "");
             return;
         }
         final String where = settings.address() + ":" + settings.port();
@@ -95,13 +95,13 @@ public final class HttpPages implements AutoCloseable {
                     new StatusData(engine, poolers)::json,
                     engine.latencies());
             sharedStatus.metrics(
-                    MetricsState.SERVING, (certificate == null ? "http://" : "https://") + where + "/metrics");
+                    PgraftMetricsState.SERVING, (certificate == null ? "http://" : "https://") + where + "/metrics");
         } catch (ConfigException e) {
             LOG.warn("could not open the metrics page: {}; {}", e.getMessage(), e.hint());
-            sharedStatus.metrics(MetricsState.FAILED, e.getMessage());
+            sharedStatus.metrics(PgraftMetricsState.FAILED, e.getMessage());
         } catch (IOException | RuntimeException e) {
             LOG.warn("could not open the metrics page on {}: {}", where, e.toString());
-            sharedStatus.metrics(MetricsState.FAILED, "could not listen on " + where + ": " + e.getMessage());
+            sharedStatus.metrics(PgraftMetricsState.FAILED, "could not listen on " + where + ": " + e.getMessage());
         }
     }
 

@@ -13,11 +13,19 @@ import org.pgraft.failover.PrimaryQuorum;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
-import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.status.UnusedSlot;
+import org.pgraft.shmem.Headers.PgraftFailover;
+import org.pgraft.shmem.Headers.PgraftFailoverAction;
+import org.pgraft.shmem.Headers.PgraftGuard;
+import org.pgraft.shmem.Headers.PgraftPeerServer;
+import org.pgraft.shmem.Headers.PgraftProbeStep;
+import org.pgraft.shmem.Headers.PgraftServerProblem;
+import org.pgraft.shmem.Headers.PgraftServerRole;
+import org.pgraft.shmem.Headers.PgraftStandby;
+import org.pgraft.shmem.Headers.PgraftUserData;
 
 /**
  * The interface to {@code native/failover}: what the PostgreSQL server does, and what it shall do
@@ -28,91 +36,16 @@ import org.pgraft.failover.status.UnusedSlot;
  * call.
  */
 public final class FailoverPage implements PostgresServer {
-    /** The offsets of the fields, in the order of the struct. */
-    static final class Offsets {
-        static final int LEASE_EPOCH = 0;
-        static final int LEASE_EXPIRY = 8;
-        static final int ADMITTED_EPOCH = 16;
-        static final int PROMISED = 24;
-        static final int ACTION = 32;
-        static final int TEXT_SEQUENCE = 40;
-        static final int QUORUM_GENERATION = 48;
-        static final int PEERS_COUNT = 56;
-        static final int UPSTREAM = 64;
-        static final int UPSTREAM_BYTES = 1536;
-        static final int QUORUM = UPSTREAM + UPSTREAM_BYTES;
-        static final int QUORUM_BYTES = 4608;
-        static final int SLOT = QUORUM + QUORUM_BYTES;
-        static final int SLOT_BYTES = 64;
-        static final int PEERS = SLOT + SLOT_BYTES;
-        static final int PEER_BYTES = 16 + SLOT_BYTES;
-        static final int PEERS_MAX = 64;
-        static final int PRIMARY_UNARCHIVED = PEERS + PEERS_MAX * PEER_BYTES;
-        static final int ARCHIVED_TIMELINE = PRIMARY_UNARCHIVED + 8;
-        static final int FORK_TIMELINE = ARCHIVED_TIMELINE + 8;
-        static final int FORK_POSITION = FORK_TIMELINE + 8;
-        static final int LOST_LEASE = FORK_POSITION + 8;
-        static final int GUARD = LOST_LEASE + 8;
-        static final int CATCH_UP = GUARD + 8;
-        static final int READABLE = CATCH_UP + 8;
-        static final int KEPT_PROMISE = READABLE + 16;
-        static final int ENDED_EPOCH = KEPT_PROMISE + 8;
-        static final int OWN_WAL = ENDED_EPOCH + 8;
-        static final int REPORT_SEQUENCE = OWN_WAL + 8;
-        static final int ROLE = REPORT_SEQUENCE + 8;
-        static final int PROMOTING = ROLE + 8;
-        static final int PROMOTABLE = PROMOTING + 8;
-        static final int REPLAYING = PROMOTABLE + 8;
-        static final int SYSTEM_ID = REPLAYING + 8;
-        static final int TIMELINE = SYSTEM_ID + 8;
-        static final int WAL_END = TIMELINE + 8;
-        static final int RECEIVED_WAL = WAL_END + 8;
-        static final int FLUSHED_WAL = RECEIVED_WAL + 8;
-        static final int FIRST_RECORD = FLUSHED_WAL + 8;
-        static final int OLDEST_WAL = FIRST_RECORD + 8;
-        static final int UNARCHIVED_WAL = OLDEST_WAL + 8;
-        static final int ARCHIVING_FAILED = UNARCHIVED_WAL + 8;
-        static final int RECEIVING = ARCHIVING_FAILED + 8;
-        static final int USER_DATA = RECEIVING + 8;
-        static final int QUORUM_APPLIED = USER_DATA + 8;
-        static final int QUORUM_SINCE = QUORUM_APPLIED + 8;
-        static final int PROBLEM = QUORUM_SINCE + 8;
-        static final int MISSING_FILE = PROBLEM + 8;
-        static final int MISSING_FILE_BYTES = 256;
-        static final int DELAYED = MISSING_FILE + MISSING_FILE_BYTES;
-        static final int GUARDED = DELAYED + 8;
-        static final int STANDBYS_COUNT = GUARDED + 8;
-        static final int STANDBYS = STANDBYS_COUNT + 8;
-        static final int STANDBY_BYTES = 24;
-        static final int STOPPING = STANDBYS + PEERS_MAX * STANDBY_BYTES;
-        static final int FENCED_COMMITS = STOPPING + 8;
-        static final int PROBED = FENCED_COMMITS + 8;
-        static final int PROBE_STEP = PROBED + 8;
-        static final int RECOVERY_DUE = PROBE_STEP + 8;
-        static final int RECOVERY_ERROR = RECOVERY_DUE + 8;
-        static final int RECOVERY_ERROR_BYTES = 1024;
-        static final int REPLICATION_ERROR = RECOVERY_ERROR + RECOVERY_ERROR_BYTES;
-        static final int REPLICATION_ERROR_BYTES = 1024;
-        static final int PROBLEMS = REPLICATION_ERROR + REPLICATION_ERROR_BYTES;
-        static final int PROBLEMS_BYTES = 4096;
-        static final int CERTIFICATE_EXPIRY = PROBLEMS + PROBLEMS_BYTES;
-        static final int UNUSED_SLOT = CERTIFICATE_EXPIRY + 8;
-        static final int DELAYED_BY = UNUSED_SLOT + SLOT_BYTES;
-        static final int DELAYED_BY_BYTES = 64;
-
-        private Offsets() {}
-    }
-
     /** A failover waits for changes of these fields. */
     private static final int[] PROGRESS = {
-        Offsets.KEPT_PROMISE,
-        Offsets.ENDED_EPOCH,
-        Offsets.ROLE,
-        Offsets.PROMOTABLE,
-        Offsets.TIMELINE,
-        Offsets.RECEIVING,
-        Offsets.QUORUM_APPLIED,
-        Offsets.STOPPING
+        PgraftFailover.KEPT_PROMISE,
+        PgraftFailover.ENDED_EPOCH,
+        PgraftFailover.ROLE,
+        PgraftFailover.PROMOTABLE,
+        PgraftFailover.TIMELINE,
+        PgraftFailover.RECEIVING,
+        PgraftFailover.QUORUM_APPLIED,
+        PgraftFailover.STOPPING
     };
 
     private final SharedMemory memory;
@@ -144,107 +77,115 @@ public final class FailoverPage implements PostgresServer {
 
     @Override
     public Optional<ServerReport> report(ServerReport.Member member) {
-        final long sequence = read(Offsets.REPORT_SEQUENCE);
+        final long sequence = read(PgraftFailover.REPORT_SEQUENCE);
         if (sequence == 0 || sequence % 2 != 0) {
             return Optional.empty();
         }
-        final long promised = read(Offsets.PROMISED);
-        final Role role = Role.values()[(int) read(Offsets.ROLE)];
-        final WalEnd end = new WalEnd(read(Offsets.TIMELINE), read(Offsets.WAL_END));
+        final long promised = read(PgraftFailover.PROMISED);
+        final Role role = role();
+        final WalEnd end = new WalEnd(read(PgraftFailover.TIMELINE), read(PgraftFailover.WAL_END));
         final ServerReport report = new ServerReport(
                 member,
-                read(Offsets.SYSTEM_ID),
-                read(Offsets.OWN_WAL),
-                UserData.values()[(int) read(Offsets.USER_DATA)],
+                read(PgraftFailover.SYSTEM_ID),
+                read(PgraftFailover.OWN_WAL),
+                PgraftUserData.of(read(PgraftFailover.USER_DATA)),
                 role,
                 promised,
-                role == Role.STANDBY && read(Offsets.KEPT_PROMISE) >= promised,
-                read(Offsets.PROMOTABLE) != 0,
+                role == Role.STANDBY && read(PgraftFailover.KEPT_PROMISE) >= promised,
+                read(PgraftFailover.PROMOTABLE) != 0,
                 end,
                 role == Role.STANDBY
-                        ? new ServerReport.Upstream(read(Offsets.RECEIVING) != 0, read(Offsets.ENDED_EPOCH))
+                        ? new ServerReport.Upstream(
+                                read(PgraftFailover.RECEIVING) != 0, read(PgraftFailover.ENDED_EPOCH))
                         : ServerReport.Upstream.NONE,
                 role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE,
                 Activity.STARTING.condition(),
-                role == Role.STANDBY ? read(Offsets.PROMOTING) : 0,
-                new ServerReport.Flushed(read(Offsets.FLUSHED_WAL), false));
-        return read(Offsets.REPORT_SEQUENCE) == sequence ? Optional.of(report) : Optional.empty();
+                role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0,
+                new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false));
+        return read(PgraftFailover.REPORT_SEQUENCE) == sequence ? Optional.of(report) : Optional.empty();
+    }
+
+    private Role role() {
+        return PgraftServerRole.of(read(PgraftFailover.ROLE));
     }
 
     private ServerReport.Serving serving(long epoch) {
         final Map<Integer, ServerReport.Standby> standbys = new HashMap<>();
-        for (int i = 0; i < read(Offsets.STANDBYS_COUNT); i++) {
-            final int at = Offsets.STANDBYS + i * Offsets.STANDBY_BYTES;
-            standbys.put((int) read(at), new ServerReport.Standby(read(at + 8), read(at + 16)));
+        for (int i = 0; i < read(PgraftFailover.STANDBYS_COUNT); i++) {
+            final int at = PgraftFailover.STANDBYS + i * PgraftStandby.SIZEOF;
+            standbys.put(
+                    (int) read(at + PgraftStandby.NODE_ID),
+                    new ServerReport.Standby(read(at + PgraftStandby.FLUSHED), read(at + PgraftStandby.HEARD_NS)));
         }
         return new ServerReport.Serving(
-                read(Offsets.FIRST_RECORD),
-                read(Offsets.OLDEST_WAL),
-                read(Offsets.UNARCHIVED_WAL),
-                read(Offsets.ADMITTED_EPOCH) == epoch,
+                read(PgraftFailover.FIRST_RECORD),
+                read(PgraftFailover.OLDEST_WAL),
+                read(PgraftFailover.UNARCHIVED_WAL),
+                read(PgraftFailover.ADMITTED_EPOCH) == epoch,
                 standbys);
     }
 
     @Override
     public Problem problem() {
-        return Problem.values()[(int) read(Offsets.PROBLEM)];
+        return PgraftServerProblem.of(read(PgraftFailover.PROBLEM));
     }
 
     @Override
     public String missingFile() {
-        return memory.readText(page + Offsets.MISSING_FILE, Offsets.MISSING_FILE_BYTES);
+        return memory.readText(page + PgraftFailover.MISSING_FILE, PgraftFailover.MISSING_FILE_LENGTH);
     }
 
     @Override
     public long received() {
-        return read(Offsets.RECEIVED_WAL);
+        return read(PgraftFailover.RECEIVED_WAL);
     }
 
     @Override
     public boolean isReplaying() {
-        return read(Offsets.REPLAYING) != 0;
+        return read(PgraftFailover.REPLAYING) != 0;
     }
 
     @Override
     public boolean isDelayed() {
-        return read(Offsets.DELAYED) != 0;
+        return read(PgraftFailover.DELAYED) != 0;
     }
 
     @Override
     public void fork(WalEnd fork) {
-        if (read(Offsets.FORK_TIMELINE) != fork.epoch() || read(Offsets.FORK_POSITION) != fork.position()) {
-            write(Offsets.FORK_TIMELINE, 0);
-            write(Offsets.FORK_POSITION, fork.position());
-            write(Offsets.FORK_TIMELINE, fork.epoch());
+        if (read(PgraftFailover.FORK_TIMELINE) != fork.epoch()
+                || read(PgraftFailover.FORK_POSITION) != fork.position()) {
+            write(PgraftFailover.FORK_TIMELINE, 0);
+            write(PgraftFailover.FORK_POSITION, fork.position());
+            write(PgraftFailover.FORK_TIMELINE, fork.epoch());
         }
     }
 
     @Override
     public boolean isReadable() {
-        return read(Offsets.READABLE) != 0;
+        return read(PgraftFailover.READABLE) != 0;
     }
 
     @Override
     public void guard(boolean needed) {
-        write(Offsets.GUARD, needed ? 1 : 2);
+        write(PgraftFailover.GUARD, (needed ? PgraftGuard.KEEP : PgraftGuard.REMOVE).ordinal());
     }
 
     @Override
     public void catchUp(boolean awaited) {
-        write(Offsets.CATCH_UP, awaited ? 1 : 0);
+        write(PgraftFailover.CATCH_UP, awaited ? 1 : 0);
     }
 
     @Override
     public boolean isGuarded() {
-        return read(Offsets.GUARDED) != 0;
+        return read(PgraftFailover.GUARDED) != 0;
     }
 
     /** After failover was disabled, the server is no longer guarded. */
     @Override
     public void leave() {
-        final boolean writes = read(Offsets.ROLE) == Role.PRIMARY.ordinal() || read(Offsets.PROMOTING) != 0;
+        final boolean writes = role() == Role.PRIMARY || read(PgraftFailover.PROMOTING) != 0;
         final boolean restart = writes && isGuarded();
-        apply(read(Offsets.PROMISED), restart ? Action.RESTART : Action.NONE, "");
+        apply(read(PgraftFailover.PROMISED), restart ? Action.RESTART : Action.NONE, "");
         if (!restart) {
             guard(false);
         }
@@ -252,39 +193,41 @@ public final class FailoverPage implements PostgresServer {
 
     @Override
     public boolean hasArchivingFailed() {
-        return read(Offsets.ARCHIVING_FAILED) != 0;
+        return read(PgraftFailover.ARCHIVING_FAILED) != 0;
     }
 
     @Override
     public Optional<FailedRecovery> failedRecovery() {
-        final long due = read(Offsets.RECOVERY_DUE);
+        final long due = read(PgraftFailover.RECOVERY_DUE_NS);
         return due == 0
                 ? Optional.empty()
                 : Optional.of(new FailedRecovery(
-                        memory.readText(page + Offsets.RECOVERY_ERROR, Offsets.RECOVERY_ERROR_BYTES), due));
+                        memory.readText(page + PgraftFailover.RECOVERY_ERROR, PgraftFailover.RECOVERY_ERROR_LENGTH),
+                        due));
     }
 
     @Override
     public String replicationError() {
-        return line(memory.readText(page + Offsets.REPLICATION_ERROR, Offsets.REPLICATION_ERROR_BYTES));
+        return line(memory.readText(page + PgraftFailover.REPLICATION_ERROR, PgraftFailover.REPLICATION_ERROR_LENGTH));
     }
 
     @Override
     public String delayedBy() {
-        return memory.readText(page + Offsets.DELAYED_BY, Offsets.DELAYED_BY_BYTES);
+        return memory.readText(page + PgraftFailover.DELAYED_BY, PgraftFailover.DELAYED_BY_LENGTH);
     }
 
     /** Sets when the first certificate expires, and the warning about that. */
     public void certificates(Optional<Instant> expiry, Obstacle warning) {
         memory.write(
-                page + Offsets.CERTIFICATE_EXPIRY,
+                page + PgraftFailover.CERTIFICATE_EXPIRY,
                 expiry.map(Instant::getEpochSecond).orElse(0L));
         certificateWarning = warning;
     }
 
     @Override
     public List<Obstacle> warnings() {
-        final Obstacle slot = UnusedSlot.explain(memory.readText(page + Offsets.UNUSED_SLOT, Offsets.SLOT_BYTES));
+        final Obstacle slot = UnusedSlot.explain(
+                memory.readText(page + PgraftFailover.UNUSED_SLOT, PgraftFailover.UNUSED_SLOT_LENGTH));
         return Stream.of(certificateWarning, slot)
                 .filter(warning -> !warning.isNone())
                 .toList();
@@ -297,7 +240,7 @@ public final class FailoverPage implements PostgresServer {
                 .map(found -> line(found.cause()) + "\n" + line(found.hint()))
                 .collect(Collectors.joining("\n"));
         if (!text.equals(problems)) {
-            memory.writeText(page + Offsets.PROBLEMS, Offsets.PROBLEMS_BYTES, text);
+            memory.writeText(page + PgraftFailover.PROBLEMS, PgraftFailover.PROBLEMS_LENGTH, text);
             problems = text;
         }
     }
@@ -308,17 +251,31 @@ public final class FailoverPage implements PostgresServer {
 
     @Override
     public boolean isStopping() {
-        return read(Offsets.STOPPING) != 0;
+        return read(PgraftFailover.STOPPING) != 0;
     }
 
     @Override
     public Probe probe() {
-        return new Probe(read(Offsets.PROBED), Fault.values()[(int) read(Offsets.PROBE_STEP)]);
+        return new Probe(
+                read(PgraftFailover.PROBED_NS),
+                faultAt(PgraftProbeStep.values()[(int) read(PgraftFailover.PROBE_STEP)]));
+    }
+
+    /** What it means if the probe does not get past a step. */
+    private static Fault faultAt(PgraftProbeStep step) {
+        return switch (step) {
+            case NONE -> Fault.NONE;
+            case CONNECT -> Fault.CONNECTIONS;
+            case LOG -> Fault.LOG;
+            case READ -> Fault.DATA;
+            case SPACE -> Fault.SPACE;
+            case WRITE -> Fault.WAL;
+        };
     }
 
     /** Number of commits since the start of the server that were not acknowledged, because it was fenced meanwhile. */
     public long fencedCommits() {
-        return read(Offsets.FENCED_COMMITS);
+        return read(PgraftFailover.FENCED_COMMITS);
     }
 
     @Override
@@ -332,10 +289,10 @@ public final class FailoverPage implements PostgresServer {
         for (int field : PROGRESS) {
             found = 31 * found + read(field);
         }
-        if (read(Offsets.ROLE) == Role.PRIMARY.ordinal() && read(Offsets.ADMITTED_EPOCH) != read(Offsets.TIMELINE)) {
+        if (role() == Role.PRIMARY && read(PgraftFailover.ADMITTED_EPOCH) != read(PgraftFailover.TIMELINE)) {
             // Clients are admitted when enough standbys have the end of the recovery.
-            for (int i = 0; i < read(Offsets.STANDBYS_COUNT); i++) {
-                found = 31 * found + read(Offsets.STANDBYS + i * Offsets.STANDBY_BYTES + 8);
+            for (int i = 0; i < read(PgraftFailover.STANDBYS_COUNT); i++) {
+                found = 31 * found + read(PgraftFailover.STANDBYS + i * PgraftStandby.SIZEOF + PgraftStandby.FLUSHED);
             }
         }
         if (found != checked) {
@@ -346,23 +303,25 @@ public final class FailoverPage implements PostgresServer {
 
     @Override
     public void apply(long promised, Action action, String primary) {
-        final long word = promised << 8 | action.ordinal();
-        if (read(Offsets.ACTION) == word && read(Offsets.PROMISED) == promised && primary.equals(upstream)) {
+        final long word = promised << 8 | PgraftFailoverAction.code(action);
+        if (read(PgraftFailover.ACTION) == word
+                && read(PgraftFailover.PROMISED) == promised
+                && primary.equals(upstream)) {
             return;
         }
         upstream = primary;
-        write(Offsets.PROMISED, promised);
-        changeTexts(() -> memory.writeText(page + Offsets.UPSTREAM, Offsets.UPSTREAM_BYTES, primary));
-        write(Offsets.ACTION, word);
+        write(PgraftFailover.PROMISED, promised);
+        changeTexts(() -> memory.writeText(page + PgraftFailover.UPSTREAM, PgraftFailover.UPSTREAM_LENGTH, primary));
+        write(PgraftFailover.ACTION, word);
         wakeWorker.run();
     }
 
     /** Readers ignore the texts while the sequence is odd, and repeat if it has changed. */
     private void changeTexts(Runnable change) {
-        final long sequence = read(Offsets.TEXT_SEQUENCE) | 1;
-        write(Offsets.TEXT_SEQUENCE, sequence);
+        final long sequence = read(PgraftFailover.TEXT_SEQUENCE) | 1;
+        write(PgraftFailover.TEXT_SEQUENCE, sequence);
         change.run();
-        write(Offsets.TEXT_SEQUENCE, sequence + 1);
+        write(PgraftFailover.TEXT_SEQUENCE, sequence + 1);
     }
 
     @Override
@@ -371,15 +330,15 @@ public final class FailoverPage implements PostgresServer {
             return;
         }
         changeTexts(() -> {
-            memory.writeText(page + Offsets.SLOT, Offsets.SLOT_BYTES, ownSlot);
-            int at = page + Offsets.PEERS;
+            memory.writeText(page + PgraftFailover.SLOT, PgraftFailover.SLOT_LENGTH, ownSlot);
+            int at = page + PgraftFailover.PEERS;
             for (Peer peer : changed) {
-                memory.write(at, peer.node());
-                memory.write(at + 8, peer.end());
-                memory.writeText(at + 16, Offsets.SLOT_BYTES, peer.slot());
-                at += Offsets.PEER_BYTES;
+                memory.write(at + PgraftPeerServer.NODE_ID, peer.node());
+                memory.write(at + PgraftPeerServer.WAL_END, peer.end());
+                memory.writeText(at + PgraftPeerServer.SLOT, PgraftPeerServer.SLOT_LENGTH, peer.slot());
+                at += PgraftPeerServer.SIZEOF;
             }
-            write(Offsets.PEERS_COUNT, changed.size());
+            write(PgraftFailover.PEERS_COUNT, changed.size());
         });
         peers = List.copyOf(changed);
     }
@@ -387,27 +346,27 @@ public final class FailoverPage implements PostgresServer {
     @Override
     public void archived(long unarchived, long timeline) {
         if (unarchived != 0) {
-            write(Offsets.PRIMARY_UNARCHIVED, unarchived);
+            write(PgraftFailover.PRIMARY_UNARCHIVED, unarchived);
         }
-        write(Offsets.ARCHIVED_TIMELINE, timeline);
+        write(PgraftFailover.ARCHIVED_TIMELINE, timeline);
     }
 
     @Override
     public synchronized void renewLease(long epoch, long untilNanos) {
-        if (read(Offsets.LEASE_EPOCH) != epoch) {
-            write(Offsets.LEASE_EXPIRY, 0);
-            write(Offsets.LEASE_EPOCH, epoch);
+        if (read(PgraftFailover.LEASE_EPOCH) != epoch) {
+            write(PgraftFailover.LEASE_EXPIRY_NS, 0);
+            write(PgraftFailover.LEASE_EPOCH, epoch);
         }
-        if (untilNanos > read(Offsets.LEASE_EXPIRY)) {
-            write(Offsets.LEASE_EXPIRY, untilNanos);
+        if (untilNanos > read(PgraftFailover.LEASE_EXPIRY_NS)) {
+            write(PgraftFailover.LEASE_EXPIRY_NS, untilNanos);
         }
     }
 
     @Override
     public synchronized void giveUpLease(long nowNanos) {
-        final long expiry = read(Offsets.LEASE_EXPIRY);
-        if (expiry <= nowNanos && read(Offsets.LOST_LEASE) != expiry) {
-            write(Offsets.LOST_LEASE, expiry);
+        final long expiry = read(PgraftFailover.LEASE_EXPIRY_NS);
+        if (expiry <= nowNanos && read(PgraftFailover.LOST_LEASE_NS) != expiry) {
+            write(PgraftFailover.LOST_LEASE_NS, expiry);
             wakeWorker.run();
         }
     }
@@ -415,14 +374,14 @@ public final class FailoverPage implements PostgresServer {
     /** As in {@code native/failover/fence.c}. */
     @Override
     public synchronized boolean serves(long epoch, long waitNanos, long nowNanos) {
-        final long expiry = read(Offsets.LEASE_EXPIRY);
-        return read(Offsets.LEASE_EPOCH) == epoch
-                && nowNanos < (expiry == read(Offsets.LOST_LEASE) ? expiry : expiry + waitNanos);
+        final long expiry = read(PgraftFailover.LEASE_EXPIRY_NS);
+        return read(PgraftFailover.LEASE_EPOCH) == epoch
+                && nowNanos < (expiry == read(PgraftFailover.LOST_LEASE_NS) ? expiry : expiry + waitNanos);
     }
 
     /** Whether this server has admitted clients as the primary, and still {@link #serves} them. */
     public boolean servesWrites(long waitNanos, long nowNanos) {
-        final long epoch = read(Offsets.ADMITTED_EPOCH);
+        final long epoch = read(PgraftFailover.ADMITTED_EPOCH);
         return epoch != 0 && serves(epoch, waitNanos, nowNanos);
     }
 
@@ -433,8 +392,8 @@ public final class FailoverPage implements PostgresServer {
         }
         // The generation changes first, so a process that is copying the text ignores it.
         changeTexts(() -> {
-            write(Offsets.QUORUM_GENERATION, read(Offsets.QUORUM_GENERATION) + 1);
-            memory.writeText(page + Offsets.QUORUM, Offsets.QUORUM_BYTES, names);
+            write(PgraftFailover.QUORUM_GENERATION, read(PgraftFailover.QUORUM_GENERATION) + 1);
+            memory.writeText(page + PgraftFailover.QUORUM, PgraftFailover.QUORUM_LENGTH, names);
         });
         quorum = changed;
         standbyNames = names;
@@ -443,13 +402,13 @@ public final class FailoverPage implements PostgresServer {
 
     @Override
     public PrimaryQuorum.Counting counting() {
-        final boolean applied = read(Offsets.QUORUM_APPLIED) == read(Offsets.QUORUM_GENERATION);
+        final boolean applied = read(PgraftFailover.QUORUM_APPLIED) == read(PgraftFailover.QUORUM_GENERATION);
         return new PrimaryQuorum.Counting(
-                quorum, quorum != null && applied ? read(Offsets.QUORUM_SINCE) : PrimaryQuorum.Counting.PENDING);
+                quorum, quorum != null && applied ? read(PgraftFailover.QUORUM_SINCE) : PrimaryQuorum.Counting.PENDING);
     }
 
     @Override
     public void admit(long epoch) {
-        write(Offsets.ADMITTED_EPOCH, epoch);
+        write(PgraftFailover.ADMITTED_EPOCH, epoch);
     }
 }

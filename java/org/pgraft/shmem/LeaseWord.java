@@ -3,6 +3,9 @@ package org.pgraft.shmem;
 import java.util.function.LongSupplier;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.LeasePublisher;
+import org.pgraft.shmem.Headers.PgraftLeaseHistory;
+import org.pgraft.shmem.Headers.PgraftLeaseInterval;
+import org.pgraft.shmem.Headers.PgraftStatus;
 
 /**
  * Publishes the leader lease to all sessions, and records the intervals during which this node held it.
@@ -14,19 +17,6 @@ import org.pgraft.common.LeasePublisher;
  * <p>Called by one thread at a time, see {@link LeasePublisher}.
  */
 public final class LeaseWord implements LeasePublisher {
-    private static final int TERM = 5 * Long.BYTES;
-    private static final int EXPIRY = 6 * Long.BYTES;
-
-    private static final int GENERATION = 7 * Long.BYTES;
-
-    private static final int HISTORY = 256;
-    private static final int INTERVAL_BYTES = 5 * Long.BYTES;
-    private static final int INTERVAL_TERM = 0;
-    private static final int INTERVAL_FROM = 8;
-    private static final int INTERVAL_UNTIL = 16;
-    private static final int INTERVAL_FROM_WALL = 24;
-    private static final int INTERVAL_ENDED = 32;
-
     private final SharedMemory memory;
     private final int page;
     private final int leases;
@@ -54,8 +44,8 @@ public final class LeaseWord implements LeasePublisher {
             return false;
         }
         if (term == heldTerm && heldUntil > now) {
-            memory.write(interval + INTERVAL_UNTIL, expiryNanos);
-            memory.write(page + EXPIRY, expiryNanos);
+            memory.write(interval + PgraftLeaseInterval.UNTIL_NS, expiryNanos);
+            memory.write(page + PgraftStatus.LEASE_EXPIRY_NS, expiryNanos);
         } else {
             begin(term, now, expiryNanos);
         }
@@ -65,34 +55,38 @@ public final class LeaseWord implements LeasePublisher {
 
     @Override
     public void publishStore(long generation) {
-        memory.writeAndFence(page + GENERATION, generation);
+        memory.writeAndFence(page + PgraftStatus.STORE_GENERATION, generation);
     }
 
     private void begin(long term, long now, long expiryNanos) {
-        memory.writeAndFence(page + EXPIRY, 0);
-        final long number = memory.read(leases);
-        interval = leases + Long.BYTES + (int) (number % HISTORY) * INTERVAL_BYTES;
-        memory.write(interval + INTERVAL_TERM, term);
-        memory.write(interval + INTERVAL_FROM, now);
-        memory.write(interval + INTERVAL_UNTIL, expiryNanos);
-        memory.write(interval + INTERVAL_FROM_WALL, wallMillis.getAsLong());
-        memory.write(interval + INTERVAL_ENDED, 0);
-        memory.writeAndFence(leases, number + 1);
-        memory.writeAndFence(page + TERM, term);
-        memory.writeAndFence(page + EXPIRY, expiryNanos);
+        memory.writeAndFence(page + PgraftStatus.LEASE_EXPIRY_NS, 0);
+        final long number = memory.read(leases + PgraftLeaseHistory.NEXT);
+        interval = leases
+                + PgraftLeaseHistory.ENTRIES
+                + (int) (number % PgraftLeaseHistory.ENTRIES_LENGTH) * PgraftLeaseInterval.SIZEOF;
+        memory.write(interval + PgraftLeaseInterval.TERM, term);
+        memory.write(interval + PgraftLeaseInterval.FROM_NS, now);
+        memory.write(interval + PgraftLeaseInterval.UNTIL_NS, expiryNanos);
+        memory.write(interval + PgraftLeaseInterval.FROM_WALL_MS, wallMillis.getAsLong());
+        memory.write(interval + PgraftLeaseInterval.ENDED, 0);
+        memory.writeAndFence(leases + PgraftLeaseHistory.NEXT, number + 1);
+        memory.writeAndFence(page + PgraftStatus.LEASE_TERM, term);
+        memory.writeAndFence(page + PgraftStatus.LEASE_EXPIRY_NS, expiryNanos);
         heldTerm = term;
     }
 
     @Override
     public void clear(int endedHow) {
-        memory.writeAndFence(page + EXPIRY, 0);
+        memory.writeAndFence(page + PgraftStatus.LEASE_EXPIRY_NS, 0);
         if (heldTerm == 0) {
             return;
         }
         final long now = clock.nanos();
         if (now < heldUntil) {
-            memory.write(interval + INTERVAL_UNTIL, now);
-            memory.write(interval + INTERVAL_ENDED, endedHow);
+            memory.write(interval + PgraftLeaseInterval.UNTIL_NS, now);
+            memory.write(
+                    interval + PgraftLeaseInterval.ENDED,
+                    endedHow == RELEASED ? Headers.PGRAFT_LEASE_RELEASED : Headers.PGRAFT_LEASE_CLEARED);
         }
         heldTerm = 0;
         heldUntil = 0;

@@ -3,29 +3,18 @@ package org.pgraft.shmem;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import org.pgraft.shmem.Headers.PgraftPooler;
+import org.pgraft.shmem.Headers.PgraftPoolerPage;
 
 /**
- * Reads the reports of connection poolers from shared memory. It must match {@code native/shmem/pooler_page.h}.
- * Sessions write without a lock, so an entry can contain values of two successive reports.
+ * Reads the reports of connection poolers from shared memory ({@code native/shmem/pooler_page.h}). Sessions write
+ * without a lock, so an entry can contain values of two successive reports.
  *
  * <p>Any thread may call the methods.
  */
 public final class PoolerPage {
     /** An agent reports once per second. {@code tools/cluster_poolers.sh} has the same limit. */
     static final long SILENCE_MILLIS = 5000;
-
-    private static final int COUNT = 0;
-    private static final int ENTRIES = 16;
-
-    private static final int PID = 0;
-    private static final int REPORTED = 8;
-    private static final int PAUSED = 16;
-    private static final int WAITING_CLIENTS = 24;
-    private static final int NAME = 40;
-    private static final int ADDRESS = 104;
-    private static final int VERSION = 168;
-    private static final int TEXT_BYTES = 64;
-    private static final int ENTRY_BYTES = 232;
 
     private final SharedMemory memory;
     private final int page;
@@ -61,18 +50,18 @@ public final class PoolerPage {
     /** The agents that are connected to this server, ordered by name and session. */
     public List<Pooler> read() {
         final List<Pooler> poolers = new ArrayList<>();
-        final long count = memory.read(page + COUNT);
+        final long count = memory.read(page + PgraftPoolerPage.COUNT);
         for (int i = 0; i < count; i++) {
-            final int entry = page + ENTRIES + i * ENTRY_BYTES;
-            final long pid = memory.read(entry + PID);
+            final int entry = page + PgraftPoolerPage.ENTRIES + i * PgraftPooler.SIZEOF;
+            final long pid = memory.read(entry + PgraftPooler.PID);
             if (pid != 0) {
                 poolers.add(new Pooler(
-                        memory.readText(entry + NAME, TEXT_BYTES),
-                        memory.readText(entry + ADDRESS, TEXT_BYTES),
-                        memory.readText(entry + VERSION, TEXT_BYTES),
-                        memory.read(entry + PAUSED),
-                        memory.read(entry + WAITING_CLIENTS),
-                        memory.read(entry + REPORTED),
+                        memory.readText(entry + PgraftPooler.NAME, PgraftPooler.NAME_LENGTH),
+                        memory.readText(entry + PgraftPooler.ADDRESS, PgraftPooler.ADDRESS_LENGTH),
+                        memory.readText(entry + PgraftPooler.VERSION, PgraftPooler.VERSION_LENGTH),
+                        memory.read(entry + PgraftPooler.PAUSED),
+                        memory.read(entry + PgraftPooler.WAITING_CLIENTS),
+                        memory.read(entry + PgraftPooler.REPORTED_MS),
                         pid));
             }
         }

@@ -2,9 +2,10 @@ package org.pgraft.shmem;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import org.pgraft.shmem.Headers.PgraftShared;
 
 /**
- * The layout of the shared memory, read from its header. It must match {@code native/shmem/shared.h}.
+ * The places of the parts of the shared memory, read from its header. They depend on the settings of the server.
  *
  * @param slots number of request slots
  * @param largeBuffers number of large buffers
@@ -28,37 +29,27 @@ public record SharedLayout(
         int poolers,
         int firstSlot,
         int firstLarge) {
-    /** Offset of the bitmap of slots with a new request. */
-    static final int READY = 80;
-
-    /** Size of a slot. */
-    static final int SLOT_BYTES = 8192;
-
-    private static final int FAILOVER = 1192;
-    private static final int POOLERS = 1200;
-    private static final long MAGIC = 0x5047524146543031L;
-    private static final int VERSION = 12;
-
     /**
      * Reads the header.
      *
-     * @throws IllegalStateException if the layout has another version
+     * @throws IllegalStateException if the library was built from other headers than this jar
      */
     public static SharedLayout of(ByteBuffer memory) {
         final ByteBuffer header = memory.duplicate().order(ByteOrder.nativeOrder());
-        if (header.getLong(0) != MAGIC || header.getInt(8) != VERSION || header.getInt(16) != SLOT_BYTES) {
-            throw new IllegalStateException("the pgraft library and its jar have different versions");
+        if (header.getLong(PgraftShared.FINGERPRINT) != Headers.FINGERPRINT) {
+            throw new IllegalStateException("the pgraft library and its jar have different versions;"
+                    + " install both from the same build, and restart PostgreSQL");
         }
         return new SharedLayout(
-                header.getInt(12),
-                header.getInt(20),
-                header.getInt(24),
-                Math.toIntExact(header.getLong(32)),
-                Math.toIntExact(header.getLong(40)),
-                Math.toIntExact(header.getLong(48)),
-                Math.toIntExact(header.getLong(FAILOVER)),
-                Math.toIntExact(header.getLong(POOLERS)),
-                Math.toIntExact(header.getLong(56)),
-                Math.toIntExact(header.getLong(64)));
+                header.getInt(PgraftShared.NSLOTS_INT),
+                header.getInt(PgraftShared.NLARGE_INT),
+                header.getInt(PgraftShared.LARGE_SIZE_INT),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_STATUS)),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_LEASE_HISTORY)),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_MEMBERS)),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_FAILOVER)),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_POOLERS)),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_SLOTS)),
+                Math.toIntExact(header.getLong(PgraftShared.OFF_LARGE)));
     }
 }

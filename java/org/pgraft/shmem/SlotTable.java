@@ -6,6 +6,9 @@ import java.util.function.IntConsumer;
 import org.pgraft.command.Failure;
 import org.pgraft.command.Responses;
 import org.pgraft.command.SqlState;
+import org.pgraft.shmem.Headers.PgraftShared;
+import org.pgraft.shmem.Headers.PgraftSlot;
+import org.pgraft.shmem.Headers.PgraftSlotState;
 
 /**
  * The worker's side of the request slots in shared memory. {@code native/shmem/request.c} describes the protocol. The
@@ -27,24 +30,13 @@ public final class SlotTable {
         CompletableFuture<ByteBuffer> handle(ByteBuffer request, long deadlineNanos);
     }
 
-    private static final int READY = 2;
-    private static final int TAKEN = 3;
-    private static final int DONE = 4;
-    private static final int ABANDONED = 5;
-    private static final int UNATTENDED = 6;
-    private static final int FREE = 0;
+    private static final int READY = PgraftSlotState.READY.ordinal();
+    private static final int TAKEN = PgraftSlotState.TAKEN.ordinal();
+    private static final int DONE = PgraftSlotState.DONE.ordinal();
+    private static final int ABANDONED = PgraftSlotState.ABANDONED.ordinal();
+    private static final int UNATTENDED = PgraftSlotState.UNATTENDED.ordinal();
+    private static final int FREE = PgraftSlotState.FREE.ordinal();
     private static final long STATE_MASK = 0xFF;
-
-    private static final int PROCNO = 8;
-    private static final int REQUEST_LENGTH = 16;
-    private static final int RESPONSE_LENGTH = 20;
-    private static final int LARGE = 24;
-    private static final int IN_LARGE = 28;
-    private static final int DEADLINE = 32;
-    private static final int DATA = 64;
-    private static final int DATA_BYTES = SharedLayout.SLOT_BYTES - DATA;
-    private static final int LARGE_REQUEST = 1;
-    private static final int LARGE_RESPONSE = 2;
 
     private final SharedMemory memory;
     private final SharedLayout layout;
@@ -60,7 +52,7 @@ public final class SlotTable {
     /** Takes all new requests and passes them to the handler. */
     public void takeReady(Handler handler) {
         for (int word = 0; word * Long.SIZE < layout.slots(); word++) {
-            final int offset = SharedLayout.READY + word * Long.BYTES;
+            final int offset = PgraftShared.READY + word * Long.BYTES;
             if (memory.read(offset) == 0) {
                 continue;
             }
@@ -71,14 +63,15 @@ public final class SlotTable {
     }
 
     private void take(int number, Handler handler) {
-        final int slot = layout.firstSlot() + number * SharedLayout.SLOT_BYTES;
-        final long ready = memory.read(slot);
+        final int slot = layout.firstSlot() + number * PgraftSlot.SIZEOF;
+        final long ready = memory.read(slot + PgraftSlot.WORD);
         final long state = ready & STATE_MASK;
         // The bit stays set if a session withdraws its request.
         if (state != READY && state != UNATTENDED) {
             return;
         }
-        if (!memory.compareAndSet(slot, ready, withState(ready, state == READY ? TAKEN : ABANDONED))) {
+        if (!memory.compareAndSet(
+                slot + PgraftSlot.WORD, ready, withState(ready, state == READY ? TAKEN : ABANDONED))) {
             return;
         }
         final ByteBuffer request = request(slot);
@@ -86,39 +79,42 @@ public final class SlotTable {
             respond(slot, ready, tooLarge("request"));
             return;
         }
-        handler.handle(request, memory.read(slot + DEADLINE)).thenAccept(response -> respond(slot, ready, response));
+        handler.handle(request, memory.read(slot + PgraftSlot.DEADLINE_NS))
+                .thenAccept(response -> respond(slot, ready, response));
     }
 
     /** The request in a slot; null if its length is invalid. */
     private ByteBuffer request(int slot) {
-        final int length = memory.readInt(slot + REQUEST_LENGTH);
-        final boolean inLarge = (memory.readInt(slot + IN_LARGE) & LARGE_REQUEST) != 0;
-        final int large = memory.readInt(slot + LARGE);
-        if (length < 0 || length > (inLarge ? layout.largeBytes() : DATA_BYTES) || (inLarge && !isLarge(large))) {
+        final int length = memory.readInt(slot + PgraftSlot.REQUEST_LEN_INT);
+        final boolean inLarge = (memory.readInt(slot + PgraftSlot.IN_LARGE_INT) & Headers.PGRAFT_LARGE_REQUEST) != 0;
+        final int large = memory.readInt(slot + PgraftSlot.LARGE_INT);
+        if (length < 0
+                || length > (inLarge ? layout.largeBytes() : PgraftSlot.DATA_LENGTH)
+                || (inLarge && !isLarge(large))) {
             return null;
         }
-        return ByteBuffer.wrap(memory.bytes(inLarge ? largeAt(large) : slot + DATA, length));
+        return ByteBuffer.wrap(memory.bytes(inLarge ? largeAt(large) : slot + PgraftSlot.DATA, length));
     }
 
     private void respond(int slot, long ready, ByteBuffer response) {
-        final int large = memory.readInt(slot + LARGE);
+        final int large = memory.readInt(slot + PgraftSlot.LARGE_INT);
         final int length = response.remaining();
-        if (length <= DATA_BYTES) {
-            memory.writeBytes(slot + DATA, response);
-            memory.writeInt(slot + IN_LARGE, 0);
+        if (length <= PgraftSlot.DATA_LENGTH) {
+            memory.writeBytes(slot + PgraftSlot.DATA, response);
+            memory.writeInt(slot + PgraftSlot.IN_LARGE_INT, 0);
         } else if (isLarge(large) && length <= layout.largeBytes()) {
             memory.writeBytes(largeAt(large), response);
-            memory.writeInt(slot + IN_LARGE, LARGE_RESPONSE);
+            memory.writeInt(slot + PgraftSlot.IN_LARGE_INT, Headers.PGRAFT_LARGE_RESPONSE);
         } else {
             respond(slot, ready, tooLarge("response"));
             return;
         }
-        memory.writeInt(slot + RESPONSE_LENGTH, length);
-        final int procno = memory.readInt(slot + PROCNO);
-        if (memory.compareAndSet(slot, withState(ready, TAKEN), withState(ready, DONE))) {
+        memory.writeInt(slot + PgraftSlot.RESPONSE_LEN_INT, length);
+        final int procno = memory.readInt(slot + PgraftSlot.PROCNO_INT);
+        if (memory.compareAndSet(slot + PgraftSlot.WORD, withState(ready, TAKEN), withState(ready, DONE))) {
             wakeSession.accept(procno);
         } else {
-            memory.compareAndSet(slot, withState(ready, ABANDONED), withState(ready, FREE));
+            memory.compareAndSet(slot + PgraftSlot.WORD, withState(ready, ABANDONED), withState(ready, FREE));
         }
     }
 

@@ -3,6 +3,12 @@ package org.pgraft.shmem;
 import java.util.List;
 import org.pgraft.common.EngineStatus;
 import org.pgraft.common.EngineStatus.MemberStatus;
+import org.pgraft.shmem.Headers.PgraftHealth;
+import org.pgraft.shmem.Headers.PgraftMember;
+import org.pgraft.shmem.Headers.PgraftMetricsState;
+import org.pgraft.shmem.Headers.PgraftRaftRole;
+import org.pgraft.shmem.Headers.PgraftStatus;
+import org.pgraft.shmem.Headers.PgraftWorkerState;
 
 /**
  * Writes the status of this node and its members to shared memory, where sessions read it ({@code PgraftStatus} and
@@ -12,59 +18,8 @@ import org.pgraft.common.EngineStatus.MemberStatus;
  * <p>The worker's main thread calls all methods, except {@link #acceptsConnections}.
  */
 public final class StatusPage {
-    /** The states of {@code pgraft_get_worker_state()}. */
-    public enum WorkerState {
-        /** The worker is not running. Only the C side writes this state. */
-        STOPPED,
-        /** The engine is starting. */
-        INITIALIZING,
-        /** The node is a member of a cluster. */
-        RUNNING,
-        /** The engine is stopping. */
-        STOPPING,
-        /** The engine is not running; the message contains the reason. */
-        ERROR,
-        /** The node is not a member of a cluster, or waits for permission to start. */
-        WAITING
-    }
-
-    /** The state of the metrics page. */
-    public enum MetricsState {
-        /** Disabled. */
-        OFF,
-        /** Enabled and open. */
-        SERVING,
-        /** Enabled, but the page could not be opened. */
-        FAILED
-    }
-
-    private static final int SEQUENCE = 0;
-    private static final int STATE = 2 * Long.BYTES;
-    private static final int FIRST_VALUE = 8 * Long.BYTES;
-    private static final int METRICS_STATE = 33 * Long.BYTES;
-    private static final int HEAP_USED = 34 * Long.BYTES;
-    private static final int HEAP_MAX = 35 * Long.BYTES;
-    private static final int MEMBERS_COUNT = 36 * Long.BYTES;
-    private static final int MEMBERS_AS_OF = 37 * Long.BYTES;
-    private static final int ACCEPTING = 38 * Long.BYTES;
-    private static final int MESSAGE = 39 * Long.BYTES;
-    private static final int MESSAGE_BYTES = 512;
-    private static final int CLUSTER = MESSAGE + MESSAGE_BYTES;
-    private static final int CLUSTER_BYTES = 128;
-    private static final int METRICS_MESSAGE = CLUSTER + CLUSTER_BYTES;
-    private static final int METRICS_MESSAGE_BYTES = 256;
-
     /** The worker's main thread updates the value every second. An older value is ignored. */
     private static final long ACCEPTING_NANOS = 3_000_000_000L;
-
-    private static final int MEMBERS_MAX = 32;
-    private static final int MEMBER_BYTES = 400;
-    private static final int MEMBER_VALUES = 16;
-    private static final int MEMBER_HOST = 72;
-    private static final int MEMBER_HOST_BYTES = 256;
-    private static final int MEMBER_NAME = MEMBER_HOST + MEMBER_HOST_BYTES;
-    private static final int MEMBER_NAME_BYTES = 64;
-    private static final int MEMBER_HEALTH = MEMBER_NAME + MEMBER_NAME_BYTES;
 
     private final SharedMemory memory;
     private final int page;
@@ -78,18 +33,18 @@ public final class StatusPage {
     }
 
     /** Writes the worker's state and a message. */
-    public void state(WorkerState state, String message) {
+    public void state(PgraftWorkerState state, String message) {
         change(() -> {
-            memory.writeText(page + MESSAGE, MESSAGE_BYTES, message);
-            memory.write(page + STATE, state.ordinal());
+            memory.writeText(page + PgraftStatus.MESSAGE, PgraftStatus.MESSAGE_LENGTH, message);
+            memory.write(page + PgraftStatus.WORKER_STATE, state.ordinal());
         });
     }
 
     /** Writes the state of the metrics page and a message. */
-    public void metrics(MetricsState state, String message) {
+    public void metrics(PgraftMetricsState state, String message) {
         change(() -> {
-            memory.writeText(page + METRICS_MESSAGE, METRICS_MESSAGE_BYTES, message);
-            memory.write(page + METRICS_STATE, state.ordinal());
+            memory.writeText(page + PgraftStatus.METRICS_MESSAGE, PgraftStatus.METRICS_MESSAGE_LENGTH, message);
+            memory.write(page + PgraftStatus.METRICS_STATE, state.ordinal());
         });
     }
 
@@ -103,8 +58,8 @@ public final class StatusPage {
 
     /** Writes the heap usage. Readers need no consistent pair, so the sequence number does not change. */
     public void heap(long used, long max) {
-        memory.write(page + HEAP_USED, used);
-        memory.write(page + HEAP_MAX, max);
+        memory.write(page + PgraftStatus.JVM_HEAP_USED, used);
+        memory.write(page + PgraftStatus.JVM_HEAP_MAX, max);
     }
 
     /**
@@ -113,84 +68,73 @@ public final class StatusPage {
      * @param now the current time on {@link org.pgraft.common.BootClock}
      */
     public boolean acceptsConnections(long now) {
-        final long seen = memory.read(page + ACCEPTING);
+        final long seen = memory.read(page + PgraftStatus.ACCEPTING_NS);
         return seen != 0 && now - seen < ACCEPTING_NANOS;
     }
 
     private void change(Runnable writing) {
-        final long sequence = memory.read(page + SEQUENCE);
-        memory.writeAndFence(page + SEQUENCE, sequence + 1);
+        final long sequence = memory.read(page + PgraftStatus.SEQUENCE);
+        memory.writeAndFence(page + PgraftStatus.SEQUENCE, sequence + 1);
         writing.run();
-        memory.writeAndFence(page + SEQUENCE, sequence + 2);
+        memory.writeAndFence(page + PgraftStatus.SEQUENCE, sequence + 2);
     }
 
     private void writeEngine(EngineStatus status) {
         final EngineStatus.SnapshotStatus snapshot = status.snapshot();
         final EngineStatus.StoreStatus store = status.store();
         final EngineStatus.Counters counters = status.counters();
-        final long[] values = {
-            status.nodeId(),
-            status.role().ordinal(),
-            status.term(),
-            status.leaderId(),
-            status.lastLogIndex(),
-            status.lastLogTerm(),
-            status.firstLogIndex(),
-            status.commitIndex(),
-            status.appliedIndex(),
-            status.appliedTerm(),
-            store.revision(),
-            store.compactedRevision(),
-            snapshot.index(),
-            snapshot.term(),
-            snapshot.timeMillis(),
-            counters.elections(),
-            counters.requestsOk(),
-            counters.requestsFailed(),
-            counters.requestsUnknown(),
-            counters.leaseRounds(),
-            store.keys(),
-            store.keyBytes(),
-            store.fileBytes(),
-            store.quotaBytes(),
-            store.usedBytes()
-        };
-        writeAll(page + FIRST_VALUE, values);
-        memory.writeText(page + CLUSTER, CLUSTER_BYTES, status.clusterId());
+        memory.write(page + PgraftStatus.NODE_ID, status.nodeId());
+        memory.write(page + PgraftStatus.ROLE, PgraftRaftRole.code(status.role()));
+        memory.write(page + PgraftStatus.TERM, status.term());
+        memory.write(page + PgraftStatus.LEADER_ID, status.leaderId());
+        memory.write(page + PgraftStatus.LAST_LOG_INDEX, status.lastLogIndex());
+        memory.write(page + PgraftStatus.LAST_LOG_TERM, status.lastLogTerm());
+        memory.write(page + PgraftStatus.FIRST_LOG_INDEX, status.firstLogIndex());
+        memory.write(page + PgraftStatus.COMMIT_INDEX, status.commitIndex());
+        memory.write(page + PgraftStatus.APPLIED_INDEX, status.appliedIndex());
+        memory.write(page + PgraftStatus.APPLIED_TERM, status.appliedTerm());
+        memory.write(page + PgraftStatus.REVISION, store.revision());
+        memory.write(page + PgraftStatus.COMPACTED_REVISION, store.compactedRevision());
+        memory.write(page + PgraftStatus.SNAPSHOT_INDEX, snapshot.index());
+        memory.write(page + PgraftStatus.SNAPSHOT_TERM, snapshot.term());
+        memory.write(page + PgraftStatus.SNAPSHOT_TIME_MS, snapshot.timeMillis());
+        memory.write(page + PgraftStatus.ELECTIONS, counters.elections());
+        memory.write(page + PgraftStatus.REQUESTS_OK, counters.requestsOk());
+        memory.write(page + PgraftStatus.REQUESTS_FAILED, counters.requestsFailed());
+        memory.write(page + PgraftStatus.REQUESTS_UNKNOWN, counters.requestsUnknown());
+        memory.write(page + PgraftStatus.LEASE_ROUNDS, counters.leaseRounds());
+        memory.write(page + PgraftStatus.KEYS, store.keys());
+        memory.write(page + PgraftStatus.KEY_BYTES, store.keyBytes());
+        memory.write(page + PgraftStatus.STORE_SIZE_BYTES, store.fileBytes());
+        memory.write(page + PgraftStatus.QUOTA_BYTES, store.quotaBytes());
+        memory.write(page + PgraftStatus.USED_BYTES, store.usedBytes());
+        memory.writeText(page + PgraftStatus.CLUSTER_ID, PgraftStatus.CLUSTER_ID_LENGTH, status.clusterId());
     }
 
     private void writeMembers(List<MemberStatus> all, long asOf) {
-        final int count = Math.min(all.size(), MEMBERS_MAX);
+        final int count = Math.min(all.size(), Headers.PGRAFT_MEMBERS_MAX);
         for (int i = 0; i < count; i++) {
-            writeMember(members + i * MEMBER_BYTES, all.get(i));
+            writeMember(members + i * PgraftMember.SIZEOF, all.get(i));
         }
-        memory.write(page + MEMBERS_COUNT, count);
-        memory.write(page + MEMBERS_AS_OF, asOf);
+        memory.write(page + PgraftStatus.MEMBERS_COUNT, count);
+        memory.write(page + PgraftStatus.MEMBERS_ASOF_NS, asOf);
     }
 
     private void writeMember(int at, MemberStatus member) {
         final Boolean reachable = member.reachable();
-        memory.writeInt(at, member.nodeId());
-        memory.writeInt(at + 4, member.port());
-        memory.writeInt(at + 8, member.voter() ? 1 : 0);
-        memory.writeInt(at + 12, reachable == null ? -1 : reachable ? 1 : 0);
-        writeAll(at + MEMBER_VALUES, new long[] {
-            member.matchIndex(),
-            member.nextIndex(),
-            member.lastContactMillis(),
-            member.appliedIndex(),
-            member.storeBytes(),
-            member.term(),
-            member.uptimeMillis()
-        });
-        memory.writeText(at + MEMBER_HOST, MEMBER_HOST_BYTES, member.host());
-        memory.writeText(at + MEMBER_NAME, MEMBER_NAME_BYTES, member.name());
-        memory.write(at + MEMBER_HEALTH, member.health().ordinal());
-    }
-
-    private void writeAll(int at, long[] values) {
-        for (int i = 0; i < values.length; i++) {
-            memory.write(at + i * Long.BYTES, values[i]);
-        }
+        memory.writeInt(at + PgraftMember.NODE_ID_INT, member.nodeId());
+        memory.writeInt(at + PgraftMember.PORT_INT, member.port());
+        memory.writeInt(at + PgraftMember.VOTER_INT, member.voter() ? 1 : 0);
+        memory.writeInt(at + PgraftMember.REACHABLE_INT, reachable == null ? -1 : reachable ? 1 : 0);
+        memory.write(at + PgraftMember.MATCH_INDEX, member.matchIndex());
+        memory.write(at + PgraftMember.NEXT_INDEX, member.nextIndex());
+        memory.write(at + PgraftMember.AGE_MS, member.lastContactMillis());
+        memory.write(at + PgraftMember.APPLIED_INDEX, member.appliedIndex());
+        memory.write(at + PgraftMember.STORE_SIZE, member.storeBytes());
+        memory.write(at + PgraftMember.TERM, member.term());
+        memory.write(at + PgraftMember.UPTIME_MS, member.uptimeMillis());
+        memory.writeText(at + PgraftMember.HOST, PgraftMember.HOST_LENGTH, member.host());
+        memory.writeText(at + PgraftMember.NAME, PgraftMember.NAME_LENGTH, member.name());
+        memory.write(at + PgraftMember.HEALTH, PgraftHealth.code(member.health()));
     }
 }

@@ -1,6 +1,7 @@
 package org.pgraft.shmem;
 
 import java.lang.invoke.VarHandle;
+import org.pgraft.shmem.Headers.PgraftShared;
 
 /**
  * Wakes sessions that wait for a change of the store; see {@code native/shmem/watch.c}. Without waiting sessions, it
@@ -9,9 +10,6 @@ import java.lang.invoke.VarHandle;
  * <p>Thread-safe. Called on the apply thread after each entry.
  */
 public final class WatchBell {
-    private static final int WATCHED = 1128;
-    private static final int RUNG = 1136;
-
     private final SharedMemory memory;
     private final Runnable wakeWorker;
 
@@ -29,8 +27,8 @@ public final class WatchBell {
         // A session registers and then reads the store. This side changes the store and then reads the registration.
         // The barrier ensures that at least one of them sees the other.
         VarHandle.fullFence();
-        if (memory.read(WATCHED) != 0) {
-            memory.write(RUNG, 1);
+        if (memory.read(PgraftShared.WATCHED) != 0) {
+            memory.write(PgraftShared.STORE_CHANGED, 1);
             wakeWorker.run();
         }
     }

@@ -35,13 +35,15 @@ import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.monitoring.CertificateWatch;
 import org.pgraft.monitoring.HttpPages;
 import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.Headers.PgraftEventKind;
+import org.pgraft.shmem.Headers.PgraftTick;
+import org.pgraft.shmem.Headers.PgraftWorkerState;
 import org.pgraft.shmem.LeaseWord;
 import org.pgraft.shmem.PoolerPage;
 import org.pgraft.shmem.SharedLayout;
 import org.pgraft.shmem.SharedMemory;
 import org.pgraft.shmem.SlotTable;
 import org.pgraft.shmem.StatusPage;
-import org.pgraft.shmem.StatusPage.WorkerState;
 import org.pgraft.shmem.WatchBell;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.Expiry;
@@ -68,16 +70,6 @@ final class EngineHost {
     private static final long STATUS_INTERVAL_NANOS = 1_000_000_000L;
 
     private static final long CHECK_INTERVAL_NANOS = 150_000_000L;
-
-    /** What the worker does after a round. The C side uses the ordinals. */
-    enum Tick {
-        /** Sleep until the next round. */
-        CONTINUE,
-        /** Restart. */
-        RESTART,
-        /** Exit: the engine has stopped, as requested. */
-        STOPPED
-    }
 
     private final ServerCalls server;
     private final SlotTable slots;
@@ -172,13 +164,13 @@ final class EngineHost {
     private void rejectSettings(String message, String hint) {
         invalidSettings = true;
         LOG.error("{}; {}", message, hint);
-        page.state(WorkerState.ERROR, sentence(message, hint));
+        page.state(PgraftWorkerState.ERROR, sentence(message, hint));
         reportEvent(EventKind.ENGINE_FAILED, sentence(message, hint));
     }
 
     /** Reports an event. Any thread. */
     private void reportEvent(EventKind kind, String detail) {
-        server.event(kind.code(), detail.getBytes(StandardCharsets.UTF_8));
+        server.event(PgraftEventKind.valueOf(kind.name()).ordinal(), detail.getBytes(StandardCharsets.UTF_8));
     }
 
     private void start() {
@@ -221,27 +213,27 @@ final class EngineHost {
         return hint.isEmpty() ? message : message + ". " + hint;
     }
 
-    Tick tick() {
+    PgraftTick tick() {
         final long now = server.boottimeNanos();
         // Also if the engine does not work, because a former primary must still report its new role.
         if (roles != null) {
             roles.check(now);
         }
         if (mustRestart.get()) {
-            page.state(WorkerState.ERROR, crashReason);
-            return Tick.RESTART;
+            page.state(PgraftWorkerState.ERROR, crashReason);
+            return PgraftTick.FAILED;
         }
         if (stopped) {
-            return Tick.STOPPED;
+            return PgraftTick.STOPPED;
         }
         if (invalidSettings) {
             slots.takeReady((request, deadline) -> CompletableFuture.completedFuture(notRunning()));
-            return Tick.CONTINUE;
+            return PgraftTick.CONTINUE;
         }
         pauses.roundStarted(now);
         failover.check();
-        final Tick seen = checkIsDue(now) ? checkEngine(now) : Tick.CONTINUE;
-        if (seen == Tick.CONTINUE && started && engine.failure().isEmpty()) {
+        final PgraftTick seen = checkIsDue(now) ? checkEngine(now) : PgraftTick.CONTINUE;
+        if (seen == PgraftTick.CONTINUE && started && engine.failure().isEmpty()) {
             slots.takeReady(handler);
         }
         pauses.roundEnded(server.boottimeNanos());
@@ -272,22 +264,22 @@ final class EngineHost {
         return true;
     }
 
-    private Tick checkEngine(long now) {
+    private PgraftTick checkEngine(long now) {
         final Optional<EngineException> failure =
                 Optional.ofNullable(startFailure).or(() -> engine.failure());
         if (failure.isPresent()) {
             LOG.error("{}; {}", failure.get().getMessage(), failure.get().hint());
             page.state(
-                    WorkerState.ERROR,
+                    PgraftWorkerState.ERROR,
                     sentence(failure.get().getMessage(), failure.get().hint()));
-            return Tick.RESTART;
+            return PgraftTick.FAILED;
         }
         final Optional<String> overdue = engine.overdue();
         if (overdue.isPresent()) {
             LOG.error("the engine hangs: {}", overdue.get());
             ThreadStacks.log(LOG);
-            page.state(WorkerState.ERROR, "the engine hangs: " + overdue.get());
-            return Tick.RESTART;
+            page.state(PgraftWorkerState.ERROR, "the engine hangs: " + overdue.get());
+            return PgraftTick.FAILED;
         }
         final int due = afterPublish.size();
         if (statusIsDue(now)) {
@@ -299,7 +291,7 @@ final class EngineHost {
         if (started) {
             metrics.open();
         }
-        return Tick.CONTINUE;
+        return PgraftTick.CONTINUE;
     }
 
     private static ByteBuffer notRunning() {
@@ -399,9 +391,9 @@ final class EngineHost {
             case STARTING -> {
                 // The worker has already set this state, or still shows why the last start failed.
             }
-            case WAITING -> page.state(WorkerState.WAITING, message);
-            case RUNNING -> page.state(WorkerState.RUNNING, message);
-            case STOPPING, STOPPED -> page.state(WorkerState.STOPPING, "");
+            case WAITING -> page.state(PgraftWorkerState.WAITING, message);
+            case RUNNING -> page.state(PgraftWorkerState.RUNNING, message);
+            case STOPPING, STOPPED -> page.state(PgraftWorkerState.STOPPING, "");
         }
     }
 
@@ -447,7 +439,7 @@ final class EngineHost {
             stopped = true;
             return;
         }
-        page.state(WorkerState.STOPPING, "");
+        page.state(PgraftWorkerState.STOPPING, "");
         EngineThreads.daemon("pgraft-stop", this::stop).start();
     }
 

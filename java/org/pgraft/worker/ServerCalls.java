@@ -15,14 +15,14 @@ interface ServerCalls {
     /**
      * Queues a message for the server log. If the queue is full, the message is dropped and counted.
      *
-     * @param level 0 debug, 1 info, 2 warning, 3 error
+     * @param level a {@code PgraftLogLevel} of {@code native/shmem/log_ring.h}
      */
     void log(int level, byte[] utf8);
 
     /**
      * Queues an event. If the queue is full, the event is dropped and its id is skipped.
      *
-     * @param kind the code of the event, {@link org.pgraft.common.EventKind#code}
+     * @param kind a {@code PgraftEventKind} of {@code native/shmem/events.h}
      * @param utf8 the detail of the event
      */
     void event(int kind, byte[] utf8);

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
 import org.pgraft.config.LogLevel;
+import org.pgraft.shmem.Headers.PgraftLogLevel;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
@@ -67,7 +68,7 @@ final class ServerLog {
         }
         line.append(message);
         appendCauses(line, thrown);
-        server.log(level.ordinal(), line.toString().getBytes(StandardCharsets.UTF_8));
+        server.log(PgraftLogLevel.code(level), line.toString().getBytes(StandardCharsets.UTF_8));
         if (level == LogLevel.ERROR && !logger.startsWith(OWN)) {
             passToHandler(thrown);
         }

@@ -47,7 +47,7 @@ public final class Worker {
     /**
      * Runs one round: takes requests and updates the status.
      *
-     * @return 0 to continue, 1 to restart the worker, 2 when the engine has stopped after {@link #shutdown}
+     * @return a {@code PgraftTick} of {@code native/shmem/shared.h}
      */
     public static int tick() {
         return host.tick().ordinal();
@@ -68,7 +68,7 @@ public final class Worker {
                 .toList();
     }
 
-    /** Starts the shutdown. {@link #tick} returns 2 when it is complete. */
+    /** Starts the shutdown. {@link #tick} reports when it is complete. */
     public static void shutdown() {
         host.shutdown();
     }

@@ -18,11 +18,11 @@ import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;
 import org.pgraft.failover.UnmanagedServer;
 import org.pgraft.shmem.FailoverPage;
+import org.pgraft.shmem.Headers.PgraftMetricsState;
 import org.pgraft.shmem.LeaseWord;
 import org.pgraft.shmem.PoolerPage;
 import org.pgraft.shmem.SharedArea;
 import org.pgraft.shmem.StatusPage;
-import org.pgraft.shmem.StatusPage.MetricsState;
 import org.pgraft.tls.TestAuthority;
 
 /** Reloads the settings of the metrics page. */
@@ -47,7 +47,9 @@ final class HttpPagesTest {
             page.open();
             assertEquals(shown.certificate(), certificates.first().orElseThrow().file());
             assertEquals(
-                    MetricsState.SERVING.ordinal(), area.status("metrics_state"), area.statusText("metrics_message"));
+                    PgraftMetricsState.SERVING.ordinal(),
+                    area.status("metrics_state"),
+                    area.statusText("metrics_message"));
             assertEquals("", errors(page, settings));
 
             Files.writeString(shown.certificate(), "no certificate");

@@ -1,6 +1,7 @@
 package org.pgraft.shmem;
 
 import java.util.Arrays;
+import org.pgraft.shmem.Headers.PgraftSlotState;
 
 /** The session's side of the request protocol, as in {@code native/shmem/request.c}. */
 final class Session {
@@ -9,8 +10,6 @@ final class Session {
 
     /** An epoch and a generation that use the highest bits. */
     private static final long WORD = 0xFEDCBA98_76543200L;
-
-    private static final String[] STATES = {"FREE", "CLAIMED", "READY", "TAKEN", "DONE", "ABANDONED", "UNATTENDED"};
 
     private final SharedArea area;
 
@@ -56,7 +55,8 @@ final class Session {
     }
 
     void become(int slot, String state) {
-        area.memory.putLong(area.slot(slot, "word"), WORD | area.c.constant("PGRAFT_SLOT_" + state));
+        area.memory.putLong(
+                area.slot(slot, "word"), WORD | PgraftSlotState.valueOf(state).ordinal());
     }
 
     void nextGeneration(int slot, String state) {
@@ -66,13 +66,7 @@ final class Session {
     }
 
     String state(int slot) {
-        final long state = area.memory.getLong(area.slot(slot, "word")) & 0xFF;
-        for (String each : STATES) {
-            if (area.c.constant("PGRAFT_SLOT_" + each) == state) {
-                return each;
-            }
-        }
-        return "state " + state;
+        return PgraftSlotState.values()[(int) (area.memory.getLong(area.slot(slot, "word")) & 0xFF)].name();
     }
 
     /** Whether epoch and generation are unchanged. */

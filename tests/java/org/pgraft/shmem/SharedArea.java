@@ -33,10 +33,8 @@ public final class SharedArea {
         large = slots + c.size("PgraftSlot") * SLOTS + GAP;
         final int total = large + largeBytes() * LARGE_BUFFERS;
         memory = ByteBuffer.allocateDirect(total).order(ByteOrder.nativeOrder());
-        header("magic", c.constant("PGRAFT_SHARED_MAGIC"));
-        headerInt("version", (int) c.constant("PGRAFT_SHARED_VERSION"));
+        header("fingerprint", Headers.FINGERPRINT);
         headerInt("nslots", SLOTS);
-        headerInt("slot_size", c.size("PgraftSlot"));
         headerInt("nlarge", LARGE_BUFFERS);
         headerInt("large_size", largeBytes());
         header("off_status", status);

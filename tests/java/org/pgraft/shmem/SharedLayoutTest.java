@@ -2,6 +2,7 @@ package org.pgraft.shmem;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteOrder;
 import org.junit.jupiter.api.Test;
@@ -25,13 +26,6 @@ final class SharedLayoutTest {
     }
 
     @Test
-    void when_the_c_header_changes_then_the_java_constants_must_match() {
-        assertEquals(area.c.offset("PgraftShared.ready"), SharedLayout.READY);
-        assertEquals(area.c.size("PgraftSlot"), SharedLayout.SLOT_BYTES);
-        assertEquals(area.c.constant("PGRAFT_SLOT_SIZE"), SharedLayout.SLOT_BYTES);
-    }
-
-    @Test
     void when_the_buffer_has_another_byte_order_then_the_header_is_read_in_native_order() {
         area.memory.order(
                 ByteOrder.nativeOrder() == ByteOrder.LITTLE_ENDIAN ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN);
@@ -40,24 +34,12 @@ final class SharedLayoutTest {
     }
 
     @Test
-    void when_the_magic_is_wrong_then_the_memory_is_rejected() {
-        area.header("magic", area.c.constant("PGRAFT_SHARED_MAGIC") + 1);
+    void when_the_library_has_another_layout_then_the_memory_is_rejected() {
+        area.header("fingerprint", Headers.FINGERPRINT + 1);
 
-        assertThrows(IllegalStateException.class, area::layout);
-    }
-
-    @Test
-    void when_the_version_differs_then_the_memory_is_rejected() {
-        area.headerInt("version", (int) area.c.constant("PGRAFT_SHARED_VERSION") + 1);
-
-        assertThrows(IllegalStateException.class, area::layout);
-    }
-
-    @Test
-    void when_the_slot_size_differs_then_the_memory_is_rejected() {
-        area.headerInt("slot_size", SharedLayout.SLOT_BYTES * 2);
-
-        assertThrows(IllegalStateException.class, area::layout);
+        final String message =
+                assertThrows(IllegalStateException.class, area::layout).getMessage();
+        assertTrue(message.startsWith("the pgraft library and its jar have different versions"), message);
     }
 
     private int headerAt(String field) {

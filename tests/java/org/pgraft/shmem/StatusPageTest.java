@@ -14,8 +14,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.pgraft.common.EngineStatus;
 import org.pgraft.common.EngineStatus.MemberStatus;
-import org.pgraft.shmem.StatusPage.MetricsState;
-import org.pgraft.shmem.StatusPage.WorkerState;
+import org.pgraft.shmem.Headers.PgraftMetricsState;
+import org.pgraft.shmem.Headers.PgraftWorkerState;
 
 /** The contents of the status page, at the offsets of {@code native/shmem/shared.h}. */
 final class StatusPageTest {
@@ -89,8 +89,8 @@ final class StatusPageTest {
         others.forEach(field -> area.memory.putLong(status + area.c.offset("PgraftStatus." + field), 77));
 
         page.engine(status("paris", List.of(member(1, "n1", true)), 99));
-        page.state(WorkerState.RUNNING, "");
-        page.metrics(MetricsState.SERVING, "");
+        page.state(PgraftWorkerState.RUNNING, "");
+        page.metrics(PgraftMetricsState.SERVING, "");
         page.heap(1, 2);
 
         others.forEach(field -> assertEquals(77, area.status(field), field));
@@ -98,11 +98,11 @@ final class StatusPageTest {
 
     @Test
     void when_the_page_has_changed_then_its_sequence_number_is_even_and_higher() {
-        page.state(WorkerState.RUNNING, "");
+        page.state(PgraftWorkerState.RUNNING, "");
         assertEquals(2, area.status("sequence"));
         page.engine(status("paris", List.of(member(1, "n1", true)), 99));
         assertEquals(4, area.status("sequence"));
-        page.metrics(MetricsState.FAILED, "the port is in use");
+        page.metrics(PgraftMetricsState.FAILED, "the port is in use");
         assertEquals(6, area.status("sequence"));
     }
 
@@ -116,17 +116,17 @@ final class StatusPageTest {
     }
 
     @ParameterizedTest
-    @EnumSource(WorkerState.class)
-    void when_the_workers_state_is_written_then_the_server_knows_its_number(WorkerState state) {
+    @EnumSource(PgraftWorkerState.class)
+    void when_the_workers_state_is_written_then_the_server_knows_its_number(PgraftWorkerState state) {
         page.state(state, "because");
 
-        assertEquals(area.c.constant("PGRAFT_WORKER_" + state), area.status("worker_state"));
+        assertEquals(state.ordinal(), area.status("worker_state"));
         assertEquals("because", area.statusText("message"));
     }
 
     @Test
     void when_the_metrics_page_fails_then_the_reason_is_shown() {
-        page.metrics(MetricsState.FAILED, "the port is in use");
+        page.metrics(PgraftMetricsState.FAILED, "the port is in use");
 
         assertEquals(2, area.status("metrics_state"));
         assertEquals("the port is in use", area.statusText("metrics_message"));
@@ -171,13 +171,6 @@ final class StatusPageTest {
     }
 
     @Test
-    void when_the_health_of_a_member_is_written_then_the_server_knows_its_number() {
-        for (EngineStatus.Health health : EngineStatus.Health.values()) {
-            assertEquals(area.c.constant("PGRAFT_HEALTH_" + health), health.ordinal(), health::toString);
-        }
-    }
-
-    @Test
     void when_there_are_too_many_members_then_the_last_ones_are_omitted() {
         final int places = (int) area.c.constant("PGRAFT_MEMBERS_MAX");
         final List<MemberStatus> many = new ArrayList<>();
@@ -193,7 +186,7 @@ final class StatusPageTest {
 
     @Test
     void when_a_text_just_fits_then_it_is_complete_and_ends_with_nul() {
-        page.state(WorkerState.ERROR, "x".repeat(511));
+        page.state(PgraftWorkerState.ERROR, "x".repeat(511));
 
         assertEquals("x".repeat(511), area.statusText("message"));
     }
@@ -203,7 +196,7 @@ final class StatusPageTest {
         page.engine(status("cluster", List.of(), 99));
         for (String character : List.of("x", "é", "€", "😀")) {
             for (int shift = 0; shift < 4; shift++) {
-                page.state(WorkerState.ERROR, "a".repeat(shift) + character.repeat(600));
+                page.state(PgraftWorkerState.ERROR, "a".repeat(shift) + character.repeat(600));
 
                 final String shown = area.statusText("message");
                 assertEquals("", shown.substring(shift).replace(character, ""), "half of a " + character);
@@ -216,8 +209,8 @@ final class StatusPageTest {
 
     @Test
     void when_a_shorter_text_follows_then_the_longer_one_is_fully_replaced() {
-        page.state(WorkerState.ERROR, "a long message");
-        page.state(WorkerState.RUNNING, "");
+        page.state(PgraftWorkerState.ERROR, "a long message");
+        page.state(PgraftWorkerState.RUNNING, "");
 
         assertEquals("", area.statusText("message"));
     }
