@@ -143,6 +143,13 @@ COMMENT ON FUNCTION pgraft_init(text) IS 'create a cluster from a backup, with t
 
 /* ---------- status ---------- */
 
+/*
+ * C functions read the shared memory, and functions in SQL show the same values in other
+ * forms.  These run with the rights of their owner, so that EXECUTE on one of them is
+ * enough.  Each of their queries calls a function of pgraft and reads no table, so they
+ * also work on a fenced server; see native/failover/sessions.c.
+ */
+
 CREATE FUNCTION pgraft_is_leader() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_is_leader'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
@@ -269,8 +276,13 @@ CREATE FUNCTION pgraft_get_cluster_status() RETURNS TABLE (
     messages_processed bigint,
     heartbeats_sent bigint,
     elections_triggered bigint)
-AS 'MODULE_PATHNAME', 'pgraft_get_cluster_status'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1;
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
+    SELECT CASE WHEN s.state <> 'unknown' THEN s.node_id END, s.current_term, s.leader_id, s.state, s.num_nodes,
+           s.requests_ok + s.requests_failed + s.requests_unknown, s.lease_rounds, s.elections
+      FROM pgraft_node_status() s
+$$;
 COMMENT ON FUNCTION pgraft_get_cluster_status() IS 'status of the cluster as this node sees it';
 
 CREATE FUNCTION pgraft_get_nodes() RETURNS TABLE (
@@ -278,13 +290,23 @@ CREATE FUNCTION pgraft_get_nodes() RETURNS TABLE (
     address text,
     port integer,
     is_leader boolean)
-AS 'MODULE_PATHNAME', 'pgraft_get_nodes'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER ROWS 5
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT m.node_id, m.address, m.port, m.is_leader FROM pgraft_members() m WHERE m.is_voter $$;
 COMMENT ON FUNCTION pgraft_get_nodes() IS 'members of the cluster';
 
 CREATE FUNCTION pgraft_get_nodes_from_raft() RETURNS text
-AS 'MODULE_PATHNAME', 'pgraft_get_nodes_from_raft'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $$
+    SELECT '[' || array_to_string(ARRAY(
+               SELECT format('{"id": %s, "name": %s, "address": %s, "port": %s, "voter": %s, "leader": %s}',
+                             m.node_id, to_json(coalesce(m.name, '')), to_json(m.address), m.port,
+                             m.is_voter::text, m.is_leader::text)
+                 FROM pgraft_members() m), ', ') || ']'
+      FROM pgraft_node_status() s
+     WHERE s.state <> 'unknown'
+$$;
 COMMENT ON FUNCTION pgraft_get_nodes_from_raft() IS 'members in the current Raft configuration, as a JSON array';
 
 CREATE FUNCTION pgraft_get_queue_status() RETURNS TABLE (
@@ -341,8 +363,32 @@ COMMENT ON FUNCTION pgraft_log_sync_with_leader() IS
     'wait until this node has applied everything that the leader had applied when the call started';
 
 CREATE FUNCTION pgraft_log_get_entry(index bigint) RETURNS text
-AS 'MODULE_PATHNAME', 'pgraft_log_get_entry'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+LANGUAGE plpgsql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+SET DateStyle = ISO
+AS $$
+DECLARE
+    e record;
+    s record;
+BEGIN
+    IF index < 0 THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'index must not be negative';
+    END IF;
+    SELECT * INTO e FROM pgraft_log_list(index, 1);
+    IF e.index IS DISTINCT FROM index THEN
+        SELECT * INTO s FROM pgraft_node_status();
+        RAISE invalid_parameter_value USING
+            MESSAGE = format('log index %s is not in this node''s log', index),
+            DETAIL = format('The log contains the entries %s to %s.',
+                            coalesce(s.first_log_index, -1), coalesce(s.last_log_index, -1)),
+            HINT = 'Older entries are purged when a snapshot contains them. Use an index within this range.';
+    END IF;
+    RETURN format('{"index": %s, "term": %s, "kind": "%s", "type": %s, "data": %s%s, "committed": %s, "applied": %s}',
+                  e.index, e.term, (ARRAY['metadata', 'batch', 'configuration'])[e.kind + 1], to_json(e.type),
+                  coalesce(to_json(e.data), 'null'), ', "timestamp": "' || e.proposed_at || '"',
+                  e.committed::text, e.applied::text);
+END
+$$;
 COMMENT ON FUNCTION pgraft_log_get_entry(bigint) IS 'an entry of this node''s log, as a JSON object';
 
 CREATE FUNCTION pgraft_log_list(from_index bigint DEFAULT 0, max_rows integer DEFAULT 1000) RETURNS TABLE (
@@ -368,8 +414,19 @@ CREATE FUNCTION pgraft_log_get_stats() RETURNS TABLE (
     committed bigint,
     applied bigint,
     errors bigint)
-AS 'MODULE_PATHNAME', 'pgraft_log_get_stats'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1;
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER ROWS 1
+SET search_path = pg_catalog, pg_temp
+AS $$
+    SELECT greatest(e.last - s.first_log_index + 1, 0), s.last_log_index, s.commit_index, s.applied_index,
+           (SELECT nullif(min(coalesce(m.match_index, -1)), -1) FROM pgraft_members() m WHERE m.is_voter),
+           greatest(least(e.committed, e.last) - s.first_log_index + 1, 0),
+           greatest(least(e.applied, e.last) - s.first_log_index + 1, 0),
+           s.requests_failed + s.requests_unknown
+      FROM pgraft_node_status() s,
+           LATERAL (SELECT coalesce(s.last_log_index, -1), coalesce(s.commit_index, -1), coalesce(s.applied_index, -1))
+               AS e(last, committed, applied)
+     WHERE s.state <> 'unknown'
+$$;
 COMMENT ON FUNCTION pgraft_log_get_stats() IS 'statistics of this node''s log';
 
 CREATE FUNCTION pgraft_log_get_replication_status() RETURNS TABLE (
@@ -380,14 +437,25 @@ CREATE FUNCTION pgraft_log_get_replication_status() RETURNS TABLE (
     last_contact_ms bigint,
     reachable boolean,
     is_active boolean)
-AS 'MODULE_PATHNAME', 'pgraft_log_get_replication_status'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER ROWS 5
+SET search_path = pg_catalog, pg_temp
+AS $$
+    SELECT m.node_id, m.match_index, m.next_index,
+           CASE WHEN l.last < m.match_index THEN 0 ELSE l.last - m.match_index END,
+           m.last_contact_ms, m.reachable,
+           CASE WHEN m.age_ms IS NOT NULL THEN m.reachable IS TRUE AND m.match_index IS NOT NULL END
+      FROM pgraft_members() m,
+           (SELECT CASE WHEN s.leader_id = s.node_id THEN s.last_log_index ELSE leader.match_index END
+              FROM pgraft_node_status() s
+              LEFT JOIN pgraft_members() leader ON leader.node_id = s.leader_id) AS l(last)
+$$;
 COMMENT ON FUNCTION pgraft_log_get_replication_status() IS
     'log position of each member, as last measured by the leader';
 
 CREATE FUNCTION pgraft_get_applied_index() RETURNS bigint
-AS 'MODULE_PATHNAME', 'pgraft_get_applied_index'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER
+SET search_path = pg_catalog, pg_temp
+AS $$ SELECT s.applied_index FROM pgraft_node_status() s $$;
 COMMENT ON FUNCTION pgraft_get_applied_index() IS
     'highest log index applied on this node; null if the worker is not running';
 
@@ -1336,6 +1404,7 @@ AS 'MODULE_PATHNAME', 'pgraft_primary'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_primary() IS 'name of the primary; null if there is none';
 
+-- Columns are found by name: in native/failover/status_columns.c if a server supplies them, else in ServerStatus.java.
 CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     name text,
     role text,
@@ -1389,8 +1458,7 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this server uses another value than configured';
 
 CREATE VIEW pgraft.failover_status AS
-SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint
-  FROM pgraft_failover_status() s;
+SELECT * FROM pgraft_failover_status();
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
     'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, '
@@ -1400,9 +1468,7 @@ COMMENT ON COLUMN pgraft.failover_status.detail IS 'explanation of the state; nu
 COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if there is nothing to do';
 
 CREATE VIEW pgraft.failover_history AS
-SELECT h.epoch, h.happened_at, h.old_primary, h.new_primary, h.reason, h.timeline, h.fork_lsn, h.outage_seconds,
-       h.lost_commits
-  FROM pgraft_failover_history() h;
+SELECT * FROM pgraft_failover_history();
 COMMENT ON VIEW pgraft.failover_history IS 'the last 100 elections of a primary';
 
 REVOKE ALL ON FUNCTION

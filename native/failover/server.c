@@ -44,6 +44,7 @@
 #include "failover/slots.h"
 #include "failover/standby.h"
 #include "failover/start_check.h"
+#include "failover/status_columns.h"
 #include "failover/timeline.h"
 #include "failover/unused_slots.h"
 #include "failover/user_data.h"
@@ -236,6 +237,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	failover->kept_promise = waited;
 	failover->oldest_wal = oldest_wal();
 	failover->receiving = standby && pgraft_receiver_hears();
+	pgraft_status_columns(failover->status_columns, timeline, end);
 	pgraft_delay_report();
 	failover->standbys_count = pgraft_slots_report(failover->standbys);
 	pg_write_barrier();

@@ -13,6 +13,8 @@
 #define PGRAFT_SENDERS_MAX	  1024
 #define PGRAFT_SLOT_NAME_SIZE 64
 
+#define PGRAFT_STATUS_COLUMNS_SIZE 256
+
 /* What the server shall do.  Java: org.pgraft.failover.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
@@ -200,6 +202,9 @@ typedef struct PgraftFailover
 
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char delayed_by[64];
+
+	/* Written by the worker, as a part of the report; see status_columns.c. */
+	char status_columns[PGRAFT_STATUS_COLUMNS_SIZE];
 
 	/* Not used by the engine. */
 	int64 probe_pid;

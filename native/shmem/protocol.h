@@ -62,7 +62,6 @@
 	OP(ADD_NODE, "add_node", 42) \
 	OP(REMOVE_NODE, "remove_node", 43) \
 	OP(LOG_WAIT, "log_wait", 44) \
-	OP(LOG_GET, "log_get", 45) \
 	OP(LOG_LIST, "log_list", 46) \
 	OP(TEST, "test", 47) \
 	OP(SET_DEBUG, "set_debug", 48) \

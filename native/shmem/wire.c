@@ -252,19 +252,6 @@ pgraft_wire_get_entry(PgraftResponse *response, PgraftWireEntry *entry)
 	entry->lease = pgraft_wire_get_i64(response);
 }
 
-void
-pgraft_wire_get_log_entry(PgraftResponse *response, PgraftWireLogEntry *entry)
-{
-	entry->index = pgraft_wire_get_i64(response);
-	entry->term = pgraft_wire_get_i64(response);
-	entry->kind = pgraft_wire_get_u8(response);
-	entry->time_ms = pgraft_wire_get_i64(response);
-	entry->type = pgraft_wire_get_bytes(response);
-	entry->data = pgraft_wire_get_bytes(response);
-	entry->committed = pgraft_wire_get_u8(response) != 0;
-	entry->applied = pgraft_wire_get_u8(response) != 0;
-}
-
 /* Checks that the response has been read completely. */
 void
 pgraft_wire_close(PgraftResponse *response)

@@ -32,19 +32,6 @@ typedef struct PgraftWireEntry
 	int64 lease;
 } PgraftWireEntry;
 
-/* One entry of the Raft log; type and data point into the response. */
-typedef struct PgraftWireLogEntry
-{
-	int64 index;
-	int64 term;
-	int kind;
-	int64 time_ms;
-	PgraftBytes type;
-	PgraftBytes data;
-	bool committed;
-	bool applied;
-} PgraftWireLogEntry;
-
 extern void pgraft_wire_begin(StringInfo request, PgraftOp op);
 extern void pgraft_wire_put_bytes(StringInfo request, PgraftBytes bytes);
 extern void pgraft_wire_put_bool(StringInfo request, bool value);
@@ -71,7 +58,6 @@ extern int64 pgraft_wire_get_i64(PgraftResponse *response);
 extern PgraftBytes pgraft_wire_get_bytes(PgraftResponse *response);
 extern char *pgraft_wire_get_text(PgraftResponse *response);
 extern void pgraft_wire_get_entry(PgraftResponse *response, PgraftWireEntry *entry);
-extern void pgraft_wire_get_log_entry(PgraftResponse *response, PgraftWireLogEntry *entry);
 extern void pgraft_wire_close(PgraftResponse *response);
 
 #endif /* PGRAFT_WIRE_H */

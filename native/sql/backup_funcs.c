@@ -10,10 +10,11 @@
 #include "catalog/pg_authid.h"
 #include "libpq/pqformat.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 
 #include "shmem/text.h"
 #include "sql/arguments.h"
-#include "sql/rows.h"
+#include "sql/named_rows.h"
 #include "sql/single_value.h"
 
 PG_FUNCTION_INFO_V1(pgraft_backup);
@@ -48,27 +49,14 @@ path_argument(FunctionCallInfo fcinfo, const char *name)
 }
 
 /* Sends the request and returns the row that describes the backup. */
-static Datum
-call_returning_backup(FunctionCallInfo fcinfo, StringInfo request, int flags, PgraftBytes path, int64 *log_tail)
+static List *
+call_backup(FunctionCallInfo fcinfo, StringInfo request, int flags)
 {
-	PgraftResponse response = pgraft_call(request, flags);
-	PgraftRow row = {.columns = 0};
-	PgraftBytes cluster = pgraft_wire_get_bytes(&response);
-	PgraftBytes sha256;
+	List *rows = pgraft_call_rows(request, flags, true);
 
-	pgraft_row_add(&row, pgraft_datum(path, PGRAFT_TEXT, "path"), true);
-	pgraft_row_add(&row, pgraft_datum(cluster, PGRAFT_TEXT, "cluster_id"), true);
-	pgraft_row_add_int(&row, pgraft_wire_get_i32(&response), true);
-	for (int i = 0; i < 4; i++) /* term, index, revision, keys */
-		pgraft_row_add_bigint(&row, pgraft_wire_get_i64(&response), true);
-	pgraft_row_add_time(&row, pgraft_wire_get_i64(&response), true);
-	*log_tail = pgraft_wire_get_i64(&response);
-	pgraft_row_add_bigint(&row, *log_tail, true);
-	pgraft_row_add_bigint(&row, pgraft_wire_get_i64(&response), true);
-	sha256 = pgraft_wire_get_bytes(&response);
-	pgraft_row_add(&row, pgraft_datum(sha256, PGRAFT_TEXT, "sha256"), true);
-	pgraft_wire_close(&response);
-	return pgraft_row_return(fcinfo, &row);
+	if (list_length(rows) != 1)
+		elog(ERROR, "the engine has described %d backups instead of one", list_length(rows));
+	return pgraft_column_add(linitial(rows), "file", text_to_cstring(PG_GETARG_TEXT_PP(0)));
 }
 
 static void
@@ -85,14 +73,13 @@ pgraft_backup(PG_FUNCTION_ARGS)
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
 	PgraftBackupSource source;
-	int64 log_tail;
 
 	pgraft_not_null(fcinfo, 1, "consistency");
 	source =
 		pgraft_consistency_argument(fcinfo, 1) == PGRAFT_READ_LOCAL ? PGRAFT_BACKUP_LOCAL : PGRAFT_BACKUP_LINEARIZABLE;
 	check_file_privilege(true, "pgraft_backup");
 	begin_backup(&request, source, path);
-	return call_returning_backup(fcinfo, &request, PGRAFT_CALL_FILE, path, &log_tail);
+	return pgraft_named_row_return(fcinfo, call_backup(fcinfo, &request, PGRAFT_CALL_FILE));
 }
 
 Datum
@@ -101,18 +88,19 @@ pgraft_rescue(PG_FUNCTION_ARGS)
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
 	int64 log_tail;
-	Datum row;
+	List *row;
 
 	check_file_privilege(true, "pgraft_rescue");
 	begin_backup(&request, PGRAFT_BACKUP_LOG_TAIL, path);
-	row = call_returning_backup(fcinfo, &request, PGRAFT_CALL_FILE, path, &log_tail);
+	row = call_backup(fcinfo, &request, PGRAFT_CALL_FILE);
+	log_tail = pg_strtoint64(pgraft_column(row, "log_tail", ""));
 	ereport(WARNING, (errmsg("file may lack acknowledged writes and contain uncommitted writes"),
 					  errdetail_plural("It contains %lld log entry that is not known to be committed.",
 									   "It contains %lld log entries that are not known to be committed.",
 									   (unsigned long) log_tail, (long long) log_tail),
 					  errhint("Call pgraft_rescue() on every remaining member. Restore the file with the highest term "
 							  "and, among these, the highest index.")));
-	return row;
+	return pgraft_named_row_return(fcinfo, row);
 }
 
 Datum
@@ -120,12 +108,11 @@ pgraft_backup_verify(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
-	int64 log_tail;
 
 	check_file_privilege(false, "pgraft_backup_verify");
 	pgraft_wire_begin(&request, PGRAFT_OP_BACKUP_VERIFY);
 	pgraft_wire_put_bytes(&request, path);
-	return call_returning_backup(fcinfo, &request, 0, path, &log_tail);
+	return pgraft_named_row_return(fcinfo, call_backup(fcinfo, &request, 0));
 }
 
 /* pgraft_init(restore_from) */

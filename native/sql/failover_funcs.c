@@ -15,17 +15,18 @@
 #include "funcapi.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
-#include "utils/pg_lsn.h"
 
 #include "failover/commit.h"
 #include "failover/database.h"
 #include "failover/fence.h"
 #include "failover/slots.h"
+#include "failover/status_columns.h"
 #include "guc.h"
 #include "shmem/request.h"
 #include "shmem/status.h"
 #include "shmem/text.h"
 #include "sql/failover_funcs.h"
+#include "sql/named_rows.h"
 #include "sql/rows.h"
 
 PG_FUNCTION_INFO_V1(pgraft_switchover);
@@ -132,109 +133,54 @@ pgraft_reinit(PG_FUNCTION_ARGS)
 
 /* ---------- status ---------- */
 
-/* Role of a server, in the order of org.pgraft.failover.status.ServerStatus.Role. */
-typedef enum Role
-{
-	ROLE_UNKNOWN = 0,
-	ROLE_PRIMARY = 1,
-	ROLE_STANDBY = 2,
-	ROLE_WITNESS = 3
-} Role;
-
-static const char *const role_names[] = {"", "primary", "standby", "witness"};
-
-typedef struct Server
-{
-	int32 node_id;
-	char *name;
-	char *address; /* host:port, empty if unknown */
-	Role role;
-	const char *state;	/* one word, empty if unknown */
-	const char *detail; /* the explanation, empty if nothing */
-	const char *hint;	/* what an operator can do, empty if nothing */
-	int64 since_ms;		/* -1: unknown */
-	int64 timeline;		/* 0: unknown */
-	int64 wal_end;
-	int64 lag;		   /* -1: unknown */
-	uint8 synchronous; /* 2: null */
-	int32 priority;	   /* -1: unknown */
-} Server;
-
-/* Asks the leader.  Returns a list of Server. */
+/* Asks the leader.  Returns rows; see org.pgraft.failover.status.ServerStatus. */
 static List *
 read_servers(int flags)
 {
 	StringInfoData request;
-	PgraftResponse response;
-	List *servers = NIL;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_STATUS);
-	response = pgraft_call(&request, PGRAFT_CALL_LARGE | flags);
-	for (int left = pgraft_wire_get_u16(&response); left > 0; left--)
-	{
-		Server *server = palloc(sizeof(Server));
-		uint8 role;
-
-		server->node_id = pgraft_wire_get_i32(&response);
-		server->name = pgraft_wire_get_text(&response);
-		server->address = pgraft_wire_get_text(&response);
-		/* The leader can have a later version. */
-		role = pgraft_wire_get_u8(&response);
-		server->role = role < lengthof(role_names) ? (Role) role : ROLE_UNKNOWN;
-		server->state = pgraft_wire_get_text(&response);
-		server->detail = pgraft_wire_get_text(&response);
-		server->hint = pgraft_wire_get_text(&response);
-		server->since_ms = pgraft_wire_get_i64(&response);
-		server->timeline = pgraft_wire_get_i64(&response);
-		server->wal_end = pgraft_wire_get_i64(&response);
-		server->lag = pgraft_wire_get_i64(&response);
-		server->synchronous = pgraft_wire_get_u8(&response);
-		server->priority = pgraft_wire_get_i32(&response);
-		servers = lappend(servers, server);
-	}
-	pgraft_wire_close(&response);
-	return servers;
+	return pgraft_call_rows(&request, PGRAFT_CALL_LARGE | flags, false);
 }
 
-static Server *
+static List *
 unknown_server(int32 node_id, const char *name)
 {
-	Server *server = palloc0(sizeof(Server));
-
-	server->node_id = node_id;
-	server->name = name[0] != '\0' ? pstrdup(name) : psprintf("%d", node_id);
-	server->state = server->detail = server->hint = "";
-	server->since_ms = server->lag = server->priority = -1;
-	server->synchronous = 2;
-	return server;
+	return pgraft_column_add(NIL, "name", name[0] != '\0' ? name : psprintf("%d", node_id));
 }
 
 /* Adds what this server does.  A primary without a lease does not know whether it still is the primary. */
-static void
-describe_own(Server *server, const char *detail, const char *hint)
+static List *
+describe_own(List *row, const char *detail, const char *hint)
 {
+	char *columns = palloc(PGRAFT_STATUS_COLUMNS_SIZE);
 	TimeLineID timeline;
+	XLogRecPtr wal_end;
 
-	server->state = PGRAFT_STATE_WAITING;
-	server->detail = detail;
-	server->hint = hint;
+	row = pgraft_column_add(row, "state", PGRAFT_STATE_WAITING);
+	row = pgraft_column_add(row, "detail", detail);
+	row = pgraft_column_add(row, "hint", hint);
 	if (pgraft_witness)
-	{
-		server->role = ROLE_WITNESS;
-		return;
-	}
+		return pgraft_column_add(row, "role", "witness");
 	if (RecoveryInProgress())
 	{
-		server->role = ROLE_STANDBY;
-		server->wal_end = (int64) GetXLogReplayRecPtr(&timeline);
+		row = pgraft_column_add(row, "role", "standby");
+		wal_end = GetXLogReplayRecPtr(&timeline);
 	}
 	else
 	{
-		server->role = pgraft_fence_is_open() ? ROLE_PRIMARY : ROLE_UNKNOWN;
-		server->wal_end = (int64) GetXLogInsertRecPtr();
+		row = pgraft_column_add(row, "role", pgraft_fence_is_open() ? "primary" : NULL);
+		wal_end = GetXLogInsertRecPtr();
 		timeline = GetWALInsertionTimeLine();
 	}
-	server->timeline = timeline;
+	pgraft_status_columns(columns, timeline, wal_end);
+	while (columns != NULL)
+	{
+		const char *name = strsep(&columns, "=");
+
+		row = pgraft_column_add(row, name, strsep(&columns, "\n"));
+	}
+	return row;
 }
 
 char *
@@ -246,32 +192,32 @@ pgraft_own_name(void)
 }
 
 /*
- * Returns a list of Server without the leader.  A member that waits for a majority
+ * Returns the rows without the leader.  A member that waits for a majority
  * after its start does not know the others.
  */
 static List *
 known_servers(const char *detail, const char *hint)
 {
 	PgraftStatusCopy status;
-	Server *own = NULL;
+	bool listed = false;
 	List *servers = NIL;
 
 	(void) pgraft_status_read(&status);
 	for (int i = 0; i < status.nmembers; i++)
 	{
 		const PgraftMember *member = &status.members[i];
-		Server *server = unknown_server(member->node_id, pgraft_lossy_text(member->name, sizeof(member->name)));
+		List *row = unknown_server(member->node_id, pgraft_lossy_text(member->name, sizeof(member->name)));
+		bool own = member->node_id == status.page.node_id;
 
-		if (member->node_id == status.page.node_id)
-			own = server;
-		servers = lappend(servers, server);
+		servers = lappend(servers, own ? describe_own(row, detail, hint) : row);
+		listed |= own;
 	}
-	if (own == NULL)
+	if (!listed)
 	{
-		own = unknown_server((int32) status.page.node_id, GetConfigOption("pgraft.name", false, false));
-		servers = lappend(servers, own);
+		List *row = unknown_server((int32) status.page.node_id, GetConfigOption("pgraft.name", false, false));
+
+		servers = lappend(servers, describe_own(row, detail, hint));
 	}
-	describe_own(own, detail, hint);
 	return servers;
 }
 
@@ -295,10 +241,8 @@ pgraft_primary(PG_FUNCTION_ARGS)
 
 	foreach(cell, read_servers(0))
 	{
-		Server *server = lfirst(cell);
-
-		if (server->role == ROLE_PRIMARY)
-			PG_RETURN_TEXT_P(cstring_to_text(server->name));
+		if (strcmp(pgraft_column(lfirst(cell), "role", ""), "primary") == 0)
+			PG_RETURN_TEXT_P(cstring_to_text(pgraft_column(lfirst(cell), "name", "")));
 	}
 	PG_RETURN_NULL();
 }
@@ -308,8 +252,6 @@ pgraft_failover_status(PG_FUNCTION_ARGS)
 {
 	MemoryContext context = CurrentMemoryContext;
 	List *volatile servers = NIL;
-	PgraftRow row = {.columns = 0};
-	ListCell *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
 	PG_TRY();
@@ -325,26 +267,10 @@ pgraft_failover_status(PG_FUNCTION_ARGS)
 		if (!pgraft_failover_enabled || error->sqlerrcode != PGRAFT_ERRCODE_NOT_ACCEPTED)
 			PG_RE_THROW();
 		FlushErrorState();
-		servers = known_servers(clause_of_error(error), error->hint != NULL ? error->hint : "");
+		servers = known_servers(clause_of_error(error), error->hint);
 	}
 	PG_END_TRY();
-	foreach(cell, servers)
-	{
-		Server *server = lfirst(cell);
-
-		pgraft_row_add_text(&row, server->name, true);
-		pgraft_row_add_text(&row, role_names[server->role], server->role != ROLE_UNKNOWN);
-		pgraft_row_add_text(&row, server->state, server->state[0] != '\0');
-		pgraft_row_add_time(&row, server->since_ms, server->since_ms >= 0);
-		pgraft_row_add_bigint(&row, server->timeline, server->timeline > 0);
-		pgraft_row_add(&row, LSNGetDatum((XLogRecPtr) server->wal_end), server->timeline > 0);
-		pgraft_row_add_bigint(&row, server->lag, true);
-		pgraft_row_add(&row, BoolGetDatum(server->synchronous == 1), server->synchronous <= 1);
-		pgraft_row_add_int(&row, server->priority, server->priority >= 0);
-		pgraft_row_add_text(&row, server->detail, server->detail[0] != '\0');
-		pgraft_row_add_text(&row, server->hint, server->hint[0] != '\0');
-		pgraft_row_emit(fcinfo, &row);
-	}
+	pgraft_named_rows_emit(fcinfo, servers);
 	return (Datum) 0;
 }
 
@@ -352,36 +278,10 @@ Datum
 pgraft_failover_history(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
-	PgraftResponse response;
-	PgraftRow row = {.columns = 0};
 
 	InitMaterializedSRF(fcinfo, 0);
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_HISTORY);
-	response = pgraft_call(&request, PGRAFT_CALL_LARGE);
-	for (int left = pgraft_wire_get_u16(&response); left > 0; left--)
-	{
-		int64 epoch = pgraft_wire_get_i64(&response);
-		int64 time_ms = pgraft_wire_get_i64(&response);
-		char *old_primary = pgraft_wire_get_text(&response);
-		char *new_primary = pgraft_wire_get_text(&response);
-		char *reason = pgraft_wire_get_text(&response);
-		XLogRecPtr fork = (XLogRecPtr) pgraft_wire_get_i64(&response);
-		int64 outage_ms = pgraft_wire_get_i64(&response);
-		int64 lost_commits = pgraft_wire_get_i64(&response);
-
-		pgraft_row_add_bigint(&row, epoch, true);
-		pgraft_row_add_time(&row, time_ms, true);
-		pgraft_row_add_text(&row, old_primary, old_primary[0] != '\0');
-		pgraft_row_add_text(&row, new_primary, true);
-		pgraft_row_add_text(&row, reason, true);
-		/* The timeline has the number of the epoch. */
-		pgraft_row_add_bigint(&row, epoch, true);
-		pgraft_row_add(&row, LSNGetDatum(fork), true);
-		pgraft_row_add(&row, Float8GetDatum((double) outage_ms / 1000), outage_ms >= 0);
-		pgraft_row_add_bigint(&row, lost_commits, true);
-		pgraft_row_emit(fcinfo, &row);
-	}
-	pgraft_wire_close(&response);
+	pgraft_named_rows_emit(fcinfo, pgraft_call_rows(&request, PGRAFT_CALL_LARGE, false));
 	return (Datum) 0;
 }
 
@@ -448,16 +348,18 @@ pgraft_other_servers(void)
 		return NIL;
 	foreach(cell, read_servers(0))
 	{
-		Server *server = lfirst(cell);
+		const List *row = lfirst(cell);
+		int32 node_id = pg_strtoint32(pgraft_column(row, "node_id", "0"));
+		const char *address = pgraft_column(row, "address", NULL);
 		PgraftOtherServer *other = palloc(sizeof(PgraftOtherServer));
 
-		if (server->node_id == status.page.node_id || server->role == ROLE_WITNESS)
+		if (node_id == status.page.node_id || strcmp(pgraft_column(row, "role", ""), "witness") == 0)
 			continue;
-		other->name = server->name;
-		other->conninfo = server->address[0] == '\0' ? NULL : connection_string(server->address);
+		other->name = pgraft_column(row, "name", "");
+		other->conninfo = address == NULL ? NULL : connection_string(address);
 		/* A standby that streams can have another state, for example if its disk is nearly full. */
-		other->streams = other->conninfo != NULL && (strcmp(server->state, PGRAFT_STATE_STREAMING) == 0 ||
-													 pgraft_slots_is_connected(server->node_id));
+		other->streams = address != NULL && (strcmp(pgraft_column(row, "state", ""), PGRAFT_STATE_STREAMING) == 0 ||
+											 pgraft_slots_is_connected(node_id));
 		others = lappend(others, other);
 	}
 	return others;

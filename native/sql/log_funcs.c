@@ -7,13 +7,10 @@
 #include "funcapi.h"
 #include "libpq/pqformat.h"
 #include "utils/builtins.h"
-#include "utils/json.h"
-#include "utils/timestamp.h"
 
-#include "shmem/status.h"
 #include "shmem/text.h"
 #include "sql/arguments.h"
-#include "sql/rows.h"
+#include "sql/named_rows.h"
 #include "sql/single_value.h"
 #include "store/barrier.h"
 
@@ -22,7 +19,6 @@ PG_FUNCTION_INFO_V1(pgraft_replicate_entry);
 PG_FUNCTION_INFO_V1(pgraft_log_commit);
 PG_FUNCTION_INFO_V1(pgraft_log_apply);
 PG_FUNCTION_INFO_V1(pgraft_log_sync_with_leader);
-PG_FUNCTION_INFO_V1(pgraft_log_get_entry);
 PG_FUNCTION_INFO_V1(pgraft_log_list);
 
 /* Entries per request, so that the response fits into a large buffer. */
@@ -97,82 +93,21 @@ pgraft_log_sync_with_leader(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(true);
 }
 
-/* Returns the name of an entry's kind, as numbered in the wire format. */
-static const char *
-kind_name(int kind)
-{
-	static const char *const names[] = {"metadata", "batch", "configuration"};
-
-	return kind < (int) lengthof(names) ? names[kind] : "unknown";
-}
-
-Datum
-pgraft_log_get_entry(PG_FUNCTION_ARGS)
-{
-	StringInfoData request;
-	PgraftResponse response;
-	PgraftWireLogEntry entry;
-	StringInfoData json;
-	char *data;
-	int64 index = pgraft_position_argument(fcinfo, 0, "index", NULL);
-
-	pgraft_wire_begin(&request, PGRAFT_OP_LOG_GET);
-	pq_sendint64(&request, (uint64) index);
-	response = pgraft_call(&request, PGRAFT_CALL_LARGE);
-	pgraft_wire_get_log_entry(&response, &entry);
-	pgraft_wire_close(&response);
-
-	initStringInfo(&json);
-	appendStringInfo(&json, "{\"index\": %lld, \"term\": %lld, \"kind\": \"%s\", \"type\": ", (long long) entry.index,
-					 (long long) entry.term, kind_name(entry.kind));
-	escape_json(&json, pgraft_cstring(entry.type, "log entry"));
-	appendStringInfoString(&json, ", \"data\": ");
-	data = pgraft_text_or_null(entry.data);
-	if (data != NULL)
-		escape_json(&json, data);
-	else
-		appendStringInfoString(&json, "null");
-	if (entry.time_ms > 0)
-		appendStringInfo(&json, ", \"timestamp\": \"%s\"", timestamptz_to_str(pgraft_timestamp(entry.time_ms)));
-	appendStringInfo(&json, ", \"committed\": %s, \"applied\": %s}", entry.committed ? "true" : "false",
-					 entry.applied ? "true" : "false");
-	PG_RETURN_TEXT_P(cstring_to_text_with_len(json.data, json.len));
-}
-
 /* Returns up to "limit" entries from index "from" on, and how many there were. */
 static int
 list_page(FunctionCallInfo fcinfo, int64 from, int limit, int64 *last)
 {
 	StringInfoData request;
-	PgraftResponse response;
-	PgraftWireLogEntry entry;
-	int count;
+	List *rows;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_LOG_LIST);
 	pq_sendint64(&request, (uint64) from);
 	pq_sendint32(&request, (uint32) limit);
-	response = pgraft_call(&request, PGRAFT_CALL_LARGE);
-	count = pgraft_wire_get_u16(&response);
-	for (int i = 0; i < count; i++)
-	{
-		PgraftRow row = {.columns = 0};
-		char *data;
-
-		pgraft_wire_get_log_entry(&response, &entry);
-		data = pgraft_text_or_null(entry.data);
-		pgraft_row_add(&row, Int64GetDatum(entry.index), true);
-		pgraft_row_add(&row, Int64GetDatum(entry.term), true);
-		pgraft_row_add_int(&row, entry.kind, true);
-		pgraft_row_add_text(&row, pgraft_cstring(entry.type, "log entry"), true);
-		pgraft_row_add_text(&row, data, data != NULL);
-		pgraft_row_add_time(&row, entry.time_ms, entry.time_ms > 0);
-		pgraft_row_add(&row, BoolGetDatum(entry.committed), true);
-		pgraft_row_add(&row, BoolGetDatum(entry.applied), true);
-		pgraft_row_emit(fcinfo, &row);
-		*last = entry.index;
-	}
-	pgraft_wire_close(&response);
-	return count;
+	rows = pgraft_call_rows(&request, PGRAFT_CALL_LARGE, true);
+	pgraft_named_rows_emit(fcinfo, rows);
+	if (rows != NIL)
+		*last = pg_strtoint64(pgraft_column(llast(rows), "index", ""));
+	return list_length(rows);
 }
 
 Datum

@@ -20,10 +20,7 @@ PG_FUNCTION_INFO_V1(pgraft_is_leader);
 PG_FUNCTION_INFO_V1(pgraft_get_leader);
 PG_FUNCTION_INFO_V1(pgraft_get_term);
 PG_FUNCTION_INFO_V1(pgraft_get_worker_state);
-PG_FUNCTION_INFO_V1(pgraft_get_applied_index);
 PG_FUNCTION_INFO_V1(pgraft_node_status);
-PG_FUNCTION_INFO_V1(pgraft_get_cluster_status);
-PG_FUNCTION_INFO_V1(pgraft_log_get_stats);
 PG_FUNCTION_INFO_V1(pgraft_lease_history);
 PG_FUNCTION_INFO_V1(pgraft_store_usage);
 
@@ -65,16 +62,6 @@ Datum
 pgraft_get_worker_state(PG_FUNCTION_ARGS)
 {
 	PG_RETURN_TEXT_P(cstring_to_text(pgraft_worker_state_name()));
-}
-
-Datum
-pgraft_get_applied_index(PG_FUNCTION_ARGS)
-{
-	PgraftStatusCopy status;
-
-	if (!pgraft_status_read(&status) || status.page.applied_index < 0)
-		PG_RETURN_NULL();
-	PG_RETURN_INT64(status.page.applied_index);
 }
 
 static int
@@ -150,79 +137,6 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	pgraft_row_add_bigint(&row, page->jvm_heap_used, known);
 	pgraft_row_add_bigint(&row, page->jvm_heap_max, known);
 	PG_RETURN_DATUM(pgraft_row_return(fcinfo, &row));
-}
-
-Datum
-pgraft_get_cluster_status(PG_FUNCTION_ARGS)
-{
-	PgraftStatusCopy status;
-	PgraftStatus *page = &status.page;
-	PgraftRow row = {.columns = 0};
-	bool known = pgraft_status_read(&status);
-
-	InitMaterializedSRF(fcinfo, 0);
-	pgraft_row_add_int(&row, known ? (int32) page->node_id : 0, known && page->node_id > 0);
-	pgraft_row_add_bigint(&row, page->term, known);
-	pgraft_row_add_bigint(&row, page->leader_id, known);
-	pgraft_row_add_text(&row, known ? pgraft_role_name(page->role) : "unknown", true);
-	pgraft_row_add_int(&row, known ? count_voters(&status) : 0, known);
-	pgraft_row_add_bigint(&row, page->requests_ok + page->requests_failed + page->requests_unknown, known);
-	pgraft_row_add_bigint(&row, page->lease_rounds, known);
-	pgraft_row_add_bigint(&row, page->elections, known);
-	pgraft_row_emit(fcinfo, &row);
-	return (Datum) 0;
-}
-
-/* Returns the highest log index that all voters have, or -1 if not known. */
-static int64
-replicated_index(const PgraftStatusCopy *status)
-{
-	int64 lowest = -1;
-
-	for (int i = 0; i < status->nmembers; i++)
-	{
-		const PgraftMember *member = &status->members[i];
-
-		if (!member->voter)
-			continue;
-		if (member->match_index < 0)
-			return -1;
-		if (lowest < 0 || member->match_index < lowest)
-			lowest = member->match_index;
-	}
-	return lowest;
-}
-
-/* Returns the number of log entries up to an index, without deleted ones. */
-static int64
-count_entries(const PgraftStatus *page, int64 index)
-{
-	if (page->first_log_index < 0 || page->last_log_index < 0)
-		return 0;
-	return Max(Min(index, page->last_log_index) - page->first_log_index + 1, 0);
-}
-
-Datum
-pgraft_log_get_stats(PG_FUNCTION_ARGS)
-{
-	PgraftStatusCopy status;
-	PgraftStatus *page = &status.page;
-	PgraftRow row = {.columns = 0};
-
-	InitMaterializedSRF(fcinfo, 0);
-	if (pgraft_status_read(&status))
-	{
-		pgraft_row_add_bigint(&row, count_entries(page, page->last_log_index), true);
-		pgraft_row_add_bigint(&row, page->last_log_index, true);
-		pgraft_row_add_bigint(&row, page->commit_index, true);
-		pgraft_row_add_bigint(&row, page->applied_index, true);
-		pgraft_row_add_bigint(&row, replicated_index(&status), true);
-		pgraft_row_add_bigint(&row, count_entries(page, page->commit_index), true);
-		pgraft_row_add_bigint(&row, count_entries(page, page->applied_index), true);
-		pgraft_row_add_bigint(&row, page->requests_failed + page->requests_unknown, true);
-		pgraft_row_emit(fcinfo, &row);
-	}
-	return (Datum) 0;
 }
 
 /* The store is reported as full if less than 1/FREE_PART of the quota is left. */

@@ -52,6 +52,15 @@ SELECT pgraft_kv_delete('a');
 SELECT pgraft_kv_reset();
 RESET ROLE;
 
+-- EXECUTE is enough for a function that calls other functions of pgraft
+GRANT EXECUTE ON FUNCTION pgraft_get_nodes(), pgraft_get_nodes_from_raft(), pgraft_get_cluster_status(),
+    pgraft_get_applied_index(), pgraft_log_get_stats(), pgraft_log_get_replication_status(),
+    pgraft_log_get_entry(bigint) TO pgraft_application;
+SET ROLE pgraft_application;
+SELECT count(*) FROM pgraft_get_nodes(), pgraft_get_nodes_from_raft(), pgraft_get_cluster_status(),
+    pgraft_log_get_stats(), pgraft_log_get_replication_status(), pgraft_log_get_entry(pgraft_get_applied_index());
+RESET ROLE;
+
 -- the right to use locks does not allow other access to the store
 SET ROLE pgraft_locker;
 SELECT lease AS mine FROM pgraft_lock('job') \gset

@@ -2,7 +2,8 @@ package org.pgraft.backup;
 
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
-import org.pgraft.command.Responses;
+import java.util.List;
+import org.pgraft.command.Row;
 
 /**
  * A backup that was written or verified.
@@ -15,8 +16,18 @@ public record Backup(BackupFacts facts, long bytes, String digest) {
         return new Backup(facts, bytes, HexFormat.of().formatHex(digest));
     }
 
-    /** The response to a request for this backup: facts, size (8), digest. */
+    /** The response to a request for this backup: the row of {@code pgraft_backup()}. */
     public ByteBuffer response() {
-        return Responses.begin().raw(facts.encode()).i64(bytes).text(digest).done();
+        return Row.response(List.of(new Row()
+                .value("cluster_id", facts.clusterId())
+                .value("node_id", facts.node())
+                .count("term", facts.position().term())
+                .count("index", facts.position().index())
+                .count("revision", facts.revision())
+                .count("keys", facts.keys())
+                .time("created", facts.createdMillis())
+                .value("log_tail", facts.logTail())
+                .value("bytes", bytes)
+                .value("sha256", digest)));
     }
 }

@@ -18,7 +18,7 @@ import org.pgraft.store.LogPosition;
 public record BackupFacts(
         String clusterId, int node, LogPosition position, long revision, long keys, long createdMillis, long logTail) {
 
-    /** The wire format, also used in the file. */
+    /** The format in the file. */
     public ByteBuffer encode() {
         return new WireWriter()
                 .text(clusterId)
@@ -33,7 +33,7 @@ public record BackupFacts(
     }
 
     /**
-     * Reads the wire format.
+     * Reads the format in the file.
      *
      * @throws PgraftException if the bytes are invalid
      */

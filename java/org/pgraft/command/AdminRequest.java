@@ -30,11 +30,9 @@ public sealed interface AdminRequest extends Request {
     /** Waits until a log index is committed or applied on this node. Body: 0 committed, 1 applied (1), index (8). */
     record LogWait(boolean applied, long index) implements AdminRequest {}
 
-    /** Reads an entry of this node's log. Body: index (8). Response: see {@code org.pgraft.raft.LogReader}. */
-    record LogGet(long index) implements AdminRequest {}
-
     /**
-     * Reads entries of this node's log. Body: first index (8, 0 for the oldest entry), limit (4). Response: as above.
+     * Reads entries of this node's log. Body: first index (8, 0 for the oldest entry), limit (4). Response:
+     * {@link Row}s.
      */
     record LogList(long from, int limit) implements AdminRequest {}
 
@@ -63,7 +61,7 @@ public sealed interface AdminRequest extends Request {
         LOG_TAIL
     }
 
-    /** Writes a backup to a file on the server. Body: source (1), path. Response: facts about the backup. */
+    /** Writes a backup to a file on the server. Body: source (1), path. Response: a {@link Row}. */
     record Backup(BackupSource source, String path) implements AdminRequest {
         static Backup read(WireReader in) throws PgraftException {
             final int source = in.u8();
@@ -75,6 +73,6 @@ public sealed interface AdminRequest extends Request {
         }
     }
 
-    /** Reads and verifies a backup. Body: path. Response: facts about the backup. */
+    /** Reads and verifies a backup. Body: path. Response: a {@link Row}. */
     record BackupVerify(String path) implements AdminRequest {}
 }

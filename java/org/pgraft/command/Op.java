@@ -125,7 +125,6 @@ public sealed interface Op {
     enum Local implements Op {
         INIT(41, AdminRequest.Init.class, in -> new AdminRequest.Init()),
         LOG_WAIT(44, AdminRequest.LogWait.class, in -> new AdminRequest.LogWait(in.flag(), in.i64())),
-        LOG_GET(45, AdminRequest.LogGet.class, in -> new AdminRequest.LogGet(in.i64())),
         LOG_LIST(46, AdminRequest.LogList.class, in -> new AdminRequest.LogList(in.i64(), in.i32())),
         TEST(47, AdminRequest.Test.class, in -> new AdminRequest.Test()),
         SET_DEBUG(48, AdminRequest.SetDebug.class, in -> new AdminRequest.SetDebug(in.flag())),

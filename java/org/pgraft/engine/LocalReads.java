@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.pgraft.command.AdminRequest;
 import org.pgraft.command.Failure;
@@ -62,12 +61,10 @@ final class LocalReads {
         return raft.log().map(LogReader::committedIndex).orElse(-1L);
     }
 
-    CompletableFuture<ByteBuffer> entry(AdminRequest.LogGet request) {
-        return fromLog(log -> log.entry(request.index(), applied.get()));
-    }
-
     CompletableFuture<ByteBuffer> entries(AdminRequest.LogList request) {
-        return fromLog(log -> log.entries(request.from(), request.limit(), applied.get()));
+        return respond(() -> raft.log()
+                .map(log -> log.entries(request.from(), request.limit(), applied.get()))
+                .orElseGet(() -> Responses.error(notMember.get())));
     }
 
     CompletableFuture<ByteBuffer> hash(AdminRequest.Hash request) {
@@ -75,10 +72,6 @@ final class LocalReads {
             final Optional<Store> open = store.get();
             return open.isPresent() ? open.get().hash(request.revision()) : Responses.error(notMember.get());
         });
-    }
-
-    private CompletableFuture<ByteBuffer> fromLog(Function<LogReader, ByteBuffer> read) {
-        return respond(() -> raft.log().map(read).orElseGet(() -> Responses.error(notMember.get())));
     }
 
     @FunctionalInterface

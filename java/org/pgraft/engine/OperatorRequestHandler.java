@@ -8,12 +8,11 @@ import java.util.function.Supplier;
 import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
+import org.pgraft.command.Row;
 import org.pgraft.command.SqlState;
-import org.pgraft.command.WireWriter;
 import org.pgraft.common.Errors;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.OperatorRequests;
-import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.service.FailoverService;
@@ -50,35 +49,17 @@ final class OperatorRequestHandler {
                 new OperatorRequests(new Rules(), names, (state, cluster) -> NoPrimary.explain(state, cluster, names));
     }
 
-    /** All servers: number (2), then {@link ServerStatus#encode}. Empty if failover is turned off. */
+    /** The {@link ServerStatus#row} of each server. Empty if failover is turned off. */
     ByteBuffer status(Store open) throws PgraftException {
         final FailoverState state = FailoverService.stateOf(open);
         final List<ServerStatus> servers = enabled ? failover.servers(state) : List.of();
-        final WireWriter out = Responses.begin().u16(servers.size());
-        servers.forEach(server -> server.encode(out));
-        return out.done();
+        return Row.response(servers.stream().map(ServerStatus::row).toList());
     }
 
-    /**
-     * The latest promotions, oldest first: number (2), then epoch (8), time (8), old primary, new primary, reason, LSN
-     * at which the timeline forked (8), milliseconds without a primary (8), number of lost commits (8). Unknown numbers
-     * are negative.
-     */
+    /** The {@link Election#row} of the latest promotions, oldest first. */
     ByteBuffer history(Store open) throws PgraftException {
         final List<Election> elections = FailoverOverview.elections(FailoverService.stateOf(open), names);
-        final WireWriter out = Responses.begin().u16(elections.size());
-        for (Election election : elections) {
-            final Promotion promotion = election.promotion();
-            out.i64(promotion.epoch())
-                    .i64(promotion.atMillis())
-                    .text(election.previous())
-                    .text(election.elected())
-                    .text(promotion.reason().text())
-                    .i64(promotion.start().position())
-                    .i64(promotion.outageMillis())
-                    .i64(promotion.lostCommits());
-        }
-        return out.done();
+        return Row.response(elections.stream().map(Election::row).toList());
     }
 
     /** Whether requests about the servers can be answered. Otherwise the sender repeats them. */

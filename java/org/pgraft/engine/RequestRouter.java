@@ -166,7 +166,6 @@ final class RequestRouter {
             case INIT -> init.init(deadlineNanos);
             case RESTORE -> init.restore(((AdminRequest.Restore) request).path(), deadlineNanos);
             case LOG_WAIT -> reads.await((AdminRequest.LogWait) request, deadlineNanos);
-            case LOG_GET -> reads.entry((AdminRequest.LogGet) request);
             case LOG_LIST -> reads.entries((AdminRequest.LogList) request);
             case HASH -> reads.hash((AdminRequest.Hash) request);
             case SNAPSHOT -> backups.snapshot();

@@ -29,6 +29,7 @@ import org.pgraft.failover.condition.Obstacle;
  * @param promoting the epoch for which the server ends its recovery; 0 if it does not. It then no longer confirms WAL,
  *     and becomes the primary of that epoch unless it restarts
  * @param flushed the WAL on its disk
+ * @param columns lines of the form name=value that only operators read; see {@code native/failover/status_columns.c}
  */
 public record ServerReport(
         Member member,
@@ -44,7 +45,8 @@ public record ServerReport(
         Serving serving,
         Condition condition,
         long promoting,
-        Flushed flushed) {
+        Flushed flushed,
+        String columns) {
     /** What a server does. */
     public enum Role {
         /** It accepts writes, or would without fencing. */
@@ -214,7 +216,8 @@ public record ServerReport(
                 serving,
                 (role == Role.PRIMARY ? Activity.RUNNING : Activity.STREAMING).condition(),
                 0,
-                new Flushed(end.position(), false));
+                new Flushed(end.position(), false),
+                "");
     }
 
     /** Id of the server's node. */
@@ -258,7 +261,8 @@ public record ServerReport(
                 serving,
                 found,
                 promoting,
-                flushed);
+                flushed,
+                columns);
     }
 
     /** Returns the same report of a server that is being promoted. */
@@ -277,7 +281,8 @@ public record ServerReport(
                 serving,
                 condition,
                 epoch,
-                flushed);
+                flushed,
+                columns);
     }
 
     /** Returns the same report with another fault. */
@@ -296,7 +301,8 @@ public record ServerReport(
                 serving.with(fault),
                 condition,
                 promoting,
-                flushed);
+                flushed,
+                columns);
     }
 
     /** Returns the same report of a server whose files went back in time. */
@@ -315,7 +321,8 @@ public record ServerReport(
                 serving,
                 condition,
                 promoting,
-                new Flushed(flushed.position(), true));
+                new Flushed(flushed.position(), true),
+                columns);
     }
 
     /** The binary format of the report. */
@@ -347,6 +354,7 @@ public record ServerReport(
         return out.i64(promoting)
                 .i64(flushed.position())
                 .flag(flushed.outdated())
+                .text(columns)
                 .done();
     }
 
@@ -378,7 +386,8 @@ public record ServerReport(
                         in.constant(Fault.values(), Fault.UNKNOWN)),
                 Condition.decode(in),
                 in.i64(),
-                new Flushed(in.i64(), in.flag()));
+                new Flushed(in.i64(), in.flag()),
+                in.text());
         in.end();
         return report;
     }

@@ -10,18 +10,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.pgraft.common.EngineStatus;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.engine.Engine;
-import org.pgraft.failover.Promotion;
-import org.pgraft.failover.WalEnd;
-import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.FailoverOverview.Election;
 import org.pgraft.failover.status.FailoverOverview.Now;
-import org.pgraft.failover.status.ServerStatus;
-import org.pgraft.failover.status.ServerStatus.Role;
 import org.pgraft.metrics.Json;
 import org.pgraft.shmem.PoolerPage;
 import org.pgraft.shmem.PoolerPage.Pooler;
@@ -37,7 +33,10 @@ record StatusData(Engine engine, PoolerPage poolers) {
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int ELECTIONS_MAX = 10;
-    private static final double MILLIS = 1e3;
+
+    /** A member has these fields also if nothing is known about its server. */
+    private static final List<String> SERVER_FIELDS = List.of(
+            "role", "state", "since", "timeline", "lsn", "lag_bytes", "synchronous", "priority", "detail", "hint");
 
     String json() {
         final EngineStatus status = engine.status();
@@ -77,8 +76,8 @@ record StatusData(Engine engine, PoolerPage poolers) {
 
     private static Optional<String> primary(Now now) {
         return now.servers().stream()
-                .filter(server -> server.role() == Role.PRIMARY)
-                .map(ServerStatus::name)
+                .filter(server -> "primary".equals(server.get("role")))
+                .map(server -> server.get("name"))
                 .findFirst();
     }
 
@@ -97,79 +96,43 @@ record StatusData(Engine engine, PoolerPage poolers) {
     private static List<Map<String, Object>> members(EngineStatus status, Optional<Now> now) {
         return status.members().stream()
                 .sorted(Comparator.comparingInt(MemberStatus::nodeId))
-                .map(member -> member(member, now))
+                .map(member -> member(member, now.map(Now::servers).orElse(List.of())))
                 .toList();
     }
 
-    /** The health of a member, and the columns of {@code pgraft.failover_status}. */
-    private static Map<String, Object> member(MemberStatus member, Optional<Now> now) {
-        final Optional<ServerStatus> server = now.flatMap(current -> current.servers().stream()
-                .filter(each -> each.node() == member.nodeId())
-                .findFirst());
-        final Optional<Condition> condition = server.map(ServerStatus::condition);
-        final Optional<WalEnd> end = server.map(ServerStatus::end).filter(known -> known.epoch() > 0);
+    /** The health of a member, and the columns of {@code pgraft.failover_status}, also those that servers add. */
+    private static Map<String, Object> member(MemberStatus member, List<Map<String, String>> servers) {
+        final Map<String, String> server = servers.stream()
+                .filter(each -> Integer.toString(member.nodeId()).equals(each.get("node_id")))
+                .findFirst()
+                .orElse(Map.of());
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", name(member));
-        fields.put("health", text(member.health()));
-        fields.put(
-                "role",
-                server.map(ServerStatus::role)
-                        .filter(role -> role != Role.UNKNOWN)
-                        .map(StatusData::text)
-                        .orElse(null));
-        fields.put(
-                "state",
-                condition
-                        .map(found -> found.state().word())
-                        .filter(word -> !word.isEmpty())
-                        .orElse(null));
-        fields.put(
+        fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
+        Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
+                .filter(column -> !List.of("name", "node_id", "address").contains(column))
+                .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
+        fields.computeIfPresent(
                 "since",
-                server.map(ServerStatus::sinceMillis)
-                        .filter(since -> since >= 0)
-                        .map(StatusData::time)
-                        .orElse(null));
-        fields.put("timeline", end.map(WalEnd::epoch).orElse(null));
-        fields.put("lsn", end.map(known -> WalEnd.lsn(known.position())).orElse(null));
-        fields.put(
-                "lag_bytes",
-                server.map(ServerStatus::lagBytes).filter(lag -> lag >= 0).orElse(null));
-        fields.put("synchronous", server.flatMap(ServerStatus::synchronous).orElse(null));
-        fields.put(
-                "priority",
-                server.map(ServerStatus::priority)
-                        .filter(priority -> priority >= 0)
-                        .orElse(null));
-        fields.put(
-                "detail",
-                condition
-                        .map(found -> found.obstacle().cause())
-                        .filter(detail -> !detail.isEmpty())
-                        .orElse(null));
-        fields.put(
-                "hint",
-                condition
-                        .map(found -> found.obstacle().hint())
-                        .filter(hint -> !hint.isEmpty())
-                        .orElse(null));
+                (column, since) -> time(Instant.parse(server.get(column)).toEpochMilli()));
         return fields;
+    }
+
+    /** The leader sends all values as text. */
+    private static Object typed(String value) {
+        if (value.equals("true") || value.equals("false")) {
+            return value.equals("true");
+        }
+        return value.matches("-?[0-9]{1,18}") ? Long.valueOf(value) : value;
     }
 
     /** The latest elections first, with the columns of {@code pgraft.failover_history}. */
     private static List<Map<String, Object>> latest(List<Election> elections) {
         final List<Map<String, Object>> latest = new ArrayList<>();
         for (Election election : elections.subList(Math.max(0, elections.size() - ELECTIONS_MAX), elections.size())) {
-            final Promotion promotion = election.promotion();
-            final Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("epoch", promotion.epoch());
-            fields.put("happened_at", time(promotion.atMillis()));
-            fields.put("old_primary", election.previous().isEmpty() ? null : election.previous());
-            fields.put("new_primary", election.elected());
-            fields.put("reason", promotion.reason().text());
-            fields.put("timeline", promotion.epoch());
-            fields.put("fork_lsn", WalEnd.lsn(promotion.start().position()));
-            fields.put("outage_seconds", promotion.outageMillis() < 0 ? null : promotion.outageMillis() / MILLIS);
-            fields.put("lost_commits", promotion.lostCommits() < 0 ? null : promotion.lostCommits());
+            final Map<String, Object> fields =
+                    new LinkedHashMap<>(election.row().columns());
+            fields.put("happened_at", time(election.promotion().atMillis()));
             latest.add(0, fields);
         }
         return latest;
@@ -191,9 +154,5 @@ record StatusData(Engine engine, PoolerPage poolers) {
 
     private static String time(long millis) {
         return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
-    }
-
-    private static String text(Enum<?> constant) {
-        return constant.name().toLowerCase(Locale.ROOT);
     }
 }

@@ -3,8 +3,8 @@ package org.pgraft.raft;
 import java.nio.ByteBuffer;
 
 /**
- * The open log of this node. The entries that {@link #entry} and {@link #entries} return contain keys but no values,
- * except for the data of {@code pgraft_log_append}.
+ * The open log of this node. The entries that {@link #entries} returns contain keys but no values, except for the data
+ * of {@code pgraft_log_append}.
  *
  * <p>Thread-safe. The methods that read entries can block on the disk; the others do not block.
  */
@@ -26,9 +26,6 @@ public interface LogReader extends LogTail {
 
     /** Term of the last applied entry. */
     long appliedTerm();
-
-    /** Returns the response to a log_get request. */
-    ByteBuffer entry(long index, long appliedIndex);
 
     /**
      * Returns the response to a log_list request: entries from {@code from} on, or from the oldest if it is 0. Their

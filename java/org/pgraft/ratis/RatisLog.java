@@ -1,10 +1,7 @@
 package org.pgraft.ratis;
 
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -18,7 +15,9 @@ import org.pgraft.command.PgraftException;
 import org.pgraft.command.Request;
 import org.pgraft.command.Requests;
 import org.pgraft.command.Responses;
+import org.pgraft.command.Row;
 import org.pgraft.command.SqlState;
+import org.pgraft.command.WireWriter;
 import org.pgraft.raft.LogReader;
 import org.pgraft.ratis.storage.ClosedLog;
 import org.pgraft.store.Store;
@@ -96,68 +95,41 @@ final class RatisLog implements LogReader {
     }
 
     @Override
-    public ByteBuffer entry(long index, long appliedIndex) {
-        final long first = log.getStartIndex();
-        final long last = log.getNextIndex() - 1;
-        if (index < first || index > last) {
-            return Responses.error(notInLog(index, first, last));
-        }
-        try {
-            final LogEntryProto entry = log.get(index);
-            if (entry == null) {
-                return Responses.error(notInLog(index, log.getStartIndex(), last));
-            }
-            final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            write(new DataOutputStream(bytes), entry, log.getLastCommittedIndex(), appliedIndex);
-            return Responses.ok(ByteBuffer.wrap(bytes.toByteArray()));
-        } catch (IOException e) {
-            return Responses.error(unreadable(e));
-        }
-    }
-
-    @Override
     public ByteBuffer entries(long from, int limit, long appliedIndex) {
         final long first = Math.max(from, log.getStartIndex());
         final long end = Math.min(log.getNextIndex(), first + Math.min(limit, ENTRIES_MAX));
+        final WireWriter out = Responses.begin();
+        final int countAt = out.length();
+        int count = 0;
+        out.u16(count);
         try {
-            final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            final DataOutputStream out = new DataOutputStream(bytes);
-            int count = 0;
-            for (long index = first; index < end && bytes.size() < LIST_BYTES_MAX / 2; index++) {
+            for (long index = first; index < end && out.length() < LIST_BYTES_MAX / 2; index++) {
                 final LogEntryProto entry = log.get(index);
                 if (entry == null) {
                     break;
                 }
-                write(out, entry, log.getLastCommittedIndex(), appliedIndex);
+                row(entry, log.getLastCommittedIndex(), appliedIndex).encode(out);
                 count++;
             }
-            final ByteBuffer body = ByteBuffer.allocate(2 + bytes.size());
-            body.putShort((short) count).put(bytes.toByteArray());
-            return Responses.ok(body.flip());
         } catch (RaftLogIOException e) {
             return Responses.error(unreadable(e));
-        } catch (IOException e) {
-            return Responses.error(unreadable(e));
         }
+        out.u16At(countAt, count);
+        return out.done();
     }
 
-    private static void write(DataOutputStream out, LogEntryProto entry, long committed, long applied)
-            throws IOException {
+    /** The row of {@code pgraft_log_list()}. */
+    private static Row row(LogEntryProto entry, long committed, long applied) {
         final Description description = describe(entry);
-        out.writeLong(entry.getIndex());
-        out.writeLong(entry.getTerm());
-        out.writeByte(description.kind());
-        out.writeLong(description.timeMillis());
-        writeText(out, description.type());
-        writeText(out, description.data());
-        out.writeByte(entry.getIndex() <= committed ? 1 : 0);
-        out.writeByte(entry.getIndex() <= applied ? 1 : 0);
-    }
-
-    private static void writeText(DataOutputStream out, String text) throws IOException {
-        final byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-        out.writeInt(utf8.length);
-        out.write(utf8);
+        return new Row()
+                .value("index", entry.getIndex())
+                .value("term", entry.getTerm())
+                .value("kind", description.kind())
+                .value("type", description.type())
+                .value("data", description.data())
+                .time("proposed_at", description.timeMillis())
+                .value("committed", entry.getIndex() <= committed)
+                .value("applied", entry.getIndex() <= applied);
     }
 
     private record Description(int kind, long timeMillis, String type, String data) {}
@@ -202,14 +174,6 @@ final class RatisLog implements LogReader {
         } catch (PgraftException e) {
             return new Description(1, 0, "unreadable", e.getMessage());
         }
-    }
-
-    private static Failure notInLog(long index, long first, long last) {
-        return new Failure(
-                SqlState.BAD_ARGUMENT,
-                "log index " + index + " is not in this node's log",
-                "The log contains the entries " + first + " to " + last + ".",
-                "Older entries are purged when a snapshot contains them. Use an index within this range.");
     }
 
     private static Failure unreadable(IOException e) {

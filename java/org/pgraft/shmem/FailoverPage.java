@@ -101,7 +101,8 @@ public final class FailoverPage implements PostgresServer {
                 role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE,
                 Activity.STARTING.condition(),
                 role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0,
-                new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false));
+                new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
+                memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
         return read(PgraftFailover.REPORT_SEQUENCE) == sequence ? Optional.of(report) : Optional.empty();
     }
 

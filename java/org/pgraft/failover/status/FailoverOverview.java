@@ -2,11 +2,14 @@ package org.pgraft.failover.status;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import org.pgraft.command.Row;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Promotion;
+import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Obstacle;
 
 /**
@@ -26,7 +29,7 @@ public record FailoverOverview(Optional<Now> now, Obstacle unknown, List<Electio
     /**
      * The current situation.
      *
-     * @param servers the servers, as the leader knows them
+     * @param servers the {@link ServerStatus#row} of each server, as the leader knows it
      * @param serving whether the primary has a valid lease and admits clients
      * @param obstacle why there is no primary; {@link Obstacle#NONE} if there is one
      * @param timeline the timeline of the last primary, 0 if there was none
@@ -35,7 +38,7 @@ public record FailoverOverview(Optional<Now> now, Obstacle unknown, List<Electio
      * @param paused whether an operator has paused failover
      */
     public record Now(
-            List<ServerStatus> servers,
+            List<Map<String, String>> servers,
             boolean serving,
             Obstacle obstacle,
             long timeline,
@@ -48,7 +51,23 @@ public record FailoverOverview(Optional<Now> now, Obstacle unknown, List<Electio
      * @param previous name of the primary before it, empty for the first one
      * @param elected name of the new primary
      */
-    public record Election(Promotion promotion, String previous, String elected) {}
+    public record Election(Promotion promotion, String previous, String elected) {
+        private static final double MILLIS = 1e3;
+
+        /** The row of {@code pgraft.failover_history}. The timeline has the number of the epoch. */
+        public Row row() {
+            return new Row()
+                    .value("epoch", promotion.epoch())
+                    .time("happened_at", promotion.atMillis())
+                    .text("old_primary", previous)
+                    .value("new_primary", elected)
+                    .value("reason", promotion.reason().text())
+                    .value("timeline", promotion.epoch())
+                    .value("fork_lsn", WalEnd.lsn(promotion.start().position()))
+                    .value("outage_seconds", promotion.outageMillis() < 0 ? null : promotion.outageMillis() / MILLIS)
+                    .count("lost_commits", promotion.lostCommits());
+        }
+    }
 
     /**
      * Returns what a node knows.
@@ -62,7 +81,7 @@ public record FailoverOverview(Optional<Now> now, Obstacle unknown, List<Electio
     public static FailoverOverview of(
             FailoverState state,
             LeaderView view,
-            Optional<List<ServerStatus>> servers,
+            Optional<List<Map<String, String>>> servers,
             Obstacle withoutLeader,
             IntFunction<String> names) {
         final List<Election> elections = elections(state, names);

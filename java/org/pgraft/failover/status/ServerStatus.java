@@ -4,12 +4,13 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
+import org.pgraft.command.Row;
 import org.pgraft.common.Errors;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView.LastingState;
@@ -17,7 +18,6 @@ import org.pgraft.failover.Orders;
 import org.pgraft.failover.PrimaryDecision.Cluster;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.ServerReport;
-import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
@@ -30,7 +30,7 @@ import org.pgraft.failover.condition.ServerState;
  * @param address host and port of the PostgreSQL server, empty if unknown
  * @param condition what it does or waits for, and what an operator can do
  * @param sinceMillis since when it has this state, in milliseconds since 1970; {@link #UNKNOWN} if unknown
- * @param end end of its WAL, {@link WalEnd#EMPTY} if unknown
+ * @param columns what the server itself supplies, see {@link ServerReport#columns}
  * @param lagBytes how far it is behind the primary, {@link #UNKNOWN} if unknown
  * @param synchronous whether it can take over, see {@link FailoverState#isSynchronous}; empty for the primary
  * @param priority its priority in elections, {@link #UNKNOWN} if unknown or for a witness
@@ -42,16 +42,14 @@ public record ServerStatus(
         Role role,
         Condition condition,
         long sinceMillis,
-        WalEnd end,
+        String columns,
         long lagBytes,
         Optional<Boolean> synchronous,
         int priority) {
     /** A number that is not known. */
     public static final int UNKNOWN = -1;
 
-    private static final int NULL = 2;
-
-    /** The role of a server; in the order of the wire codes. */
+    /** The role of a server. */
     public enum Role {
         UNKNOWN,
         PRIMARY,
@@ -93,7 +91,7 @@ public record ServerStatus(
                     Role.UNKNOWN,
                     new Condition(ServerState.UNREACHABLE, silence.of(name)),
                     UNKNOWN,
-                    WalEnd.EMPTY,
+                    "",
                     UNKNOWN,
                     Optional.of(counts),
                     UNKNOWN);
@@ -106,7 +104,7 @@ public record ServerStatus(
                     Role.WITNESS,
                     server.condition().of(name),
                     UNKNOWN,
-                    WalEnd.EMPTY,
+                    "",
                     UNKNOWN,
                     Optional.of(counts),
                     UNKNOWN);
@@ -124,7 +122,7 @@ public record ServerStatus(
                 leads ? Role.PRIMARY : Role.STANDBY,
                 condition,
                 UNKNOWN,
-                server.end(),
+                server.columns(),
                 primary == null || !state.contains(server)
                         ? UNKNOWN
                         : Math.max(0, primary.end().position() - server.end().position()),
@@ -197,7 +195,7 @@ public record ServerStatus(
                 condition.state() == ServerState.UNREACHABLE && known.before().endsWithRestart();
         final Condition shown = restarts ? new Condition(condition.state(), restarting(known.before())) : condition;
         return new ServerStatus(
-                node, name, address, role, shown, known.sinceMillis(), end, lagBytes, synchronous, priority);
+                node, name, address, role, shown, known.sinceMillis(), columns, lagBytes, synchronous, priority);
     }
 
     private Obstacle restarting(ServerState before) {
@@ -208,54 +206,35 @@ public record ServerStatus(
                         + " run, start it.");
     }
 
-    /**
-     * Appends the binary format: node (4), name, address, role (1), state, detail, hint, since when (8), timeline (8),
-     * LSN (8), lag (8), synchronous (1, 2 for null), priority (4).
-     */
-    public void encode(WireWriter out) {
-        condition.encode(out.i32(node).text(name).text(address).u8(role.ordinal()));
-        out.i64(sinceMillis)
-                .i64(end.epoch())
-                .i64(end.position())
-                .i64(lagBytes)
-                .u8(synchronous.map(counts -> counts ? 1 : 0).orElse(NULL))
-                .i32(priority);
+    /** The row of {@code pgraft.failover_status}. The view omits the node and the address; C code uses them. */
+    public Row row() {
+        final Row row = new Row();
+        for (String line : columns.split("\n", -1)) {
+            final int sign = line.indexOf('=');
+            if (sign > 0) {
+                row.value(line.substring(0, sign), line.substring(sign + 1));
+            }
+        }
+        return row.value("node_id", node)
+                .text("address", address)
+                .value("name", name)
+                .value("role", role == Role.UNKNOWN ? null : role.name().toLowerCase(Locale.ROOT))
+                .text("state", condition.state().word())
+                .time("since", sinceMillis)
+                .count("lag_bytes", lagBytes)
+                .value("synchronous", synchronous.orElse(null))
+                .count("priority", priority)
+                .text("detail", condition.obstacle().cause())
+                .text("hint", condition.obstacle().hint());
     }
 
-    /**
-     * Decodes the leader's response with all servers: number (2), then {@link #encode}. Empty if it contains no such
-     * list.
-     */
-    public static Optional<List<ServerStatus>> decodeAll(ByteBuffer response) {
-        if (!Responses.isOk(response)) {
-            return Optional.empty();
-        }
-        final WireReader in = new WireReader(Responses.body(response), "status of the servers");
+    /** Decodes the leader's response with the {@link #row} of each server. Empty if it contains no such list. */
+    public static Optional<List<Map<String, String>>> decodeAll(ByteBuffer response) {
         try {
-            final List<ServerStatus> servers = in.list(ServerStatus::decode);
-            in.end();
-            return Optional.of(servers);
+            return Responses.isOk(response) ? Optional.of(Row.decodeAll(response)) : Optional.empty();
         } catch (PgraftException e) {
             // A leader of another version can use another format.
             return Optional.empty();
         }
-    }
-
-    private static ServerStatus decode(WireReader in) throws PgraftException {
-        return new ServerStatus(
-                in.i32(),
-                in.text(),
-                in.text(),
-                in.constant(Role.values(), Role.UNKNOWN),
-                Condition.decode(in),
-                in.i64(),
-                new WalEnd(in.i64(), in.i64()),
-                in.i64(),
-                synchronous(in.u8()),
-                in.i32());
-    }
-
-    private static Optional<Boolean> synchronous(int code) {
-        return code == NULL ? Optional.empty() : Optional.of(code == 1);
     }
 }

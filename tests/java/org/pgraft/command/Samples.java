@@ -117,7 +117,6 @@ final class Samples {
                 op(55).i32(3).i32(4).text("10.0.0.4").i32(7004).done());
         all.put(new AdminRequest.LogWait(true, 9), op(44).u8(1).i64(9).done());
         all.put(new AdminRequest.LogWait(false, 9), op(44).u8(0).i64(9).done());
-        all.put(new AdminRequest.LogGet(9), op(45).i64(9).done());
         all.put(new AdminRequest.LogList(9, 5), op(46).i64(9).i32(5).done());
         all.put(new AdminRequest.Test(), op(47).done());
         all.put(new AdminRequest.SetDebug(true), op(48).u8(1).done());

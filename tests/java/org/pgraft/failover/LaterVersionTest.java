@@ -72,8 +72,9 @@ final class LaterVersionTest {
 
         final int userData = later.position() + 1 + 4 + 4 + ADDRESS.length() + 4 + 8 + 8;
         later.put(userData, (byte) 100).put(userData + 1, (byte) 100);
-        // before the state, the two lengths of an empty explanation, the epoch of a promotion, and the flushed WAL
-        later.put(later.limit() - 9 - 8 - 4 - 4 - "listening".length() - 4 - 1, (byte) 100);
+        // before the state, the two lengths of an empty explanation, the epoch of a promotion, the flushed WAL, and no
+        // columns
+        later.put(later.limit() - 4 - 9 - 8 - 4 - 4 - "listening".length() - 4 - 1, (byte) 100);
         final ServerReport decoded = ServerReport.decode(later);
         assertEquals(UserData.UNKNOWN, decoded.userData());
         assertEquals(Role.FAILED, decoded.role());

@@ -18,7 +18,7 @@ import org.pgraft.command.FailoverRequest.Order;
 import org.pgraft.command.Failure;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
-import org.pgraft.command.WireWriter;
+import org.pgraft.command.Row;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.ServerReport.Member;
@@ -135,7 +135,8 @@ final class OperatorRequestsTest {
                         Serving.NONE,
                         Activity.STREAMING.condition(),
                         0,
-                        new ServerReport.Flushed(500 * MB, false)));
+                        new ServerReport.Flushed(500 * MB, false),
+                        ""));
 
         assertEquals(2, accept(Kind.SWITCHOVER, "", false));
         state = state.withOrders(Orders.NONE);
@@ -333,14 +334,17 @@ final class OperatorRequestsTest {
     }
 
     @Test
-    void when_a_person_asks_then_the_overview_shows_what_is_known_now() {
+    void when_a_person_asks_then_the_overview_shows_what_is_known_now() throws PgraftException {
         final List<ServerStatus> servers = ServerStatus.of(state, cluster(), node -> "n" + node, node -> Obstacle.NONE);
-        final WireWriter out = Responses.begin().u16(servers.size());
-        servers.forEach(server -> server.encode(out));
-        final ByteBuffer answer = out.done();
+        final ByteBuffer answer =
+                Row.response(servers.stream().map(ServerStatus::row).toList());
+        final List<Map<String, String>> rows = Row.decodeAll(answer);
+        assertEquals(
+                List.of("n1", "n2", "n3"),
+                rows.stream().map(row -> row.get("name")).toList());
         assertEquals(
                 new FailoverOverview(
-                        Optional.of(new FailoverOverview.Now(servers, true, Obstacle.NONE, 2, 2, false)),
+                        Optional.of(new FailoverOverview.Now(rows, true, Obstacle.NONE, 2, 2, false)),
                         Obstacle.NONE,
                         List.of(new FailoverOverview.Election(state.promotions().get(0), "", "n1"))),
                 overview(state.version(), answer));

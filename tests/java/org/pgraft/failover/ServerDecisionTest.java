@@ -190,7 +190,8 @@ final class ServerDecisionTest {
                 Serving.NONE,
                 Activity.PROMOTING.condition(),
                 2,
-                new ServerReport.Flushed(0, false));
+                new ServerReport.Flushed(0, false),
+                "");
         final ServerDecision decision = new ServerDecision(new Rules());
 
         assertEquals(Action.DEMOTE, decision.next(STATE, promoting, false).action());

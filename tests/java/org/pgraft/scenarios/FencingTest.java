@@ -127,6 +127,10 @@ final class FencingTest extends ClusterTest {
             assertEquals("on", operator.text("SHOW in_hot_standby"), "libpq does not take it for the primary");
             operator.run("SELECT * FROM pgraft.cluster_info");
             operator.run("SELECT pgraft_get_version()");
+            operator.run("""
+                SELECT pgraft_get_nodes(), pgraft_get_nodes_from_raft(), pgraft_get_cluster_status(),
+                  pgraft_get_applied_index(), pgraft_log_get_stats(), pgraft_log_get_replication_status()\
+                """);
             operator.run("SELECT endpoint, count(*) FROM pgraft.endpoint_status GROUP BY endpoint");
             operator.run("SELECT * FROM pg_hba_file_rules, pg_file_settings");
             operator.run("SELECT pg_reload_conf()");

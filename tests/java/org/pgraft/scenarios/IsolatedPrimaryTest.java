@@ -105,6 +105,8 @@ final class IsolatedPrimaryTest extends ClusterTest {
                     "the primary notices it",
                     () -> session.truth(
                             "SELECT state = 'waiting' FROM pgraft.failover_status WHERE name = ?", isolated.name()));
+            // A fenced server still shows its log.
+            session.run("SELECT pgraft_log_get_entry(pgraft_get_applied_index())");
             cluster.cluster().heal();
             session.run("INSERT INTO item VALUES (1)");
             session.run("SELECT pgraft_failover_resume()");

@@ -122,7 +122,8 @@ final class SimulatedServer {
                 new Serving(firstRecord, 0, 0, false, standbys),
                 Activity.STARTING.condition(),
                 promoting,
-                new ServerReport.Flushed(wal.size(), false));
+                new ServerReport.Flushed(wal.size(), false),
+                "");
     }
 
     /**

@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.pgraft.failover.LeaderView.LastingState;
-import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
@@ -28,7 +27,7 @@ final class StateTimesTest {
                 ServerStatus.Role.STANDBY,
                 new Condition(state, new Obstacle(detail, "")),
                 UNKNOWN,
-                WalEnd.EMPTY,
+                "",
                 0,
                 Optional.empty(),
                 100);

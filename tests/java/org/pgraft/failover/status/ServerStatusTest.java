@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.pgraft.command.PgraftException;
+import org.pgraft.command.Row;
 import org.pgraft.common.Errors;
 import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.ServerReport;
@@ -85,6 +88,36 @@ final class ServerStatusTest {
         failure = new Obstacle("there is no route to the address", "Check the firewall.");
         assertEquals("unreachable does not respond: there is no route to the address", states().get(2));
         assertEquals("Start PostgreSQL on n3 if it is down. Check the firewall.", hint(2));
+    }
+
+    @Test
+    void when_a_server_supplies_columns_then_its_row_has_them_except_those_of_the_leader() throws PgraftException {
+        final ServerStatus server = new ServerStatus(
+                2,
+                "n2",
+                "",
+                ServerStatus.Role.UNKNOWN,
+                Activity.STREAMING.condition(),
+                ServerStatus.UNKNOWN,
+                "timeline=3\nlater=a=b\nrole=primary\nname=n9\n",
+                0,
+                Optional.empty(),
+                ServerStatus.UNKNOWN);
+        assertEquals(
+                List.of(Map.of(
+                        "timeline",
+                        "3",
+                        "later",
+                        "a=b",
+                        "node_id",
+                        "2",
+                        "name",
+                        "n2",
+                        "state",
+                        "streaming",
+                        "lag_bytes",
+                        "0")),
+                Row.decodeAll(Row.response(List.of(server.row()))));
     }
 
     private List<String> states() {
