@@ -5,6 +5,7 @@
  * Each column is a line "name=value".  The engine sends the lines to the leader with
  * each report, and does not interpret them.  The view shows the columns that
  * pgraft_failover_status() declares in sql/, so a new one needs no other code.
+ * docs/reference/sql.md describes them.
  *
  * Threads: the worker's main thread in each round, and a session whose server has no
  * leader.  Locks: none.  A failed recovery can hold any lock, so take none here, and
