@@ -22,7 +22,7 @@ final class RawSettings {
     String text(String name) {
         final String value = values.get(name);
         if (value == null) {
-            throw new IllegalArgumentException("pgraft." + name + " is missing in native/guc.c, or in TestSettings");
+            throw new IllegalArgumentException("pgraft." + name + " is missing in native/guc.c");
         }
         return value;
     }

@@ -36,6 +36,22 @@ final class SettingsTest {
         assertEquals(2L << 30, settings.maxStoreBytes());
         assertFalse(settings.metrics().enabled());
         assertEquals(LogLevel.WARNING, settings.logLevel());
+        assertEquals(TlsMode.OFF, settings.tls().mode());
+        assertEquals(
+                new FailoverSettings(
+                        false,
+                        5432,
+                        "/usr/bin",
+                        "user=postgres",
+                        false,
+                        FailoverSettings.NO_LOSS,
+                        3000,
+                        5000,
+                        100,
+                        true,
+                        ""),
+                settings.failover());
+        assertEquals(16 << 20, settings("durability=async").failover().lossMax());
     }
 
     @Test

@@ -1,63 +1,85 @@
 package org.pgraft.config;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
-/** Settings for unit tests. */
+/** Settings for unit tests. The defaults come from {@code native/guc.c}. */
 public final class TestSettings {
-    /** What the engine receives from {@code native/worker/engine_settings.c} if nothing is configured. */
-    private static final List<String> DEFAULTS = List.of(
-            "name=",
-            "initial_cluster=",
-            "listen_address=127.0.0.1",
-            "cluster_id=pgraft",
-            "node_id=0",
-            "address=",
-            "port=0",
-            "data_dir=",
+    private static final String STRING = "\"(?:\\\\.|[^\"\\\\]++)*+\"";
+    private static final Pattern DEFINITION =
+            Pattern.compile("define_(\\w+)\\(\\s*\"pgraft\\.(\\w+)\",((?:" + STRING + "|[^\";]++)*+);");
+    private static final Pattern ARGUMENT = Pattern.compile("(?:" + STRING + "|[^\",)]++)++");
+    private static final Map<String, Long> UNITS =
+            Map.of("0", 1L, "GUC_UNIT_MS", 1L, "GUC_UNIT_S", 1000L, "GUC_UNIT_KB", 1024L, "GUC_UNIT_MB", 1024L * 1024);
+
+    /** The properties of the server that {@code native/worker/engine_settings.c} adds. */
+    private static final List<String> SERVER = List.of(
             "pgdata=",
-            "election_timeout=1000",
-            "heartbeat_interval=100",
-            "fsync_timeout=1000",
-            "hang_timeout=10000",
-            "max_store_size=2147483648",
-            "snapshot_interval=10000",
-            "max_log_entries=1000",
-            "compaction_threshold=10000",
-            "compaction_age=0",
-            "tls_enabled=off",
-            "tls_cert_file=",
-            "tls_key_file=",
-            "tls_ca_file=",
-            "tls_allowed_names=",
-            "allow_insecure=off",
-            "failover=off",
             "server_port=5432",
             "server_programs=/usr/bin",
-            "replication_options=user=postgres",
-            "tablespace_mapping=",
-            "durability=quorum",
-            "maximum_lag=16777216",
-            "standby_timeout=3000",
-            "fence_wait=5000",
-            "failover_priority=100",
-            "witness=off",
-            "failover_on_shutdown=on",
-            "restore_command=",
             "server_certificate=",
             "server_authorities=",
-            "role_command=",
-            "role_command_timeout=30000",
-            "metrics_enabled=off",
-            "metrics_port=9100",
-            "metrics_address=127.0.0.1",
-            "metrics_tls_cert_file=",
-            "metrics_tls_key_file=",
-            "metrics_token_file=",
-            "log_level=warning",
+            "restore_command=",
             "max_processes=256");
 
+    /** What the engine receives if nothing is configured. */
+    private static final List<String> DEFAULTS = defaults();
+
     private TestSettings() {}
+
+    private static List<String> defaults() {
+        final String source;
+        try {
+            source = Files.readString(Path.of("native/guc.c"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        final List<String> defaults = new ArrayList<>(SERVER);
+        DEFINITION
+                .matcher(source)
+                .results()
+                .forEach(found -> defaults.add(found.group(2) + "=" + value(found, source)));
+        return defaults;
+    }
+
+    /** The default of a definition, in milliseconds or bytes. */
+    private static String value(MatchResult definition, String source) {
+        // After the name: description, details, variable, default, and the arguments of the type.
+        final List<String> arguments = ARGUMENT.matcher(definition.group(3))
+                .results()
+                .map(argument -> argument.group().strip())
+                .toList();
+        final String value = arguments.get(3);
+        return switch (definition.group(1)) {
+            case "text" -> value.replace("\"", "");
+            case "switch" -> value.equals("true") ? "on" : "off";
+            case "number" -> Long.toString(product(value) * UNITS.get(arguments.get(7)));
+            case "choice" -> choice(source.substring(source.indexOf(arguments.get(4) + "[] =")), value);
+            default -> throw new IllegalArgumentException("unknown type of setting: " + definition.group());
+        };
+    }
+
+    private static long product(String factors) {
+        return Arrays.stream(factors.split(" \\* ")).mapToLong(Long::parseLong).reduce(1, (a, b) -> a * b);
+    }
+
+    /** The name of the first entry with this value. */
+    private static String choice(String entries, String value) {
+        return Pattern.compile("\\{\"(\\w+)\", " + value + ",")
+                .matcher(entries)
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1);
+    }
 
     /** The names of all settings. */
     static List<String> names() {
