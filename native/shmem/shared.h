@@ -147,6 +147,7 @@ typedef struct PgraftStatus
 	int64 metrics_state; /* a PgraftMetricsState */
 	int64 jvm_heap_used;
 	int64 jvm_heap_max;
+	int64 heartbeat_limit_ms; /* of pgraft.heartbeat_interval, 0: no engine has started */
 	int64 members_count;
 	int64 members_asof_ns; /* 0: not measured yet */
 	int64 accepting_ns;	   /* last time that the server accepted

@@ -187,15 +187,14 @@ emit_subscriptions(FunctionCallInfo fcinfo)
 	table_close(catalog, AccessShareLock);
 }
 
-/* As heartbeatIntervalMillis() in Settings.java, which limits the value. */
+/* The engine limits the interval.  Before it has started, there are no heartbeats. */
 static void
 emit_heartbeat(FunctionCallInfo fcinfo)
 {
 	static const char *const name = "pgraft.heartbeat_interval";
-	int election = atoi(GetConfigOption("pgraft.election_timeout", false, false));
-	int limit = Min(Max((3 * election + 5) / 10, 300) / 3, election / 4);
+	int limit = (int) PGRAFT_READ(pgraft_status()->heartbeat_limit_ms);
 
-	if (pgraft_setting(name)->source != PGC_S_DEFAULT && atoi(GetConfigOption(name, false, false)) > limit)
+	if (limit > 0 && pgraft_setting(name)->source != PGC_S_DEFAULT && atoi(GetConfigOption(name, false, false)) > limit)
 		emit(fcinfo, name, GetConfigOptionByName(name, NULL, false), psprintf("%dms", limit),
 			 "a single late heartbeat would otherwise end the lease or start an election", NULL);
 }

@@ -151,16 +151,20 @@ public final class Settings {
         return Math.max(LEASE_MILLIS_MIN, Math.round(electionTimeoutMillis() * LEASE_PER_ELECTION_TIMEOUT));
     }
 
-    /**
-     * Interval between heartbeats, which renew the leader lease. At most a third of the lease and a quarter of the
-     * election timeout: with a longer interval, a single late message would cost the leader its lease, or cause an
-     * election. {@code native/sql/override_funcs.c} shows this limit.
-     */
+    /** Interval between heartbeats, which renew the leader lease. */
     public int heartbeatIntervalMillis() {
-        final long limit = Math.min(
+        return (int) Math.min(raw.integer("heartbeat_interval"), heartbeatLimitMillis());
+    }
+
+    /**
+     * The longest interval between heartbeats: a third of the lease, and a quarter of the election timeout. With a
+     * longer interval, a single late message would cost the leader its lease, or cause an election. Only a restart of
+     * the server changes it.
+     */
+    public long heartbeatLimitMillis() {
+        return Math.min(
                 leaseMillis() / HEARTBEATS_PER_LEASE_MIN,
                 electionTimeoutMillis() / HEARTBEATS_PER_ELECTION_TIMEOUT_MIN);
-        return (int) Math.min(raw.integer("heartbeat_interval"), limit);
     }
 
     /** Time after which a pending fsync of the log makes the leader transfer the leadership to a faster member. */

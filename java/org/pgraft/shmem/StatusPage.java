@@ -62,6 +62,11 @@ public final class StatusPage {
         memory.write(page + PgraftStatus.JVM_HEAP_MAX, max);
     }
 
+    /** Writes the limit of {@code pgraft.heartbeat_interval}, for {@code pgraft_overridden_settings()}. */
+    public void heartbeatLimit(long millis) {
+        memory.write(page + PgraftStatus.HEARTBEAT_LIMIT_MS, millis);
+    }
+
     /**
      * Whether the server accepts connections, as the worker's main thread last recorded. Any thread.
      *

@@ -124,6 +124,7 @@ final class EngineHost {
         final Credentials credentials;
         try {
             settings = Settings.parse(lines);
+            page.heartbeatLimit(settings.heartbeatLimitMillis());
             roles = new RoleWatch(settings, failover);
             credentials = Credentials.load(settings.tls(), settings.advertisedHost());
         } catch (ConfigException e) {
