@@ -1,7 +1,6 @@
 package org.pgraft.lease;
 
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -12,7 +11,6 @@ import java.util.function.LongSupplier;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EventSink;
 import org.pgraft.common.LeasePublisher;
-import org.pgraft.store.LeaderLeaseRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,8 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Acquisition.</b> A new leader waits until the lease of its predecessor must have expired. It then appends a
  * lease acquisition, and starts to renew the lease when that entry is committed and applied. The wait takes
- * {@link #previousLeaseNanos}. It counts from this node's election, or from an earlier time: when a majority of every
- * current configuration last confirmed a lower term, if that majority now confirms this node's term. This is safe
+ * {@link PreviousLease#waitNanos}. It counts from this node's election, or from an earlier time: when a majority of
+ * every current configuration last confirmed a lower term, if that majority now confirms this node's term. This is safe
  * because any majority on which the old lease is based shares a voter with this one, and that voter no longer confirms
  * the lower term. Majorities before and after several changes of the voters may not share one, so the wait never counts
  * from before the last change ({@code ratis.VoterChanges}).
@@ -75,6 +73,7 @@ public final class LeaderLease {
     private final ClockWatch clockWatch;
     private final ScheduledExecutorService thread;
     private final LeaseEvents events;
+    private final PreviousLease previous;
     private final AtomicLong rounds = new AtomicLong();
 
     private final long leaseNanos;
@@ -108,12 +107,6 @@ public final class LeaderLease {
     /** See {@link #heldNanos}. */
     private volatile long heldSince;
 
-    /** If another leader released its lease early, what it has granted to others can be valid until this time. */
-    private volatile long grantedUntil;
-
-    /** See {@link #failedLeader}. */
-    private volatile int failedLeader;
-
     public LeaderLease(
             int self,
             LeaseQuorum quorum,
@@ -133,6 +126,7 @@ public final class LeaderLease {
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis);
         this.clockWatch = new ClockWatch(clock, wallMillis, leaseNanos);
         this.events = new LeaseEvents(eventSink);
+        this.previous = new PreviousLease(self, quorum);
     }
 
     /** Changes the time between two heartbeats. */
@@ -148,26 +142,6 @@ public final class LeaderLease {
         }
     }
 
-    /**
-     * How long a new leader must wait before it may acquire the lease: from its election, or from the last confirmation
-     * of the previous lease.
-     *
-     * @param last the last committed acquisition; a new leader always has it in its log (Raft paper, section 5.4)
-     * @param self id of this node
-     */
-    static long previousLeaseNanos(Optional<LeaderLeaseRecord> last, int self) {
-        if (last.isEmpty() || last.get().released() || last.get().node() == self) {
-            // An older lease of this node needs no wait: it is in the same word of shared memory, or was cleared at the
-            // start.
-            return 0;
-        }
-        return expiryNanos(last.get());
-    }
-
-    private static long expiryNanos(LeaderLeaseRecord lease) {
-        return (long) (TimeUnit.MILLISECONDS.toNanos(lease.leaseMillis()) * (1 + BootClock.RATE_TOLERANCE));
-    }
-
     /** Called when this node is the leader and has applied an entry of its term. */
     public synchronized void ready() {
         final long ready = quorum.readyTerm();
@@ -176,12 +150,8 @@ public final class LeaderLease {
         }
         electedNanos = clock.nanos();
         clockWatch.step(electedNanos);
-        acquireAt(electedNanos + previousLeaseNanos(quorum.lastAcquired(), self));
-        final Optional<LeaderLeaseRecord> other = quorum.lastAcquired().filter(last -> last.node() != self);
-        failedLeader = other.filter(last -> !last.released())
-                .map(LeaderLeaseRecord::node)
-                .orElse(0);
-        other.filter(LeaderLeaseRecord::released).ifPresent(last -> grantedUntil = electedNanos + expiryNanos(last));
+        acquireAt(electedNanos + previous.waitNanos());
+        previous.elected(electedNanos);
         confirmations.clear();
         // Set last: if an earlier line fails, the stage must not refer to the wait of another term.
         term = ready;
@@ -254,7 +224,7 @@ public final class LeaderLease {
 
     /** When everything has expired that another leader granted to others before it released its lease. */
     public long grantedUntilNanos() {
-        return grantedUntil;
+        return previous.grantedUntilNanos();
     }
 
     /**
@@ -262,7 +232,7 @@ public final class LeaderLease {
      * responded.
      */
     public int failedLeader() {
-        return failedLeader;
+        return previous.failedLeader();
     }
 
     /** Number of renewal rounds since the start. */
@@ -329,10 +299,7 @@ public final class LeaderLease {
             if (stage == Stage.WAITING && now >= acquireAtNanos) {
                 stage = Stage.ACQUIRING;
                 final long acquiring = term;
-                // The next leader knows only this entry. What the last one has granted can last longer than a lease of
-                // this node.
-                final long recorded =
-                        Math.max(leaseNanos, (long) ((grantedUntil - now) / (1 + BootClock.RATE_TOLERANCE)));
+                final long recorded = previous.durationToRecord(leaseNanos, now);
                 quorum.acquire(acquiring, TimeUnit.NANOSECONDS.toMillis(recorded))
                         .whenComplete((done, failure) -> acquired(acquiring, failure == null && done));
             }
@@ -386,7 +353,7 @@ public final class LeaderLease {
             return;
         }
         confirmations.answered(node, sentNanos, ack.earlierNanos());
-        failedLeader = node == failedLeader ? 0 : failedLeader;
+        previous.answered(node);
         if (stage == Stage.WAITING) {
             shortenWait();
         } else {
@@ -441,7 +408,7 @@ public final class LeaderLease {
     /** Shortens the wait if a majority has confirmed this term, and no lower one for some time. */
     private void shortenWait() {
         final long since = Math.max(confirmations.earlierNanos(quorum.configurations()), quorum.votersChangedNanos());
-        final long expired = since + previousLeaseNanos(quorum.lastAcquired(), self);
+        final long expired = since + previous.waitNanos();
         if (expired < acquireAtNanos) {
             acquireAt(expired);
         }
