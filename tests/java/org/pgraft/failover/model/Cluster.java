@@ -1,54 +1,51 @@
 package org.pgraft.failover.model;
 
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.CommitQuorum;
 
 /**
- * One state of a cluster, and every step that can follow. A server that is down, paused or cut off is a server that
- * takes no step, so these faults need no steps of their own. There is no time: no commit may depend on a lease.
+ * One state of a cluster, and how each step changes it. A server that is down, paused or cut off is a server that takes
+ * no step, so these faults need no steps of their own. There is no time: no commit may depend on a lease.
  */
 final class Cluster {
     static final int NONE = -1;
 
-    private final Mechanisms rules;
-    private Bounds bounds;
+    final Mechanisms rules;
+    Bounds bounds;
 
     /** The replicated state: Raft decides each change of it atomically. */
-    private int epoch = 1;
+    int epoch = 1;
 
-    private boolean electing;
-    private final int[] granted = new int[Wal.MAX_EPOCH + 1];
-    private Set<CommitQuorum> recorded;
+    boolean electing;
+    final int[] granted = new int[Wal.MAX_EPOCH + 1];
+    Set<CommitQuorum> recorded;
 
     /** Whether elections may lose commits, because the primary does not wait for standbys. */
-    private boolean lossAllowed;
+    boolean lossAllowed;
 
     /**
      * The primary has proposed to remove all other quorums; null if not. Another change makes the proposal obsolete.
      */
-    private CommitQuorum remaining;
+    CommitQuorum remaining;
 
-    private final Server[] servers;
+    final Server[] servers;
 
     /**
      * For checking only: the longest WAL of which clients know that it is committed, and how often settings changed.
      */
-    private int acknowledged = Wal.EMPTY;
+    int acknowledged = Wal.EMPTY;
 
-    private int quorumChanges;
-    private int priorityChanges;
-    private int restores;
+    int quorumChanges;
+    int priorityChanges;
+    int restores;
 
     /** For checking only: the last epoch whose primary did not wait for standbys. */
-    private int lossEpoch;
+    int lossEpoch;
 
     /** Starts with server 0 as the primary of epoch 1; the others have no WAL yet. */
     Cluster(Mechanisms rules, Bounds bounds) {
@@ -66,7 +63,7 @@ final class Cluster {
         servers[0].asynchronous = bounds.asynchronous();
     }
 
-    private Cluster(Cluster from) {
+    Cluster(Cluster from) {
         rules = from.rules;
         bounds = from.bounds;
         epoch = from.epoch;
@@ -94,177 +91,10 @@ final class Cluster {
 
     /** Every step that can happen next, faults included. */
     List<Step> steps() {
-        List<Step> steps = new ArrayList<>();
-        if (epoch < bounds.epochs()) {
-            add(steps, Step.Action.OPEN_ELECTION, NONE, NONE, Cluster::openElection);
-        }
-        if (remaining != null) {
-            add(steps, Step.Action.REMOVE_OTHER_QUORUMS, NONE, NONE, next -> next.recorded(Set.of(remaining)));
-        }
-        for (int node = 0; node < servers.length; node++) {
-            int self = node;
-            if (servers[node].leads > 0
-                    || rules.promiseAfterRestart(servers[node].promised) != servers[node].promised) {
-                add(steps, Step.Action.RESTART, node, NONE, next -> next.restart(self));
-            }
-            if (servers[node].leads > 0) {
-                addPrimarySteps(steps, node);
-            } else {
-                addElectionSteps(steps, node);
-                addReplicationSteps(steps, node);
-            }
-            if (priorityChanges < bounds.priorityChanges()) {
-                add(steps, Step.Action.CHANGE_PRIORITY, node, NONE, next -> next.changePriority(self));
-            }
-            for (int length = 0; restores < bounds.restores() && length < Wal.length(servers[node].wal); length++) {
-                int kept = length;
-                add(steps, Step.Action.RESTORE, node, NONE, next -> next.restore(self, kept));
-            }
-        }
-        return steps;
+        return PossibleSteps.of(this);
     }
 
-    private void add(List<Step> steps, Step.Action action, int node, int other, Consumer<Cluster> change) {
-        Cluster next = new Cluster(this);
-        change.accept(next);
-        steps.add(new Step(action, node, other, next));
-    }
-
-    private void addPrimarySteps(List<Step> steps, int self) {
-        Server primary = servers[self];
-        if (Wal.length(primary.wal) < bounds.records()) {
-            add(
-                    steps,
-                    Step.Action.WRITE,
-                    self,
-                    NONE,
-                    next -> next.servers[self].wal = Wal.append(primary.wal, primary.leads));
-        }
-        int flushed = primary.flushedByQuorum(self);
-        boolean enoughCopies = !bounds.strict() || primary.quorum.copies() >= bounds.copies();
-        // Nobody relies on commits that do not wait. The lease of a primary from before such an epoch has expired.
-        boolean reliable = !primary.asynchronous
-                && primary.leads >= lossEpoch
-                && rules.mayServe(loss(primary.lossAllowed), loss(false));
-        if (reliable
-                && enoughCopies
-                && rules.mayAcknowledge(primary.leads, Wal.end(flushed))
-                && !Wal.startsWith(acknowledged, flushed)) {
-            add(steps, Step.Action.ACKNOWLEDGE, self, NONE, next -> next.acknowledge(primary.leads, flushed));
-        }
-        if (primary.leads == epoch) {
-            addQuorumSteps(steps, self, flushed);
-            if (primary.asynchronous != lossAllowed) {
-                add(steps, Step.Action.RECORD_LOSS, self, NONE, next -> next.recordLoss(self));
-            }
-        }
-    }
-
-    /** How many bytes of WAL may be lost. */
-    private static long loss(boolean allowed) {
-        return allowed ? Long.MAX_VALUE : FailoverSettings.NO_LOSS;
-    }
-
-    /** Only the primary of the current epoch changes the recorded quorums: compare and swap on the epoch. */
-    private void addQuorumSteps(List<Step> steps, int self, int flushed) {
-        Server primary = servers[self];
-        for (int nodes = 1; nodes < 1 << servers.length && quorumChanges < bounds.quorumChanges(); nodes++) {
-            CommitQuorum quorum = CommitQuorum.of(nodes(nodes), bounds.copies());
-            if (rules.mayCountBy(quorum, self) && !recorded.contains(quorum) && mayRecord(quorum)) {
-                add(steps, Step.Action.RECORD_QUORUM, self, NONE, next -> next.record(quorum, self));
-            }
-        }
-        boolean known = rules.knowsQuorums(0, remaining == null ? 0 : 1);
-        for (CommitQuorum quorum : recorded) {
-            if (known && !quorum.equals(primary.quorum) && rules.mayCountBy(quorum, self)) {
-                add(steps, Step.Action.COUNT_BY_OTHER_QUORUM, self, NONE, next -> next.countBy(quorum, self));
-            }
-        }
-        if (recorded.size() > 1 && rules.mayRemoveOthers(epoch, Wal.end(flushed), primary.lengthAtSwitch)) {
-            add(steps, Step.Action.PROPOSE_TO_REMOVE_OTHERS, self, NONE, next -> next.remaining = primary.quorum);
-        }
-    }
-
-    private void addElectionSteps(List<Step> steps, int self) {
-        Server standby = servers[self];
-        if (electing && standby.promised < epoch) {
-            add(steps, Step.Action.PROMISE_AND_REPORT, self, NONE, next -> next.promise(self));
-        }
-        if (electing && standby.report != NONE && !isOutdated(self) && mayGrant(self)) {
-            add(steps, Step.Action.GRANT, self, NONE, next -> next.grant(self));
-        }
-        if (electing
-                && standby.promised == epoch
-                && standby.isConsistent()
-                && rules.mayLead(standby.priority)
-                && !isOutdated(self)
-                && rules.mayLose(loss(lossAllowed), 0)) {
-            add(steps, Step.Action.GRANT_WITH_LOSS, self, NONE, next -> next.grantAlone(self));
-        }
-        for (int grantedEpoch = 1; grantedEpoch <= epoch; grantedEpoch++) {
-            int promoted = grantedEpoch;
-            if (granted[promoted] == self
-                    && rules.mayLead(standby.priority)
-                    && rules.mayPromote(promoted, standby.promised, Wal.end(standby.wal))
-                    && standby.isConsistent()
-                    && !isOutdated(self)
-                    && Wal.length(standby.wal) < bounds.records()) {
-                add(steps, Step.Action.PROMOTE, self, NONE, next -> next.promote(self, promoted));
-            }
-        }
-    }
-
-    private void addReplicationSteps(List<Step> steps, int self) {
-        Server standby = servers[self];
-        if (!rules.keepsForkSegment() && standby.wal != Wal.EMPTY && Wal.lastEpoch(standby.wal) < standby.follows) {
-            add(steps, Step.Action.RESTART, self, NONE, next -> next.loseLastRecord(self));
-        }
-        for (int node = 0; node < servers.length; node++) {
-            int source = node;
-            Server primary = servers[source];
-            if (primary.leads == 0) {
-                continue;
-            }
-            int length = Wal.length(standby.wal);
-            boolean forked = isForked(self, source);
-            if (standby.follows == primary.leads) {
-                if (length < Wal.length(primary.wal) && !forked) {
-                    add(
-                            steps,
-                            Step.Action.STREAM,
-                            self,
-                            source,
-                            next -> next.servers[self].wal = Wal.truncate(primary.wal, length + 1));
-                }
-                if (length > primary.confirmed[self] && rules.mayConfirm(standby.promised, primary.leads)) {
-                    add(
-                            steps,
-                            Step.Action.CONFIRM,
-                            self,
-                            source,
-                            next -> next.servers[source].confirmed[self] = length);
-                }
-            }
-            if (standby.promised <= primary.leads) {
-                if (rules.mayFollow(forked) && standby.follows != primary.leads) {
-                    add(steps, Step.Action.FOLLOW, self, source, next -> next.follow(self, source));
-                }
-                if (rules.mayRebuild(recorded, self)) {
-                    if (forked && standby.isConsistent()) {
-                        add(
-                                steps,
-                                Step.Action.REWIND,
-                                self,
-                                source,
-                                next -> next.rebuild(self, source, Wal.fork(standby.wal, primary.wal)));
-                    }
-                    add(steps, Step.Action.BASE_BACKUP, self, source, next -> next.rebuild(self, source, 0));
-                }
-            }
-        }
-    }
-
-    private void openElection() {
+    void openElection() {
         epoch++;
         electing = true;
         remaining = null;
@@ -274,7 +104,7 @@ final class Cluster {
     }
 
     /** A server whose copy does not count promises too, but it is no candidate. */
-    private void promise(int self) {
+    void promise(int self) {
         Server standby = servers[self];
         standby.promised = epoch;
         if (!isOutdated(self)
@@ -283,23 +113,7 @@ final class Cluster {
         }
     }
 
-    private boolean mayGrant(int candidate) {
-        int reporters = 0;
-        int electable = 0;
-        for (int node = 0; node < servers.length; node++) {
-            if (servers[node].report != NONE) {
-                reporters |= 1 << node;
-                electable |= rules.mayLead(servers[node].priority) ? 1 << node : 0;
-            }
-        }
-        return (electable >> candidate & 1) == 1
-                && rules.mayGrant(recorded, nodes(reporters))
-                && rules.decisive(recorded, nodes(reporters), nodes(electable)).stream()
-                        .allMatch(node ->
-                                rules.isAsAdvanced(Wal.end(servers[candidate].report), Wal.end(servers[node].report)));
-    }
-
-    private void grant(int self) {
+    void grant(int self) {
         requirePrefix(acknowledged, servers[self].wal);
         electing = false;
         granted[epoch] = self;
@@ -311,13 +125,13 @@ final class Cluster {
     }
 
     /** Any server can win, because it is not known which commits the others have. */
-    private void grantAlone(int self) {
+    void grantAlone(int self) {
         recorded(Set.of(CommitQuorum.of(Set.of(self), 0)));
         grant(self);
     }
 
     /** From now on, clients know whether commits can be lost. */
-    private void recordLoss(int self) {
+    void recordLoss(int self) {
         lossAllowed = servers[self].asynchronous;
         servers[self].lossAllowed = lossAllowed;
         remaining = null;
@@ -328,7 +142,7 @@ final class Cluster {
     }
 
     /** Promotion writes the end-of-recovery record, the first one of the new timeline. */
-    private void promote(int self, int grantedEpoch) {
+    void promote(int self, int grantedEpoch) {
         Server server = servers[self];
         if (server.priority == 0) {
             throw new Violation("n" + self + " was promoted, although its priority is 0");
@@ -339,7 +153,7 @@ final class Cluster {
     }
 
     /** A crash, a clean restart or a demotion: every start is a start as a standby. */
-    private void restart(int self) {
+    void restart(int self) {
         Server server = servers[self];
         server.leads = 0;
         server.follows = 0;
@@ -349,14 +163,14 @@ final class Cluster {
     }
 
     /** An operator changes the setting, and restarts the server. */
-    private void changePriority(int self) {
+    void changePriority(int self) {
         restart(self);
         servers[self].priority = 1 - servers[self].priority;
         priorityChanges++;
     }
 
     /** An operator puts a backup or a snapshot in place, which has only the first records. */
-    private void restore(int self, int length) {
+    void restore(int self, int length) {
         Server server = servers[self];
         restart(self);
         if (server.isConsistent() && Wal.end(server.wal).compareTo(Wal.end(server.beforeRestore)) > 0) {
@@ -366,7 +180,7 @@ final class Cluster {
         restores++;
     }
 
-    private boolean isOutdated(int node) {
+    boolean isOutdated(int node) {
         return !rules.mayReport(Wal.end(servers[node].wal), Wal.end(servers[node].beforeRestore));
     }
 
@@ -376,20 +190,20 @@ final class Cluster {
                 || !servers[standby].isConsistent() && !Wal.startsWith(servers[primary].wal, servers[standby].copied);
     }
 
-    private void loseLastRecord(int self) {
+    void loseLastRecord(int self) {
         Server standby = servers[self];
         standby.wal = Wal.truncate(standby.wal, Wal.length(standby.wal) - 1);
         standby.follows = 0;
     }
 
-    private void follow(int self, int source) {
+    void follow(int self, int source) {
         servers[self].follows = servers[source].leads;
         servers[self].promised = servers[source].leads;
         servers[source].confirmed[self] = 0;
     }
 
     /** pg_rewind or pg_basebackup: the copy is consistent once it has all WAL that the source has now. */
-    private void rebuild(int self, int source, int length) {
+    void rebuild(int self, int source, int length) {
         Server server = servers[self];
         server.wal = Wal.truncate(servers[source].wal, length);
         server.copied = servers[source].wal;
@@ -398,17 +212,7 @@ final class Cluster {
         server.report = NONE;
     }
 
-    private boolean mayRecord(CommitQuorum quorum) {
-        for (int node = 0; node < servers.length; node++) {
-            if (quorum.servers().contains(node)
-                    && !rules.mayJoinQuorum(servers[node].isConsistent(), servers[node].priority)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private void record(CommitQuorum quorum, int self) {
+    void record(CommitQuorum quorum, int self) {
         quorumChanges++;
         if (rules.recordsQuorumFirst()) {
             Set<CommitQuorum> all = new HashSet<>(recorded);
@@ -419,18 +223,18 @@ final class Cluster {
         }
     }
 
-    private void recorded(Set<CommitQuorum> quorums) {
+    void recorded(Set<CommitQuorum> quorums) {
         recorded = quorums;
         remaining = null;
     }
 
-    private void countBy(CommitQuorum quorum, int self) {
+    void countBy(CommitQuorum quorum, int self) {
         servers[self].quorum = quorum;
         servers[self].lengthAtSwitch = Wal.length(servers[self].wal);
     }
 
     /** The guarantee: what clients know to be committed is a prefix of the WAL of every later primary. */
-    private void acknowledge(int byEpoch, int wal) {
+    void acknowledge(int byEpoch, int wal) {
         requirePrefix(acknowledged, wal);
         // A winner that has lost WAL since the election is not promoted.
         if (!electing && byEpoch < epoch && !isOutdated(granted[epoch])) {
@@ -531,7 +335,7 @@ final class Cluster {
     }
 
     /** The nodes of a bit set. */
-    private static Set<Integer> nodes(int bits) {
+    static Set<Integer> nodes(int bits) {
         return IntStream.range(0, Integer.SIZE)
                 .filter(node -> (bits >> node & 1) != 0)
                 .boxed()
