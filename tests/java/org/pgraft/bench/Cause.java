@@ -12,6 +12,12 @@ import org.pgraft.harness.TestNode;
 /** The reason for an outage, or a false alarm. */
 enum Cause {
     KILL("node killed", 0.9, 2.5, FailoverCluster::kill, FailoverCluster::start),
+    LOWEST_TTL(
+            "node killed, Patroni with its lowest ttl",
+            Row.NO_LIMIT,
+            Row.NO_LIMIT,
+            FailoverCluster::kill,
+            FailoverCluster::start),
     LOADED_KILL("node killed at full load", 1.5, Row.NO_LIMIT, FailoverCluster::kill, FailoverCluster::start),
     SWITCHOVER("switchover", 0.6, 1.5, FailoverCluster::switchOver, (cluster, old) -> {}),
     POOLED_SWITCHOVER(
@@ -78,7 +84,7 @@ enum Cause {
 
     /** Whether the old primary is always a standby after the repair. */
     boolean replacesPrimary() {
-        return isCompared() || this == LOADED_KILL || this == ENGINE_CRASH;
+        return isCompared() || this == LOWEST_TTL || this == LOADED_KILL || this == ENGINE_CRASH;
     }
 
     /** The causes with the given names; all if there are no names. */

@@ -72,7 +72,7 @@ record Distribution(String name, String title, Map<String, Map<String, List<Doub
     }
 
     private static String median(List<Double> values) {
-        return Row.figure(Sample.median(values)) + " s";
+        return Row.figure(Sample.roundedMedian(values)) + " s";
     }
 
     private String svg() {

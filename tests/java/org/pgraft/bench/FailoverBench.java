@@ -50,11 +50,16 @@ final class FailoverBench {
     }
 
     /** As above, with several clusters of Patroni instead of pgraft. */
-    void measurePatroni(int count, Map<String, String> settings, Measurement<List<PatroniCluster>> measurement)
+    void measurePatroni(
+            int count,
+            PatroniCluster.Timeouts timeouts,
+            Map<String, String> settings,
+            Measurement<List<PatroniCluster>> measurement)
             throws Exception {
-        List<PatroniCluster> clusters =
-                TestCluster.inParallel(Collections.nCopies(count, all(settings)), PatroniCluster::started);
+        List<PatroniCluster> clusters = TestCluster.inParallel(
+                Collections.nCopies(count, all(settings)), each -> PatroniCluster.started(timeouts, each));
         try {
+            machine = Machine.describe(clusters.get(0).cluster().node(1).host(), fsyncsPerSecond);
             measurement.run(clusters);
         } catch (Exception | Error e) {
             for (int i = 0; i < count; i++) {

@@ -100,7 +100,8 @@ record FailoverResult(String label, String conditions, List<String> rows, Map<St
                 results.add(patroni);
                 times.putAll(patroni.seconds);
             });
-            if (!times.isEmpty()) {
+            // The picture compares with pgraft.
+            if (!times.isEmpty() && cause != Cause.LOWEST_TTL) {
                 seconds.put(cause.label, times);
             }
         }

@@ -62,4 +62,22 @@ final class FailoverResultTest {
             result.rows().forEach(row -> assertTrue(page.contains(row), row));
         }
     }
+
+    @Test
+    void when_times_are_published_then_the_table_and_the_picture_show_their_median() throws IOException {
+        Path directory = Report.published(Failovers.PART);
+        String picture = Files.readString(Path.of("docs/images/failover-times.svg"));
+        List<FailoverResult> drawn = FailoverResult.all(directory).stream()
+                .filter(result -> result.seconds().containsKey("pgraft"))
+                .toList();
+        assertFalse(drawn.isEmpty());
+        for (FailoverResult result : drawn) {
+            String median = Row.figure(Sample.roundedMedian(result.seconds().get("pgraft"))) + " s";
+            assertTrue(picture.contains(result.label() + ": pgraft " + median), result.label() + ": " + median);
+            assertTrue(
+                    result.rows().stream()
+                            .anyMatch(row -> row.contains(", median |") && row.contains("| " + median + " |")),
+                    result.label() + ": " + median);
+        }
+    }
 }

@@ -80,6 +80,10 @@ final class Failovers {
 
     /** Measures, and saves the result. */
     void run() throws Exception {
+        if (cause == Cause.LOWEST_TTL) {
+            measurePatroni();
+            return;
+        }
         List<Outage> outages = new ArrayList<>();
         bench.measure(LOG, cluster -> {
             if (cause == Cause.ISOLATION) {
@@ -115,16 +119,34 @@ final class Failovers {
             return;
         }
         bench.measurePatroni(
-                cause == Cause.SWITCHOVER ? PATRONI_CLUSTERS_FOR_SWITCHOVERS : PATRONI_CLUSTERS, LOG, clusters -> {
-                    String conditions = LocalDate.now() + ", " + bench.conditions() + " "
-                            + clusters.get(0).versions() + ".";
-                    new FailoverResult(
-                                    cause.label + ", Patroni (" + runs + " outages)",
-                                    conditions,
-                                    List.of(),
-                                    Map.of(FailoverResult.PATRONI, gaps(measure(clusters))))
-                            .save(FailoverResult.patroniDirectory(Report.results(PART)), cause);
-                });
+                cause == Cause.SWITCHOVER ? PATRONI_CLUSTERS_FOR_SWITCHOVERS : PATRONI_CLUSTERS,
+                cause == Cause.LOWEST_TTL ? PatroniCluster.Timeouts.LOWEST : PatroniCluster.Timeouts.DEFAULT,
+                LOG,
+                clusters -> savePatroni(clusters.get(0).versions(), gaps(measure(clusters))));
+    }
+
+    private void savePatroni(String versions, List<Double> gaps) throws IOException {
+        String label = cause.label + ", Patroni (" + runs + " outages)";
+        Path directory = FailoverResult.patroniDirectory(Report.results(PART));
+        if (cause == Cause.LOWEST_TTL) {
+            // No row of pgraft shows this result, so it has its own.
+            label = cause.label;
+            directory = Report.results(PART);
+            bench.add(Row.reference(
+                    title(runs) + "time without commits, median",
+                    Sample.roundedMedian(gaps),
+                    "s",
+                    FailoverResult.PATRONI));
+            bench.add(Row.reference(
+                    title(runs) + "time without commits, worst", Collections.max(gaps), "s", FailoverResult.PATRONI));
+        }
+        String conditions = LocalDate.now() + ", " + bench.conditions() + " " + versions + ".";
+        new FailoverResult(
+                        label,
+                        conditions,
+                        cause == Cause.LOWEST_TTL ? bench.rows() : List.of(),
+                        Map.of(FailoverResult.PATRONI, gaps))
+                .save(directory, cause);
     }
 
     /** Measures equal clusters at the same time, until they have had enough outages together. */
@@ -178,7 +200,7 @@ final class Failovers {
 
     /** Adds the median and the highest value. */
     private void add(String what, double median, double worst, List<Double> values, Optional<FailoverResult> patroni) {
-        add(title(runs) + what + ", median", median, Sample::median, values, patroni);
+        add(title(runs) + what + ", median", median, Sample::roundedMedian, values, patroni);
         add(title(runs) + what + ", worst", worst, Collections::max, values, patroni);
     }
 

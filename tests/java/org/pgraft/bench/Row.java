@@ -77,6 +77,11 @@ record Row(String what, String target, String ours, String other, String ratio, 
         return new Row(what, "", figure(ours) + " " + unit, "", "", null);
     }
 
+    /** Only the reference was measured. */
+    static Row reference(String what, double other, String unit, String source) {
+        return new Row(what, "", "", figure(other) + " " + unit + " (" + source + ")", "", null);
+    }
+
     /** The reference is not installed. */
     static Row alone(String what, String target, double ours, String unit) {
         return new Row(what, target, figure(ours) + " " + unit, "not installed", "", null);

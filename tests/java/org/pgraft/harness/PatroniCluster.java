@@ -17,9 +17,6 @@ public final class PatroniCluster extends FailoverCluster {
      */
     private static final long CHECK_MILLIS = 1000;
 
-    /** The default of {@code loop_wait}, the time between two checks of Patroni. */
-    private static final long LOOP_WAIT_MILLIS = 10_000;
-
     /** PostgreSQL writes to the log of Patroni, so both have the same time format. */
     private static final String PATRONI = """
         scope: bench
@@ -31,9 +28,9 @@ public final class PatroniCluster extends FailoverCluster {
         etcd3: {hosts: '%3$s'}
         bootstrap:
           dcs:
-            ttl: 30
-            loop_wait: 10
-            retry_timeout: 10
+            ttl: %8$d
+            loop_wait: %9$d
+            retry_timeout: %10$d
             synchronous_mode: quorum
             postgresql:
               use_pg_rewind: true
@@ -65,8 +62,19 @@ public final class PatroniCluster extends FailoverCluster {
         log-level: warn
         """;
 
-    private PatroniCluster(TestCluster cluster) {
+    /** Patroni's settings {@code ttl}, {@code loop_wait} and {@code retry_timeout}, in seconds. */
+    public record Timeouts(int ttl, int loopWait, int retryTimeout) {
+        public static final Timeouts DEFAULT = new Timeouts(30, 10, 10);
+
+        /** Patroni 4 replaces lower values by these. */
+        public static final Timeouts LOWEST = new Timeouts(20, 1, 3);
+    }
+
+    private final Timeouts timeouts;
+
+    private PatroniCluster(TestCluster cluster, Timeouts timeouts) {
         super(cluster);
+        this.timeouts = timeouts;
     }
 
     /** The reason why Patroni cannot run; empty if it can. */
@@ -77,8 +85,9 @@ public final class PatroniCluster extends FailoverCluster {
     }
 
     /** Starts three servers, and waits until each of them may fail. The other settings are those of PostgreSQL. */
-    public static PatroniCluster started(Map<String, String> settings) throws Exception {
-        PatroniCluster created = new PatroniCluster(TestCluster.prepared(SIZE, Map.of(), Build.plain(), node -> {}));
+    public static PatroniCluster started(Timeouts timeouts, Map<String, String> settings) throws Exception {
+        PatroniCluster created =
+                new PatroniCluster(TestCluster.prepared(SIZE, Map.of(), Build.plain(), node -> {}), timeouts);
         try {
             for (TestNode node : created.nodes()) {
                 created.configure(node, settings);
@@ -113,7 +122,10 @@ public final class PatroniCluster extends FailoverCluster {
                         parameters,
                         host.serverPort(),
                         host.binaries(),
-                        host.directory()));
+                        host.directory(),
+                        timeouts.ttl(),
+                        timeouts.loopWait(),
+                        timeouts.retryTimeout()));
     }
 
     /** Names and versions of the programs. */
@@ -167,7 +179,7 @@ public final class PatroniCluster extends FailoverCluster {
      * primary must expire.
      */
     public void awaitRandomMoment() throws InterruptedException {
-        Thread.sleep(ThreadLocalRandom.current().nextLong(LOOP_WAIT_MILLIS));
+        Thread.sleep(ThreadLocalRandom.current().nextLong(1000L * timeouts.loopWait()));
     }
 
     /** Waits twice as long as for pgraft, because Patroni checks a server only every 10 seconds by default. */
