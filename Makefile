@@ -38,8 +38,8 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress \
-	it guard long chaos assertions mutations bench panels check check-all check-release matrix format lint analyze \
-	site demo demo-picture deb sbom dist clean help FORCE require-server require-jdk
+	it guard long chaos assertions mutations bench panels check check-all check-release matrix coverage format lint \
+	analyze site demo demo-picture deb sbom dist clean help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -189,6 +189,10 @@ check-release: ## the additional tests before a release: long, matrix, assertion
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" scripts/matrix
 
+# Options: PARTS=unit,regress,it TEST=Name
+coverage: ## run the tests of "make check", and report the executed lines of Java and C
+	@tests/coverage/run
+
 format: | require-jdk ## format Java, C and the scripts
 	@tests/style --fix
 
@@ -202,7 +206,7 @@ lint: | require-jdk ## check the layout of all sources, the scripts and the man 
 	shellcheck -x -P SCRIPTDIR $(filter-out tools/cluster_%.sh tools/completion %.md,$(wildcard tools/*)) \
 		tools/completion/*
 	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint \
-		$(addprefix tests/,analyze check style docs/servers docs/systemctl pooler/pgbench) \
+		$(addprefix tests/,analyze check coverage/run style docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
 	shellcheck -x -a -P tools tools/pgraft_cluster

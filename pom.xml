@@ -59,6 +59,7 @@
     <surefire.plugin.version>3.5.4</surefire.plugin.version>
     <spotless.plugin.version>3.10.3</spotless.plugin.version>
     <formatter.version>2.101.0</formatter.version>
+    <jacoco.version>0.8.16</jacoco.version>
     <!-- the last version for Java 17 -->
     <errorprone.version>2.42.0</errorprone.version>
 
@@ -74,6 +75,7 @@
     <test.parallelism>1</test.parallelism>
     <!-- further options for the JVM of the tests -->
     <test.options/>
+    <test.agent/>
   </properties>
 
   <dependencies>
@@ -291,7 +293,7 @@
           <!-- the flags the worker gives its JVM for lmdbjava, and the number of threads for asynchronous calls -->
           <argLine>
             --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
-            -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism} ${test.options}
+            -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism} ${test.options} ${test.agent}
           </argLine>
           <!-- the engine's own SLF4J provider writes to a PostgreSQL log that is not there in a test -->
           <systemPropertyVariables>
@@ -511,6 +513,80 @@
                   <version>${errorprone.version}</version>
                 </path>
               </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- JaCoCo and gcov, by "make coverage"; see tests/coverage -->
+      <id>coverage</id>
+      <activation>
+        <property>
+          <name>env.PGRAFT_COVERAGE</name>
+        </property>
+      </activation>
+      <properties>
+        <jacoco.directory>${project.build.directory}/jacoco</jacoco.directory>
+        <test.agent>
+          "-javaagent:${jacoco.directory}/agent.jar=destfile=${jacoco.directory}/tests.exec,includes=org.pgraft.*"
+        </test.agent>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>jacoco</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${jacoco.directory}</outputDirectory>
+                  <artifactItems>
+                    <artifactItem>
+                      <groupId>org.jacoco</groupId>
+                      <artifactId>org.jacoco.agent</artifactId>
+                      <version>${jacoco.version}</version>
+                      <classifier>runtime</classifier>
+                      <destFileName>agent.jar</destFileName>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>org.jacoco</groupId>
+                      <artifactId>org.jacoco.cli</artifactId>
+                      <version>${jacoco.version}</version>
+                      <classifier>nodeps</classifier>
+                      <destFileName>cli.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.github.maven-nar</groupId>
+            <artifactId>nar-maven-plugin</artifactId>
+            <version>${nar.plugin.version}</version>
+            <configuration>
+              <c>
+                <options combine.children="append">
+                  <option>--coverage</option>
+                  <option>-O0</option>
+                  <!-- All processes share the counters, and counters.ld finds them by their sections. -->
+                  <option>-fprofile-update=atomic</option>
+                  <option>-fdata-sections</option>
+                  <!-- Otherwise gcov resets the counters at fork() and exec(). -->
+                  <option>-fno-builtin</option>
+                </options>
+              </c>
+              <linker>
+                <options combine.children="append">
+                  <option>--coverage</option>
+                </options>
+              </linker>
             </configuration>
           </plugin>
         </plugins>
