@@ -78,7 +78,7 @@ final class ExplanationTest extends ClusterTest {
     @Test
     void when_another_server_takes_over_then_the_error_of_the_old_primary_is_no_longer_shown(FailoverCluster cluster)
             throws Exception {
-        assumeTrue(cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         TestNode old = cluster.primary();
         TestNode standby = cluster.standbys().get(0);
         TestNode next = cluster.standbys().get(1);

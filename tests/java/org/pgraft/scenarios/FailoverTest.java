@@ -66,8 +66,10 @@ final class FailoverTest extends ClusterTest {
     @Tag("core")
     void when_the_primary_fails_then_a_standby_takes_over_with_all_commits(Primary state, FailoverCluster cluster)
             throws Exception {
-        assumeTrue(state != Primary.ISOLATED
-                || cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(
+                state != Primary.ISOLATED
+                        || cluster.cluster().isolationObstacle().isEmpty(),
+                "the network cannot be cut");
         TestNode failed = cluster.primary();
         Map<TestNode, String> starts = new HashMap<>();
         for (TestNode standby : cluster.standbys()) {

@@ -49,7 +49,7 @@ final class IsolatedPrimaryTest extends ClusterTest {
     @Test
     void when_the_primary_is_isolated_then_its_sessions_end_before_fence_wait_has_passed(FailoverCluster cluster)
             throws Exception {
-        assumeTrue(cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         TestNode isolated = cluster.primary();
         isolated.rows("CREATE TABLE item (number int)");
         // otherwise no standby could take over
@@ -95,7 +95,7 @@ final class IsolatedPrimaryTest extends ClusterTest {
     @Test
     void when_failover_is_paused_then_the_sessions_of_an_isolated_primary_wait_for_the_network(FailoverCluster cluster)
             throws Exception {
-        assumeTrue(cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         TestNode isolated = cluster.primary();
         try (Session session = isolated.connect()) {
             session.run("CREATE TABLE item (number int)");

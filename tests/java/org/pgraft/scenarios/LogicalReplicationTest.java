@@ -209,7 +209,7 @@ final class LogicalReplicationTest extends ClusterTest {
     void when_the_primary_of_a_subscription_is_isolated_then_the_next_one_receives_the_changes() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of("wal_retrieve_retry_interval", "1s"));
         closeAfterTest(cluster.cluster());
-        assumeTrue(cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         TestNode publisher = cluster.cluster().addServer("publisher", Map.of("wal_level", "logical"));
         publisher.rows("CREATE TABLE load (number int PRIMARY KEY)");
         publisher.rows("CREATE PUBLICATION orders FOR TABLE load");

@@ -264,7 +264,7 @@ final class RejoinTest extends ClusterTest {
     @Tag("long")
     void when_a_server_is_killed_while_it_is_rewound_then_it_copies_the_primary(FailoverCluster cluster)
             throws Exception {
-        assumeTrue(cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         createItems(cluster);
         TestNode killed = killWithOwnCommit(cluster);
         String withoutData = "creating a server without data";

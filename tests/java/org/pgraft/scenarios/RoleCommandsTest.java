@@ -129,7 +129,7 @@ final class RoleCommandsTest extends ClusterTest {
     @Tag("long")
     void when_the_primary_is_isolated_then_it_reports_that_it_is_a_standby() throws Exception {
         FailoverCluster cluster = started();
-        assumeTrue(cluster.cluster().isolationObstacle().isEmpty());
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         TestNode isolated = cluster.primary();
 
         cluster.cluster().isolate(isolated);
