@@ -575,6 +575,7 @@
                 <options combine.children="append">
                   <option>--coverage</option>
                   <option>-O0</option>
+                  <option>-fprofile-abs-path</option>
                   <!-- All processes share the counters, and counters.ld finds them by their sections. -->
                   <option>-fprofile-update=atomic</option>
                   <option>-fdata-sections</option>
