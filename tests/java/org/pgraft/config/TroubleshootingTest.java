@@ -7,10 +7,12 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.pgraft.common.EventKind;
 
 /** The troubleshooting page only quotes messages that exist. */
 final class TroubleshootingTest {
@@ -18,7 +20,9 @@ final class TroubleshootingTest {
 
     @Test
     void when_the_troubleshooting_page_quotes_a_message_then_the_sources_contain_it() throws IOException {
-        final String sources = sources();
+        // The names of events are derived from their constants.
+        final String sources =
+                sources() + List.of(EventKind.values()).toString().toLowerCase(Locale.ROOT);
         final List<String> messages = Files.readAllLines(Path.of("docs/how-to/troubleshooting.md")).stream()
                 .filter(line -> line.startsWith("### "))
                 .flatMap(heading -> MESSAGE.matcher(heading).results())

@@ -172,7 +172,9 @@ final class ErrorCodesTest extends ClusterTest {
                   FROM pg_proc p
                   JOIN pg_depend d ON d.objid = p.oid AND d.classid = 'pg_proc'::regclass AND d.deptype = 'e'
                   JOIN pg_extension e ON e.oid = d.refobjid
-                 WHERE e.extname = 'pgraft' AND p.prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')
+                 WHERE e.extname = 'pgraft'
+                       AND (p.prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')
+                            OR p.proname ~ '^pgraft_(log_)?get_')
                        -- these need no cluster
                        AND p.proname NOT IN ('pgraft_queue_prefix', 'pgraft_free_disk_space', 'pgraft_archiving_failed',
                                              'pgraft_certificate_expiry', 'pgraft_unused_slot')\

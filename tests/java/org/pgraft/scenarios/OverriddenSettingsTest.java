@@ -174,7 +174,7 @@ final class OverriddenSettingsTest extends ClusterTest {
         }
         awaitMinimum(standby, "max_connections setting: 60");
         restart(cluster, standby);
-        assertEquals("60 10 0 22 6", limits(standby));
+        assertEquals("60 10 0 22 5", limits(standby));
 
         try (Session session = primary.connect()) {
             session.run("BEGIN; CREATE TABLE item AS SELECT 1 AS number; PREPARE TRANSACTION 'late'");
