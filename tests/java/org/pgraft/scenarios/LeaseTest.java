@@ -161,12 +161,15 @@ final class LeaseTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_the_worker_of_the_leader_is_frozen_then_another_node_leads() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode frozen = cluster.leader();
         frozen.put("key", "before");
         long worker = frozen.worker();
         try (Session session = frozen.connect()) {
+            // The session must not rely on this check of the lease later.
+            assertEquals("before", session.text("SELECT pgraft_kv_get('key')"));
             session.run("SET pgraft.command_timeout = '1s'");
             frozen.signal(worker, "STOP");
             TestNode next = TestCluster.leaderAmong(cluster.others(frozen));

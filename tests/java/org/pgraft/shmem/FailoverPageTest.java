@@ -9,6 +9,7 @@ import java.nio.ByteOrder;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.pgraft.failover.PostgresServer;
+import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.shmem.Headers.PgraftFailover;
 import org.pgraft.shmem.Headers.PgraftFailoverAction;
@@ -51,6 +52,18 @@ final class FailoverPageTest {
         page.leave();
         assertAction(PostgresServer.Action.NONE);
         assertEquals(2, memory.getLong(PgraftFailover.GUARD));
+    }
+
+    @Test
+    void when_a_standby_has_not_kept_its_promise_yet_then_it_is_not_ready_for_the_election() {
+        final ServerReport.Member member = new ServerReport.Member(1, "10.0.0.1:5432", 100);
+        memory.putLong(PgraftFailover.REPORT_SEQUENCE, 2);
+        memory.putLong(PgraftFailover.ROLE, PgraftServerRole.code(Role.STANDBY));
+        memory.putLong(PgraftFailover.PROMISED, 3);
+        memory.putLong(PgraftFailover.KEPT_PROMISE, 2);
+        assertFalse(page.report(member).orElseThrow().ready(), "its WAL can still grow");
+        memory.putLong(PgraftFailover.KEPT_PROMISE, 3);
+        assertTrue(page.report(member).orElseThrow().ready());
     }
 
     @Test

@@ -11,10 +11,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -65,12 +67,12 @@ final class LogAppenderErrorsTest {
     }
 
     private final ServerSocket follower = listen();
-    private final AtomicLong confirmedNanos = new AtomicLong(Long.MIN_VALUE);
+    private final Deque<Long> confirmedNanos = new ConcurrentLinkedDeque<>();
     private final LogTransport transport = new LogTransport(
             Optional.empty(),
             Limits.MESSAGE_BYTES_MAX,
             System::nanoTime,
-            (member, term, connected, sent) -> confirmedNanos.set(sent));
+            (member, term, connected, sent) -> confirmedNanos.add(sent));
     private final BlockingQueue<Received> received = new LinkedBlockingQueue<>();
     private final List<Socket> connections = new CopyOnWriteArrayList<>();
     private final List<LogEntryProto> log = new CopyOnWriteArrayList<>();
@@ -294,7 +296,11 @@ final class LogAppenderErrorsTest {
         onResponse = () -> {
             if (!appended.isDone()) {
                 append();
-                CompletableFuture.runAsync(appender::notifyLogAppender).join();
+                // If the appender's own thread is sending, the call returns at once. That thread could then put both
+                // entries into one message.
+                while (nextIndex.get() == 0) {
+                    CompletableFuture.runAsync(appender::notifyLogAppender).join();
+                }
                 // The event loop sends this one.
                 append();
                 appended.complete(null);
@@ -319,15 +325,24 @@ final class LogAppenderErrorsTest {
     /** The follower responds to entries when they are on disk, but heartbeats renew the leader lease immediately. */
     @Test
     void when_the_lease_requests_a_heartbeat_then_it_is_sent_in_addition_to_new_entries() throws Exception {
-        Await.until(
-                "both connections are used", () -> connections.size() == 2 && confirmedNanos.get() != Long.MIN_VALUE);
+        Await.until("both connections are used", () -> connections.size() == 2 && !confirmedNanos.isEmpty());
         electionTimeoutMillis = Integer.MAX_VALUE;
         append();
         final long before = System.nanoTime();
         transport.sendHeartbeats();
         assertEquals(0, receive().firstIndex());
-        Await.until("the heartbeat is confirmed", () -> confirmedNanos.get() - before >= 0);
-        assertTrue(confirmedNanos.get() - System.nanoTime() < 0, "the time is that of sending");
+        Await.until("the heartbeat is confirmed", () -> confirmedNanos.getLast() - before >= 0);
+        assertTrue(confirmedNanos.getLast() - System.nanoTime() < 0, "the time is not in the future");
+    }
+
+    @Test
+    void when_a_response_is_late_then_it_confirms_only_the_time_of_sending() throws Exception {
+        append();
+        appender.notifyLogAppender();
+        final Received entry = receive();
+        respond(entry.from(), entry.message(), 0);
+        final long sentNanos = entry.message().getServerRequest().getCallId();
+        Await.until("the time of sending is confirmed", () -> confirmedNanos.contains(sentNanos));
     }
 
     /** Ratis' follower does not respond to entries that wait for its disk while it installs a snapshot. */
