@@ -115,8 +115,8 @@ typedef enum PgraftBackupSource
 typedef enum PgraftCompareTarget
 {
 	PGRAFT_TARGET_VERSION = 0,
-	PGRAFT_TARGET_CREATE = 1,
-	PGRAFT_TARGET_MOD = 2,
+	PGRAFT_TARGET_CREATE_REVISION = 1,
+	PGRAFT_TARGET_MOD_REVISION = 2,
 	PGRAFT_TARGET_VALUE = 3,
 	PGRAFT_TARGET_LEASE = 4
 } PgraftCompareTarget;

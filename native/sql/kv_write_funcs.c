@@ -255,7 +255,8 @@ compare_and_set_revision(FunctionCallInfo fcinfo, PgraftKind kind)
 	int64 revision;
 
 	revision = pgraft_position_argument(fcinfo, 1, "expected_mod_revision", "Use 0 for a key that does not exist.");
-	return put_if(key, value, PGRAFT_TARGET_MOD, revision, PGRAFT_NO_BYTES, "pgraft_kv_compare_and_set_revision()");
+	return put_if(key, value, PGRAFT_TARGET_MOD_REVISION, revision, PGRAFT_NO_BYTES,
+				  "pgraft_kv_compare_and_set_revision()");
 }
 
 PGRAFT_TEXT_AND_BYTEA(pgraft_kv_compare_and_set_revision, compare_and_set_revision);

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** {@code native/shmem/protocol.h} has the same codes and limits as the engine. */
@@ -50,6 +51,26 @@ final class WireHeaderTest {
         LIMIT.matcher(header).results().forEach(limit -> c.put(limit.group(1), product(limit.group(2))));
 
         assertEquals(LIMITS, c);
+    }
+
+    @Test
+    void when_a_request_contains_an_enum_then_the_engine_has_the_same_constants() {
+        assertEquals(ordinals(FailoverRequest.Kind.values()), enumerators("ORDER"));
+        assertEquals(ordinals(AdminRequest.BackupSource.values()), enumerators("BACKUP"));
+        assertEquals(ordinals(Comparison.Target.values()), enumerators("TARGET"));
+        assertEquals(ordinals(Comparison.Relation.values()), enumerators("COMPARE"));
+        assertEquals(Map.of("PUT", TxnOp.PUT, "RANGE", TxnOp.RANGE, "DELETE", TxnOp.DELETE), enumerators("TXN"));
+    }
+
+    private static Map<String, Integer> ordinals(Enum<?>[] constants) {
+        return Arrays.stream(constants).collect(Collectors.toMap(Enum::name, Enum::ordinal));
+    }
+
+    private Map<String, Integer> enumerators(String prefix) {
+        return Pattern.compile("PGRAFT_" + prefix + "_(\\w+) = (\\d+)")
+                .matcher(header)
+                .results()
+                .collect(Collectors.toMap(found -> found.group(1), found -> Integer.valueOf(found.group(2))));
     }
 
     private static long product(String factors) {
