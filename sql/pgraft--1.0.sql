@@ -1509,8 +1509,8 @@ RETURNS TABLE (state text, timeline bigint, lsn pg_lsn)
 AS 'MODULE_PATHNAME', 'pgraft_pooler_poll'
 LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
 COMMENT ON FUNCTION pgraft_pooler_poll(text, text, boolean, text, boolean, integer) IS
-    'report the status of a pooler, and wait up to a second until this server is not in the known state:'
-    ' primary, standby, closing or unavailable';
+    'report the status of a pooler, and wait up to a second until this server is not in the known state,'
+    ' for example primary or standby';
 
 CREATE FUNCTION pgraft_pooler_password(role text) RETURNS TABLE (name text, password text)
 LANGUAGE sql VOLATILE STRICT PARALLEL RESTRICTED SECURITY DEFINER ROWS 1

@@ -1,5 +1,7 @@
 package org.pgraft.pooler;
 
+import java.util.Arrays;
+
 /**
  * What the agent knows about a server.
  *
@@ -22,12 +24,10 @@ record ServerView(State state, long timeline, long lsn) {
 
         /** A later version of pgraft can have more states. */
         static State of(String word) {
-            return switch (word) {
-                case "primary" -> PRIMARY;
-                case "standby" -> STANDBY;
-                case "closing" -> CLOSING;
-                default -> UNAVAILABLE;
-            };
+            return Arrays.stream(values())
+                    .filter(state -> state.name().equalsIgnoreCase(word))
+                    .findAny()
+                    .orElse(UNAVAILABLE);
         }
     }
 

@@ -88,6 +88,15 @@ public final class TestSettings {
                 .toList();
     }
 
+    /** The settings of a server whose files set none. */
+    public static Settings unchanged() {
+        try {
+            return parse(List.of());
+        } catch (ConfigException e) {
+            throw new AssertionError("the defaults are invalid", e);
+        }
+    }
+
     /** Parses {@code name=value}; the others have their defaults. */
     public static Settings parse(List<String> settings) throws ConfigException {
         final List<String> all = new ArrayList<>(DEFAULTS);

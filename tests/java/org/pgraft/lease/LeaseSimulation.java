@@ -8,6 +8,7 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.pgraft.config.TestSettings;
 
 /**
  * Runs {@link LeaderLease} and {@link LeaseVoter} on simulated members of a Raft group, whose clocks run at different
@@ -52,7 +53,7 @@ public final class LeaseSimulation {
 
     // The durations with the default settings.
     public static final long ELECTION_MILLIS = 1000;
-    public static final long LEASE_MILLIS = 300;
+    public static final long LEASE_MILLIS = TestSettings.unchanged().leaseMillis();
     static final long INTERVAL_MILLIS = 100;
 
     static final long TICK = 20 * MS;
