@@ -142,8 +142,9 @@ it: all ## run the tests with several servers (TEST=Name, FORKS=2)
 guard: all ## check the limits for speed and memory
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=guard -Dtest.excludedGroups=
 
-long: all ## run the long tests with several servers
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=long -Dtest.excludedGroups=
+long: all ## run the long tests with several servers (TEST=Name, FORKS=2)
+	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=long -Dtest.excludedGroups= \
+		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' $(SELECTED)
 
 # Options: SECONDS=600 SEED=n NODES=3 FAULTS=name,name RECOVERY=10 (seconds)
 chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,name)

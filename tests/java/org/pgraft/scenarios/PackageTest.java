@@ -27,7 +27,6 @@ import org.testcontainers.utility.MountableFile;
 
 /** Installs and uses the Debian packages and the container image, which tests/container/package builds. */
 @Tag("cluster")
-@Tag("long")
 final class PackageTest extends PackageFixture {
     private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
     private static final String PACKAGE = "postgresql-17-pgraft";
@@ -114,6 +113,7 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
+    @Tag("long")
     void when_three_containers_start_then_they_form_a_cluster_that_survives_address_changes() throws Exception {
         Network network = network();
         List<GenericContainer<?>> members = members(network, "off");
@@ -152,6 +152,7 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
+    @Tag("long")
     void when_the_container_of_the_primary_is_killed_or_hands_over_then_another_takes_over() throws Exception {
         List<GenericContainer<?>> members = members(network(), "on");
         GenericContainer<?> last = members.get(2);
@@ -193,6 +194,7 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
+    @Tag("long")
     void when_the_compose_file_is_used_then_applications_reach_the_cluster_through_the_pooler(@TempDir Path directory)
             throws Exception {
         Assumptions.assumeTrue(compose(directory, "version").status() == 0, "Docker Compose is not installed");
@@ -367,6 +369,7 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
+    @Tag("long")
     void when_all_servers_are_deleted_then_new_ones_can_start_over() throws Exception {
         Network network = network();
         List<GenericContainer<?>> machines = new ArrayList<>();
