@@ -24,8 +24,11 @@ target/fauxdb.jar: pom.xml $(shell find java -type f)
 	@$(MAVEN) -q -Dmaven.test.skip=true package
 	@touch $@
 
+# Java's optimizing compiler would take most of the CPU time of these short tests.
+check: export FAUXDB_JAVA_OPTIONS ?= -XX:TieredStopAtLevel=1
 check: all ## run the tests (TEST=Name)
-	@$(MAVEN) test $(if $(TEST),-Dtest='$(TEST)' -Dtest.excludedGroups=)
+	@$(MAVEN) test -DargLine='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' \
+		$(if $(TEST),-Dtest='$(TEST)' -Dtest.excludedGroups=)
 
 long: all ## run the long tests
 	@$(MAVEN) test -Dtest.groups=long -Dtest.excludedGroups=

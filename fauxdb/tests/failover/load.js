@@ -1,5 +1,6 @@
 // The load of FailoverTest with mongoose; see Load.java. Arguments: URI, resume token, names of workers.
 const assert = require('node:assert');
+const { existsSync } = require('fs');
 const mongoose = require('mongoose');
 
 const Order = mongoose.model('Order', new mongoose.Schema({ _id: String, worker: String, last: Boolean }));
@@ -37,6 +38,7 @@ async function work(worker) {
     let number = 1;
     while (!stopping) {
       await play(worker, number++);
+      if (existsSync('target/slow-load')) await new Promise(resolve => setTimeout(resolve, 1000));
     }
     await Order.create({ _id: `${worker}-${number}`, last: true });
   } catch (error) {

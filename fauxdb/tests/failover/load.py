@@ -50,6 +50,8 @@ def work(worker):
         while not stopping.is_set():
             number += 1
             play(worker, number)
+            if os.path.exists("target/slow-load"):
+                time.sleep(1)
         shop.orders.insert_one({"_id": f"{worker}-{number + 1}", "last": True})
     except Exception as error:
         report(f"error {worker} {error!r}")

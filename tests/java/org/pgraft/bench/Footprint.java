@@ -188,7 +188,7 @@ final class Footprint {
             });
             TestNode first = cluster.node(1);
             makeExtension(first);
-            Await.until("there is a leader", () -> first.number("SELECT pgraft_get_leader()") > 0);
+            Await.promptly("there is a leader", () -> first.number("SELECT pgraft_get_leader()") > 0);
             bench.add(Row.limited("start of a new cluster until it has a leader", 4, since(begin), "s"));
             for (TestNode other : cluster.others(first)) {
                 makeExtension(other);
@@ -197,7 +197,7 @@ final class Footprint {
             node.stop("fast");
             final long again = System.nanoTime();
             node.startServer();
-            node.awaitState("RUNNING");
+            Await.promptly("the worker runs", () -> node.truth("SELECT pgraft_get_worker_state() = 'RUNNING'"));
             bench.add(Row.limited("start of a server until its worker runs", 1.5, since(again), "s"));
         }
     }

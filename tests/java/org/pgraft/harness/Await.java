@@ -12,7 +12,8 @@ public final class Await {
     /** For a change of the primary on slow disks, which takes about a hundred fsyncs, one after the other. */
     public static final Duration SLOW_DEADLINE = Duration.ofMinutes(3);
 
-    private static final long PAUSE_MILLIS = 50;
+    private static final long PAUSE_MILLIS_MIN = 50;
+    private static final long PAUSE_MILLIS_MAX = 300;
 
     private Await() {}
 
@@ -43,7 +44,20 @@ public final class Await {
     /** As above, with another deadline. */
     public static <T> T value(String what, Duration deadline, Callable<T> probe, Predicate<? super T> good)
             throws InterruptedException {
-        long end = System.nanoTime() + deadline.toNanos();
+        return poll(what, deadline, PAUSE_MILLIS_MAX, probe, good);
+    }
+
+    /** As {@link #until}, with short pauses only. For measurements, and for states that do not last. */
+    public static void promptly(String what, Callable<Boolean> condition) throws InterruptedException {
+        poll(what, DEADLINE, PAUSE_MILLIS_MIN, condition, Boolean::booleanValue);
+    }
+
+    /** The pauses grow, because most probes open sessions, and take CPU time from the servers that they wait for. */
+    private static <T> T poll(
+            String what, Duration deadline, long pauseMillisMax, Callable<T> probe, Predicate<? super T> good)
+            throws InterruptedException {
+        long start = System.nanoTime();
+        long end = start + deadline.toNanos();
         T last = null;
         Exception failure = null;
         do {
@@ -58,7 +72,8 @@ public final class Await {
             } catch (Exception e) {
                 failure = e;
             }
-            Thread.sleep(PAUSE_MILLIS);
+            long waitedMillis = Duration.ofNanos(System.nanoTime() - start).toMillis();
+            Thread.sleep(Math.min(PAUSE_MILLIS_MIN + waitedMillis / 5, pauseMillisMax));
         } while (System.nanoTime() < end);
         throw new AssertionError(
                 "timed out after " + deadline.toSeconds() + " s: " + what + "; last value: " + last, failure);

@@ -29,6 +29,7 @@ public final class Load {
     private final AtomicInteger errors = new AtomicInteger();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
+    private volatile boolean slow;
 
     private Load() {}
 
@@ -74,6 +75,9 @@ public final class Load {
                     if (session.truth("SELECT pgraft_kv_put(?, ?)", "register/" + client, Integer.toString(count))) {
                         registers.put(client, count);
                     }
+                    if (slow) {
+                        pause();
+                    }
                 }
             } catch (SQLException e) {
                 errors.incrementAndGet();
@@ -85,12 +89,17 @@ public final class Load {
         }
     }
 
-    private static void pause() {
+    private void pause() {
         try {
-            Thread.sleep(50);
+            Thread.sleep(slow ? 250 : 50);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /** Lets the clients pause between writes until the next {@link #awaitMore}, so that servers restart faster. */
+    public void slowDown() {
+        slow = true;
     }
 
     /** Number of acknowledged writes so far. */
@@ -105,6 +114,7 @@ public final class Load {
 
     /** Waits until the given number of further writes is acknowledged. */
     public void awaitMore(int more) throws InterruptedException {
+        slow = false;
         int wanted = count() + more;
         Await.until(more + " further writes are acknowledged", () -> count() >= wanted);
     }

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class TableLoad {
     private static final long RECONNECT_MILLIS = 100;
+    private static final long SLOW_MILLIS = 100;
 
     /** During a long outage, clients try less often. Otherwise, their attempts would keep the servers busy. */
     private static final int RECONNECT_PERCENT = 5;
@@ -35,6 +36,7 @@ public final class TableLoad {
 
     private final AtomicInteger last = new AtomicInteger();
     private volatile boolean stopped;
+    private volatile boolean slow;
     private final List<String> errors = new CopyOnWriteArrayList<>();
     private long lastNanos = System.nanoTime();
     private Gap longestGap;
@@ -125,7 +127,7 @@ public final class TableLoad {
                 session.connection().setAutoCommit(false);
                 while (!stopped) {
                     insert(session, last.incrementAndGet());
-                    pause(pauseMillis);
+                    pause(slow ? SLOW_MILLIS : pauseMillis);
                 }
             } catch (SQLException e) {
                 errors.add(e.getSQLState() + " " + e.getMessage());
@@ -176,6 +178,11 @@ public final class TableLoad {
         }
     }
 
+    /** Lets the clients pause between writes until the next {@link #awaitMore}, so that servers restart faster. */
+    public void slowDown() {
+        slow = true;
+    }
+
     /** Number of acknowledged rows so far. */
     public int count() {
         return acknowledged.size();
@@ -220,6 +227,7 @@ public final class TableLoad {
 
     /** Waits until the given number of further rows is acknowledged. */
     public void awaitMore(int more) throws InterruptedException {
+        slow = false;
         int wanted = count() + more;
         // the last error explains a timeout
         Await.value(

@@ -318,7 +318,7 @@ public final class TestNode {
         // repeated, because processes may have started meanwhile
         host.run("sh", "-c", """
             for i in 1 2 3; do
-              pids=$(find /proc -maxdepth 2 -name cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null | cut -d / -f 3)
+              pids=$(find /proc/[0-9]*/cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null | cut -d / -f 3)
               [ -z "$pids" ] || kill -"$2" $pids 2>/dev/null
             done
             """, "sh", host.directory(), signal);
@@ -330,7 +330,7 @@ public final class TestNode {
      */
     public void pauseFor(Duration length) {
         host.run("sh", "-c", """
-            pids=$(find /proc -maxdepth 2 -name cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null | cut -d / -f 3)
+            pids=$(find /proc/[0-9]*/cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null | cut -d / -f 3)
             [ -n "$pids" ] || exit 1
             kill -STOP $pids 2>/dev/null
             sleep "$2"
@@ -343,7 +343,7 @@ public final class TestNode {
     public boolean hasProcesses() {
         // the server does not start while its old postmaster exists as a zombie
         String script = """
-            find /proc -maxdepth 2 -name cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null
+            find /proc/[0-9]*/cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null
             kill -0 "$(head -n 1 "$1/data/postmaster.pid" 2>/dev/null)" 2>/dev/null && echo postmaster
             """;
         return !host.run("sh", "-c", script, "sh", host.directory()).text().isBlank();

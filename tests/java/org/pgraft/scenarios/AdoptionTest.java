@@ -55,6 +55,7 @@ final class AdoptionTest extends ClusterTest {
 
         TableLoad load = TableLoad.during(cluster, 4, running -> {
             for (TestNode standby : standbys) {
+                running.slowDown();
                 restart(cluster, standby);
                 // it streams, and can be read
                 Standby.awaitReplay(standby, primary);

@@ -62,6 +62,7 @@ final class CrashTest extends ClusterTest {
                 node.kill();
                 return null;
             });
+            running.slowDown();
             cluster.startAll();
             cluster.leader();
             running.awaitMore(50);
@@ -78,12 +79,14 @@ final class CrashTest extends ClusterTest {
             TestNode leader = cluster.leader();
             leader.kill();
             running.awaitMore(100);
+            running.slowDown();
             leader.start();
             running.awaitMore(100);
 
             TestNode follower = cluster.follower();
             follower.kill();
             running.awaitMore(100);
+            running.slowDown();
             follower.start();
             running.awaitMore(100);
 

@@ -42,6 +42,7 @@ final class DiskFailureTest extends ClusterTest {
                 assertFalse(node.leads());
                 running.awaitMore(50);
                 assertTrue(disks.get(node).failedCalls() > 0);
+                running.slowDown();
                 disks.get(node).repair();
                 node.awaitState("RUNNING");
             }
@@ -65,6 +66,7 @@ final class DiskFailureTest extends ClusterTest {
             int errors = running.errors();
             Await.until("writes fail", () -> running.errors() > errors + 10);
             assertEquals(before, running.count());
+            running.slowDown();
             full.forEach(node -> disks.get(node).repair());
             running.awaitMore(50);
         });
@@ -84,6 +86,7 @@ final class DiskFailureTest extends ClusterTest {
                 disks.get(node).fail("wtcr", part);
                 awaitMessage(node, FAILS);
                 running.awaitMore(20);
+                running.slowDown();
                 disks.get(node).repair();
                 node.awaitState("RUNNING");
             }
@@ -158,6 +161,7 @@ final class DiskFailureTest extends ClusterTest {
             for (TestNode node : cluster.nodes()) {
                 disks.get(node).fail("s", "/log_");
                 awaitMessage(node, FAILS);
+                running.slowDown();
                 disks.get(node).repair();
                 node.awaitState("RUNNING");
                 running.awaitMore(20);
@@ -167,6 +171,7 @@ final class DiskFailureTest extends ClusterTest {
                 disk.cutPower();
                 return null;
             });
+            running.slowDown();
             cluster.startAll();
             running.awaitMore(50);
         });

@@ -86,6 +86,7 @@ final class FailoverTest extends ClusterTest {
             assertTrue(outageSeconds(failed, successor) > 0);
             CompletableFuture<SQLException> refused =
                     CompletableFuture.supplyAsync(() -> old.failure("SELECT count(*) FROM load"));
+            running.slowDown();
             cluster.repair();
             String error = refused.get().getSQLState();
             assertTrue(state.errors.contains(error), () -> "a session of the old primary ended with " + error);

@@ -136,6 +136,7 @@ final class LogicalReplicationTest extends ClusterTest {
             for (TestNode next : List.of(second, first)) {
                 running.awaitMore(100);
                 cluster.makePrimary(next);
+                running.slowDown();
                 cluster.awaitStreaming();
                 awaitCopies(cluster);
             }

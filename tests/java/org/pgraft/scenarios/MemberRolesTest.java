@@ -104,7 +104,9 @@ final class MemberRolesTest extends ClusterTest {
             running.awaitMore(100);
             cluster.kill(witness);
             running.awaitMore(100);
+            running.slowDown();
             cluster.start(witness);
+            running.awaitMore(10);
             cluster.kill(first);
             running.awaitMore(100);
         });

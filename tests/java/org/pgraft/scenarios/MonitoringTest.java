@@ -44,6 +44,7 @@ final class MonitoringTest extends ClusterTest {
                 Session agent = cluster.node(1).connect()) {
             agent.run("SELECT pgraft_pooler_poll('app')");
             Load load = Load.during(cluster.nodes(), 2, writing -> {
+                writing.slowDown();
                 for (String query : rules()) {
                     Await.until("the rule has data: " + query, () -> prometheus.hasData(query));
                 }

@@ -24,6 +24,7 @@ final class PowerCutTest extends ClusterTest {
                     disk.cutPower();
                     return null;
                 });
+                running.slowDown();
                 cluster.startAll();
                 cluster.leader();
             }
@@ -44,6 +45,7 @@ final class PowerCutTest extends ClusterTest {
                 TestNode leader = cluster.leader();
                 disks.get(leader).cutPower();
                 running.awaitMore(50);
+                running.slowDown();
                 leader.start();
                 cluster.leader();
             }

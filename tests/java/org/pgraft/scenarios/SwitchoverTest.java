@@ -43,6 +43,7 @@ final class SwitchoverTest extends ClusterTest {
                     cluster::elections,
                     elections -> elections.get(0).contains(target.name()));
             running.awaitMore(100);
+            running.slowDown();
             cluster.awaitStreaming();
         });
         cluster.assertSameData();
@@ -162,8 +163,10 @@ final class SwitchoverTest extends ClusterTest {
         closeAfterTest(cluster.cluster());
         TableLoad load = TableLoad.during(cluster, 16, running -> {
             for (int i = 0; i < 3; i++) {
+                running.slowDown();
                 cluster.awaitRecordedQuorum();
                 TestNode old = cluster.primary();
+                running.awaitMore(100);
                 old.text("SELECT pgraft_switchover()");
                 Await.until("another server is the primary", () -> !old.equals(cluster.primary()));
                 running.awaitMore(100);

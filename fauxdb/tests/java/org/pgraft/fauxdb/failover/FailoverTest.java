@@ -198,14 +198,17 @@ final class FailoverTest {
         String uri = cluster.uri() + (silent ? "&socketTimeoutMS=5000" : "");
         try (Load load = new Load(uri, faults.contains(Fault.KILL_BOTH));
                 MongoClient observer = MongoClients.create(cluster.uri())) {
+            load.slowDown();
             cluster.awaitStandbys();
-            load.awaitProgress();
             for (Fault fault : faults) {
                 long epoch = electionId(observer);
+                String primary = cluster.primary();
                 load.awaitProgress();
-                long longest = inject(fault, cluster.primary(), load);
+                long longest = inject(fault, primary, load);
+                load.slowDown();
                 cluster.awaitStandbys();
                 longest = Math.max(longest, load.awaitProgress());
+                load.slowDown();
                 assertTrue(electionId(observer) > epoch, "the election ID has increased");
                 assertEquals(cluster.epoch(), electionId(observer));
                 System.out.printf(
@@ -220,7 +223,7 @@ final class FailoverTest {
      * Causes the fault, waits until the applications continue, and repairs the node. Returns the longest time of an
      * operation.
      */
-    private static long inject(Fault fault, String node, Load load) {
+    private static long inject(Fault fault, String node, Load load) throws IOException {
         List<Long> processes = cluster.serverProcesses(node);
         if (fault == Fault.KILL_BOTH || fault == Fault.FREEZE_BOTH) {
             processes.add(cluster.instanceProcess(node));
@@ -235,6 +238,7 @@ final class FailoverTest {
                 try {
                     return load.awaitProgress();
                 } finally {
+                    load.slowDown();
                     cluster.control("start", node);
                     if (fault == Fault.KILL_BOTH) {
                         cluster.startInstance(node);

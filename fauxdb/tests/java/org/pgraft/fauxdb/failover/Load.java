@@ -41,6 +41,9 @@ final class Load implements AutoCloseable {
     /** The last major version that runs with the Node.js of Debian 12. */
     private static final String MONGOOSE = "8.19.2";
 
+    /** While this file exists, the workers of all drivers pause after each round. */
+    private static final Path SLOW = Path.of("target/slow-load");
+
     private final Map<String, Integer> rounds = new ConcurrentHashMap<>();
     /** The last order of each worker in the stream of each driver. */
     private final Map<String, Integer> events = new ConcurrentHashMap<>();
@@ -120,9 +123,12 @@ final class Load implements AutoCloseable {
             int number = 1;
             while (!stopping) {
                 play(worker, number++);
+                if (Files.exists(SLOW)) {
+                    Thread.sleep(1000);
+                }
             }
             shop.getCollection("orders").insertOne(new Document("_id", worker + "-" + number).append("last", true));
-        } catch (RuntimeException | AssertionError e) {
+        } catch (InterruptedException | RuntimeException | AssertionError e) {
             report("error " + worker + " " + e);
         }
     }
@@ -180,11 +186,17 @@ final class Load implements AutoCloseable {
         }
     }
 
+    /** Lets the workers pause between rounds until the next {@link #awaitProgress}, so that servers restart faster. */
+    void slowDown() throws IOException {
+        Files.writeString(SLOW, "");
+    }
+
     /**
      * Waits until each worker has completed some more rounds. Returns the longest time of an operation since the last
      * call.
      */
-    long awaitProgress() {
+    long awaitProgress() throws IOException {
+        Files.deleteIfExists(SLOW);
         Map<String, Integer> before = Map.copyOf(rounds);
         Programs.await(
                 "all workers continue after " + before,

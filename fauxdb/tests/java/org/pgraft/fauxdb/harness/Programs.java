@@ -57,7 +57,8 @@ public final class Programs {
             if (System.nanoTime() - start > PATIENCE.toNanos()) {
                 throw new AssertionError("timed out waiting until " + what);
             }
-            LockSupport.parkNanos(20_000_000);
+            // The pauses grow, because conditions take CPU time from the servers that they wait for.
+            LockSupport.parkNanos(Math.min(20_000_000 + (System.nanoTime() - start) / 5, 500_000_000));
         }
     }
 }
