@@ -59,6 +59,9 @@
     <surefire.plugin.version>3.5.4</surefire.plugin.version>
     <spotless.plugin.version>3.10.3</spotless.plugin.version>
     <formatter.version>2.101.0</formatter.version>
+    <!-- must be the version of protobuf in Ratis: shaded.protobuf.version in its pom.xml -->
+    <protoc.version>3.25.9</protoc.version>
+    <protoc.platform>linux-x86_64</protoc.platform>
     <jacoco.version>0.8.16</jacoco.version>
     <!-- the last version for Java 17 -->
     <errorprone.version>2.42.0</errorprone.version>
@@ -198,6 +201,7 @@
         <directory>java</directory>
         <excludes>
           <exclude>**/*.java</exclude>
+          <exclude>**/*.proto</exclude>
         </excludes>
       </resource>
     </resources>
@@ -222,12 +226,12 @@
         <version>${resources.plugin.version}</version>
       </plugin>
       <plugin>
-        <!-- the C headers of the shared memory, translated for Java; see native/shmem/README.md -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <version>${exec.plugin.version}</version>
         <executions>
           <execution>
+            <!-- the C headers of the shared memory, translated for Java; see native/shmem/README.md -->
             <id>shared-memory</id>
             <phase>generate-sources</phase>
             <goals>
@@ -243,6 +247,21 @@
                 <argument>${project.build.directory}/jni</argument>
               </arguments>
               <sourceRoot>${project.build.directory}/generated-sources/layout</sourceRoot>
+            </configuration>
+          </execution>
+          <execution>
+            <id>messages</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${project.basedir}/scripts/generate_messages</executable>
+              <arguments>
+                <argument>${project.build.directory}/protoc/protoc-${protoc.version}-${protoc.platform}.exe</argument>
+                <argument>${project.build.directory}/generated-sources/proto</argument>
+              </arguments>
+              <sourceRoot>${project.build.directory}/generated-sources/proto</sourceRoot>
             </configuration>
           </execution>
         </executions>
@@ -370,6 +389,17 @@
         <version>${dependency.plugin.version}</version>
         <executions>
           <execution>
+            <id>protoc</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifact>com.google.protobuf:protoc:${protoc.version}:exe:${protoc.platform}</artifact>
+              <outputDirectory>${project.build.directory}/protoc</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
             <id>engine-libraries</id>
             <phase>package</phase>
             <goals>
@@ -481,6 +511,40 @@
         </plugins>
       </build>
     </profile>
+    <!-- protoc has other names for the processors than Java -->
+    <profile>
+      <id>aarch64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <protoc.platform>linux-aarch_64</protoc.platform>
+      </properties>
+    </profile>
+    <profile>
+      <id>ppc64le</id>
+      <activation>
+        <os>
+          <arch>ppc64le</arch>
+        </os>
+      </activation>
+      <properties>
+        <protoc.platform>linux-ppcle_64</protoc.platform>
+      </properties>
+    </profile>
+    <profile>
+      <id>s390x</id>
+      <activation>
+        <os>
+          <arch>s390x</arch>
+        </os>
+      </activation>
+      <properties>
+        <protoc.platform>linux-s390_64</protoc.platform>
+      </properties>
+    </profile>
     <profile>
       <!-- Java 25 always runs asynchronous calls in a pool. -->
       <id>pool</id>
@@ -504,7 +568,7 @@
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
                 <arg>-Xlint:-processing</arg>
-                <arg>-Xplugin:ErrorProne ${errorprone.options}</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/proto/.* ${errorprone.options}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

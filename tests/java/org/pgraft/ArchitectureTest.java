@@ -28,6 +28,7 @@ final class ArchitectureTest {
     /** A package uses only packages before it. */
     private static final List<String> PACKAGES = List.of(
             "pooler",
+            "proto",
             "command",
             "config",
             "tls",
