@@ -4,6 +4,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import org.pgraft.command.PgraftException;
 import org.pgraft.config.HostPort;
 import org.pgraft.identity.PresentedDirectory;
 import org.pgraft.peer.PeerClients;
@@ -55,7 +56,7 @@ public final class DirectoryProbe {
                 throw new IllegalStateException("the server at this address is node " + handshake.node());
             }
             return handshake;
-        } catch (PeerMessage.MalformedException e) {
+        } catch (PeerMessage.MalformedException | PgraftException e) {
             throw new CompletionException(e);
         }
     }

@@ -4,11 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
 import org.pgraft.command.Incarnations;
+import org.pgraft.command.Messages;
+import org.pgraft.command.PgraftException;
 import org.pgraft.common.EngineException;
 import org.pgraft.common.Errors;
 import org.pgraft.identity.KnownDirectory;
 import org.pgraft.identity.PresentedDirectory;
-import org.pgraft.peer.PeerMessage;
+import org.pgraft.proto.PeerProtos.HandshakeProto;
+import org.pgraft.proto.PeerProtos.KnownDirectoryProto;
 import org.pgraft.store.MemberRecord;
 
 /**
@@ -23,31 +26,30 @@ import org.pgraft.store.MemberRecord;
  */
 public record Handshake(
         int node, boolean member, boolean listed, Optional<KnownDirectory> record, Optional<UUID> directory) {
-    private static final int BYTES = 4 + 1 + 1 + 1 + 16 + 8 + 1 + 16;
-
     public ByteBuffer encode() {
-        final ByteBuffer out = ByteBuffer.allocate(BYTES);
-        out.putInt(node)
-                .put((byte) (member ? 1 : 0))
-                .put((byte) (listed ? 1 : 0))
-                .put((byte) (record.isPresent() ? 1 : 0));
-        record.ifPresent(known -> {
-            out.putLong(known.directory().getMostSignificantBits());
-            out.putLong(known.directory().getLeastSignificantBits());
-            out.putLong(known.run()).put((byte) (known.removed() ? 1 : 0));
-        });
-        PeerMessage.putLastId(out, directory);
-        return out.flip();
+        final HandshakeProto.Builder out =
+                HandshakeProto.newBuilder().setNode(node).setMember(member).setListed(listed);
+        record.ifPresent(known -> out.setRecord(KnownDirectoryProto.newBuilder()
+                .setDirectory(Messages.directory(known.directory()))
+                .setRun(known.run())
+                .setRemoved(known.removed())));
+        directory.map(Messages::directory).ifPresent(out::setDirectory);
+        return Messages.encode(out);
     }
 
-    public static Handshake decode(ByteBuffer in) {
-        final int node = in.getInt();
-        final boolean member = in.get() == 1;
-        final boolean listed = in.get() == 1;
-        final Optional<KnownDirectory> record = in.get() == 1
-                ? Optional.of(new KnownDirectory(new UUID(in.getLong(), in.getLong()), in.getLong(), in.get() == 1))
-                : Optional.empty();
-        return new Handshake(node, member, listed, record, PeerMessage.lastId(in));
+    /** @throws PgraftException if the bytes are malformed */
+    public static Handshake decode(ByteBuffer bytes) throws PgraftException {
+        final HandshakeProto in = Messages.decode(bytes, HandshakeProto.parser(), "handshake");
+        return new Handshake(
+                in.getNode(),
+                in.getMember(),
+                in.getListed(),
+                in.hasRecord() ? Optional.of(read(in.getRecord())) : Optional.empty(),
+                Messages.uuid(in.hasDirectory(), in.getDirectory()));
+    }
+
+    private static KnownDirectory read(KnownDirectoryProto in) {
+        return new KnownDirectory(Messages.uuid(in.getDirectory()), in.getRun(), in.getRemoved());
     }
 
     /**

@@ -1,7 +1,5 @@
 package org.pgraft.bootstrap;
 
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -10,12 +8,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.pgraft.command.Messages;
+import org.pgraft.command.PgraftException;
 import org.pgraft.common.EngineException;
 import org.pgraft.config.HostPort;
 import org.pgraft.identity.PresentedDirectory;
 import org.pgraft.peer.ConnectionFailure;
 import org.pgraft.peer.PeerClients;
 import org.pgraft.peer.PeerMessage;
+import org.pgraft.proto.PeerProtos.HelloProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,11 +74,14 @@ public final class HandshakeClient {
 
     /** The handshake request. */
     static byte[] hello(UUID cluster, int self, PresentedDirectory mine, boolean participates, boolean member) {
-        final ByteBuffer body = ByteBuffer.allocate(PresentedDirectory.BYTES + 2 + PeerMessage.ID_BYTES);
-        mine.encode(body);
-        body.put((byte) (participates ? 1 : 0)).put((byte) (member ? 1 : 0));
-        PeerMessage.putLastId(body, mine.predecessor());
-        return new PeerMessage(PeerMessage.Kind.HELLO, cluster, self, body.flip()).encode();
+        final HelloProto.Builder out = HelloProto.newBuilder()
+                .setDirectory(Messages.directory(mine.directory()))
+                .setPrevious(mine.previous())
+                .setRun(mine.run())
+                .setParticipates(participates)
+                .setMember(member);
+        mine.predecessor().map(Messages::directory).ifPresent(out::setPredecessor);
+        return new PeerMessage(PeerMessage.Kind.HELLO, cluster, self, Messages.encode(out)).encode();
     }
 
     private Optional<Handshake> answer(int member, CompletableFuture<byte[]> call) throws EngineException {
@@ -95,7 +99,7 @@ public final class HandshakeClient {
             return Optional.of(Handshake.decode(answer.body()));
         } catch (ExecutionException | TimeoutException e) {
             LOG.debug("no handshake with member {}: {}", member, e.toString());
-        } catch (PeerMessage.MalformedException | BufferUnderflowException e) {
+        } catch (PeerMessage.MalformedException | PgraftException e) {
             LOG.warn("member {} sent a malformed handshake", member);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -1,18 +1,20 @@
 package org.pgraft.bootstrap;
 
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
 import org.pgraft.identity.PresentedDirectory;
 import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.PeerMessage;
 import org.pgraft.peer.PeerMessage.Answer;
 import org.pgraft.peer.PeerService;
+import org.pgraft.proto.PeerProtos.HelloProto;
+import org.pgraft.proto.PeerProtos.JoinProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -83,20 +85,29 @@ public final class PeerMessageDecoder implements PeerService.Handler {
                         .encode());
             }
             return answer(message).thenApply(Answer::encode);
-        } catch (PeerMessage.MalformedException | PgraftException | BufferUnderflowException e) {
+        } catch (PeerMessage.MalformedException | PgraftException e) {
             LOG.debug("received a malformed message on the peer port", e);
             return CompletableFuture.completedFuture(
                     Answer.refused("the message is malformed").encode());
         }
     }
 
-    private Answer hello(int from, ByteBuffer body) {
-        final PresentedDirectory shown = PresentedDirectory.decode(body);
-        final boolean participates = body.get() == 1;
-        if (body.get() == 1) {
+    private Answer hello(int from, ByteBuffer body) throws PgraftException {
+        final HelloProto in = Messages.decode(body, HelloProto.parser(), "handshake");
+        if (in.getMember()) {
             receiver.contactedBy(from);
         }
-        return receiver.hello(from, shown.withPredecessor(PeerMessage.lastId(body)), participates);
+        final PresentedDirectory shown = new PresentedDirectory(
+                Messages.uuid(in.getDirectory()),
+                in.getPrevious(),
+                in.getRun(),
+                Messages.uuid(in.hasPredecessor(), in.getPredecessor()));
+        return receiver.hello(from, shown, in.getParticipates());
+    }
+
+    private CompletionStage<Answer> join(ByteBuffer body) throws PgraftException {
+        final JoinProto in = Messages.decode(body, JoinProto.parser(), "join request");
+        return receiver.join(in.getNode(), in.getClusterId(), Messages.uuid(in.hasRemoved(), in.getRemoved()));
     }
 
     private CompletionStage<Answer> answer(PeerMessage message) throws PgraftException {
@@ -106,7 +117,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
         }
         return switch (message.kind()) {
             case HELLO -> CompletableFuture.completedFuture(hello(message.from(), body));
-            case JOIN -> receiver.join(body.getInt(), PeerMessage.text(body), PeerMessage.lastId(body));
+            case JOIN -> join(body);
             case LEASE -> CompletableFuture.completedFuture(receiver.confirmLease());
             case FORWARD -> receiver.forwarded(message.from(), body);
             case EXECUTE -> receiver.execute(message.from(), body);

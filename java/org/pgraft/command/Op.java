@@ -30,20 +30,10 @@ public sealed interface Op {
         KEY_REVOKE(13, VERSION_1_0, Access.SESSION, GrantRequest.Revoke.class, GrantRequest.Revoke::read),
         KEY_ENFORCE(
                 14, VERSION_1_0, Access.SESSION, GrantRequest.Enforce.class, in -> new GrantRequest.Enforce(in.flag())),
-        ACQUIRE(
-                20,
-                VERSION_1_0,
-                Access.ENGINE,
-                Request.Acquire.class,
-                in -> new Request.Acquire(in.i32(), in.i64(), in.i64())),
-        RELEASE(21, VERSION_1_0, Access.ENGINE, Request.Release.class, in -> new Request.Release(in.i32(), in.i64())),
+        ACQUIRE(20, VERSION_1_0, Access.ENGINE, Request.Acquire.class, Request.Acquire::read),
+        RELEASE(21, VERSION_1_0, Access.ENGINE, Request.Release.class, Request.Release::read),
         NODE_START(22, VERSION_1_0, Access.ENGINE, Request.NodeStart.class, Request.NodeStart::read),
-        NODE_REMOVED(
-                23,
-                VERSION_1_0,
-                Access.ENGINE,
-                Request.NodeRemoved.class,
-                in -> new Request.NodeRemoved(in.i32(), in.text(), in.i32())),
+        NODE_REMOVED(23, VERSION_1_0, Access.ENGINE, Request.NodeRemoved.class, Request.NodeRemoved::read),
         SET_QUOTA(24, VERSION_1_0, Access.ENGINE, Request.SetQuota.class, in -> new Request.SetQuota(in.i64())),
         LEASE_EXPIRE(25, VERSION_1_0, Access.ENGINE, LeaseRequest.Expire.class, LeaseRequest.Expire::read),
         FAILOVER(26, VERSION_1_0, Access.ENGINE, FailoverRequest.Change.class, FailoverRequest.Change::read);

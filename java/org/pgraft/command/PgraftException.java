@@ -25,7 +25,8 @@ public final class PgraftException extends Exception {
         return failure;
     }
 
-    static PgraftException malformed(String what) {
+    /** The error for bytes that cannot be decoded. */
+    public static PgraftException malformed(String what) {
         return new PgraftException(
                 SqlState.PROTOCOL_VIOLATION,
                 "malformed " + what,

@@ -5,6 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import org.pgraft.proto.MemberProtos.AcquireProto;
+import org.pgraft.proto.MemberProtos.NodeRemovedProto;
+import org.pgraft.proto.MemberProtos.NodeStartProto;
+import org.pgraft.proto.MemberProtos.ReleaseProto;
 
 /**
  * A request from a session or from the engine. Wire format: version (1 byte), operation (1), body. Each record
@@ -166,36 +170,49 @@ public interface Request {
         }
     }
 
-    /** A new leader acquires the leader lease. Body: node (4), term (8), duration in milliseconds (8). */
+    /** A new leader acquires the leader lease. Body: {@link AcquireProto}. */
     record Acquire(int node, long term, long leaseMillis) implements Request {
         @Override
         public ByteBuffer encode() {
-            return Requests.header(op()).i32(node).i64(term).i64(leaseMillis).done();
+            final AcquireProto.Builder out =
+                    AcquireProto.newBuilder().setNode(node).setTerm(term).setLeaseMillis(leaseMillis);
+            return Requests.header(op()).message(out).done();
         }
 
         @Override
         public String describe() {
             return "node " + node + " term " + term + " for " + leaseMillis + " ms";
         }
+
+        static Acquire read(WireReader body) throws PgraftException {
+            final AcquireProto in = body.message(AcquireProto.parser());
+            return new Acquire(in.getNode(), in.getTerm(), in.getLeaseMillis());
+        }
     }
 
-    /** The leader releases the leader lease. Body: node (4), term (8). */
+    /** The leader releases the leader lease. Body: {@link ReleaseProto}. */
     record Release(int node, long term) implements Request {
         @Override
         public ByteBuffer encode() {
-            return Requests.header(op()).i32(node).i64(term).done();
+            final ReleaseProto.Builder out =
+                    ReleaseProto.newBuilder().setNode(node).setTerm(term);
+            return Requests.header(op()).message(out).done();
         }
 
         @Override
         public String describe() {
             return "node " + node + " term " + term;
         }
+
+        static Release read(WireReader body) throws PgraftException {
+            final ReleaseProto in = body.message(ReleaseProto.parser());
+            return new Release(in.getNode(), in.getTerm());
+        }
     }
 
     /**
      * A node started. Rejected if the node is known with another directory, or with a newer state of this one. Body:
-     * node (4), directory id (16), incarnation (8), previous incarnation with this directory (8), host, port (4), name,
-     * feature level (4).
+     * {@link NodeStartProto}.
      */
     record NodeStart(
             int node, UUID directory, long start, long previous, String host, int port, String name, int featureLevel)
@@ -208,17 +225,16 @@ public interface Request {
 
         @Override
         public ByteBuffer encode() {
-            return Requests.header(op())
-                    .i32(node)
-                    .i64(directory.getMostSignificantBits())
-                    .i64(directory.getLeastSignificantBits())
-                    .i64(start)
-                    .i64(previous)
-                    .text(host)
-                    .i32(port)
-                    .text(name)
-                    .i32(featureLevel)
-                    .done();
+            final NodeStartProto.Builder out = NodeStartProto.newBuilder()
+                    .setNode(node)
+                    .setDirectory(Messages.directory(directory))
+                    .setStart(start)
+                    .setPrevious(previous)
+                    .setHost(host)
+                    .setPort(port)
+                    .setName(name)
+                    .setFeatureLevel(featureLevel);
+            return Requests.header(op()).message(out).done();
         }
 
         @Override
@@ -226,29 +242,37 @@ public interface Request {
             return "node " + node;
         }
 
-        static NodeStart read(WireReader in) throws PgraftException {
+        static NodeStart read(WireReader body) throws PgraftException {
+            final NodeStartProto in = body.message(NodeStartProto.parser());
             return new NodeStart(
-                    in.i32(),
-                    new UUID(in.i64(), in.i64()),
-                    in.i64(),
-                    in.i64(),
-                    in.text(),
-                    in.i32(),
-                    in.text(),
-                    in.i32());
+                    in.getNode(),
+                    Messages.uuid(in.getDirectory()),
+                    in.getStart(),
+                    in.getPrevious(),
+                    in.getHost(),
+                    in.getPort(),
+                    in.getName(),
+                    in.getFeatureLevel());
         }
     }
 
-    /** A node was removed from the cluster. Body: node (4), its last host, port (4). */
+    /** A node was removed from the cluster. Body: {@link NodeRemovedProto}. */
     record NodeRemoved(int node, String host, int port) implements Request {
         @Override
         public ByteBuffer encode() {
-            return Requests.header(op()).i32(node).text(host).i32(port).done();
+            final NodeRemovedProto.Builder out =
+                    NodeRemovedProto.newBuilder().setNode(node).setHost(host).setPort(port);
+            return Requests.header(op()).message(out).done();
         }
 
         @Override
         public String describe() {
             return "node " + node;
+        }
+
+        static NodeRemoved read(WireReader body) throws PgraftException {
+            final NodeRemovedProto in = body.message(NodeRemovedProto.parser());
+            return new NodeRemoved(in.getNode(), in.getHost(), in.getPort());
         }
     }
 

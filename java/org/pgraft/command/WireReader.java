@@ -3,9 +3,9 @@ package org.pgraft.command;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 
 /**
  * Reads pgraft's wire format: big-endian numbers, and byte strings with a 4-byte length. Each read checks the remaining
@@ -99,23 +99,24 @@ public final class WireReader {
         return all;
     }
 
-    /** Values by node: their number in two bytes, then each node in four bytes with its value. */
-    public <T> Map<Integer, T> byNode(Element<T> value) throws PgraftException {
-        final Map<Integer, T> all = new HashMap<>();
-        for (int left = u16(); left > 0; left--) {
-            all.put(i32(), value.read(this));
-        }
-        return all;
+    /** A protobuf message with its length; see {@link Messages}. */
+    <T> T message(Parser<T> parser) throws PgraftException {
+        return message(parser, Messages.BYTES_MAX);
     }
 
-    /**
-     * One byte: the position of a constant.
-     *
-     * @param unknown stands for a constant that only a later version knows
-     */
-    public <E extends Enum<E>> E constant(E[] all, E unknown) throws PgraftException {
-        final int position = u8();
-        return position < all.length ? all[position] : unknown;
+    <T> T message(Parser<T> parser, int bytesMax) throws PgraftException {
+        final ByteBuffer view = bytes();
+        if (view.remaining() > bytesMax) {
+            throw PgraftException.malformed(what);
+        }
+        // Protobuf has a decoder for each kind of buffer. All members must use the same one for a log entry.
+        final byte[] copy = new byte[view.remaining()];
+        view.get(copy);
+        try {
+            return parser.parseFrom(copy);
+        } catch (InvalidProtocolBufferException e) {
+            throw PgraftException.malformed(what);
+        }
     }
 
     /** Checks the version byte. */

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.Map;
 import java.util.function.BiConsumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 
 /** Writes pgraft's wire format into a growing array. Not thread-safe. */
 public final class WireWriter {
@@ -77,9 +77,9 @@ public final class WireWriter {
         return this;
     }
 
-    /** Values by node: their number in two bytes, then each node in four bytes with its value. */
-    public <T> WireWriter byNode(Map<Integer, T> all, BiConsumer<WireWriter, T> value) {
-        return list(all.entrySet(), (out, each) -> value.accept(out.i32(each.getKey()), each.getValue()));
+    /** A protobuf message with its length; see {@link Messages}. */
+    WireWriter message(MessageLite.Builder message) {
+        return bytes(ByteBuffer.wrap(message.build().toByteArray()));
     }
 
     /** Overwrites one byte written before. */

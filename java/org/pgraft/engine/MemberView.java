@@ -11,14 +11,13 @@ import java.util.function.Supplier;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
 import org.pgraft.command.StatusReport;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.common.AppliedIndex;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EngineStatus.Health;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.common.EngineStatus.Role;
 import org.pgraft.lease.LeaderLease;
+import org.pgraft.peer.ClusterStatus;
 import org.pgraft.peer.PeerStatusTable;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.store.MemberRecord;
@@ -87,9 +86,7 @@ final class MemberView {
                         report.storeBytes(),
                         report.uptimeMillis(),
                         clock.nanos()));
-        final WireWriter out = Responses.begin();
-        PeerStatusTable.encode(asLeader(), out);
-        return out.bytes(servers).done();
+        return Responses.ok(new ClusterStatus(asLeader(), servers).encode());
     }
 
     /**
@@ -98,9 +95,9 @@ final class MemberView {
     ByteBuffer answered(ByteBuffer response) {
         if (Responses.isOk(response)) {
             try {
-                final WireReader in = new WireReader(Responses.body(response), "status of the cluster");
-                peerStatus.received(PeerStatusTable.decode(in), clock.nanos());
-                return in.bytes();
+                final ClusterStatus status = ClusterStatus.decode(Responses.body(response));
+                peerStatus.received(status.members(), clock.nanos());
+                return status.servers();
             } catch (PgraftException e) {
                 LOG.warn("could not decode the answer of the leader to a report", e);
             }

@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.Promotion.Reason;
+import org.pgraft.proto.FailoverProtos.FailoverStateProto;
 
 /**
  * The replicated state of failover. A change is accepted only if the state still has the version on which the change is
@@ -55,8 +55,6 @@ public record FailoverState(
 
     /** After so many failures, the time is longer than any promotion. */
     private static final int DOUBLED_MAX = 20;
-
-    private static final int FORMAT = 1;
 
     public FailoverState {
         quorums = Set.copyOf(quorums);
@@ -429,24 +427,7 @@ public record FailoverState(
 
     /** The binary format of the state. */
     public ByteBuffer encode() {
-        final WireWriter out = new WireWriter()
-                .u8(FORMAT)
-                .i64(version)
-                .i64(epoch)
-                .text(electing.map(Reason::text).orElse(""))
-                .text(address)
-                .i64(systemId)
-                .i64(firstWal)
-                .flag(stopped)
-                .i64(lossMax);
-        out.u8(orders.mode().ordinal()).i32(orders.successor()).flag(orders.acceptLoss());
-        encode(orders.copies(), out);
-        out.list(quorums, (all, quorum) -> encode(quorum.servers(), all.u16(quorum.copies())));
-        return out.list(promotions, (all, promotion) -> promotion.encode(all)).done();
-    }
-
-    private static void encode(Set<Integer> nodes, WireWriter out) {
-        out.list(nodes.stream().sorted().toList(), WireWriter::i32);
+        return Messages.encode(StateCodec.write(this));
     }
 
     /**
@@ -455,40 +436,6 @@ public record FailoverState(
      * @throws PgraftException if the bytes are malformed
      */
     public static FailoverState decode(ByteBuffer bytes) throws PgraftException {
-        final WireReader in = new WireReader(bytes.duplicate(), "failover state");
-        in.version(FORMAT);
-        final long version = in.i64();
-        final long epoch = in.i64();
-        final String electing = in.text();
-        final String address = in.text();
-        final long systemId = in.i64();
-        final long firstWal = in.i64();
-        final boolean stopped = in.flag();
-        final long lossMax = in.i64();
-        final Orders orders = new Orders(Orders.Mode.values()[in.u8()], in.i32(), in.flag(), nodes(in));
-        final List<CommitQuorum> quorums = in.list(FailoverState::quorum);
-        final List<Promotion> promotions = in.list(Promotion::decode);
-        in.end();
-        return new FailoverState(
-                version,
-                epoch,
-                electing.isEmpty() ? Optional.empty() : Optional.of(Reason.of(electing)),
-                address,
-                Set.copyOf(quorums),
-                promotions,
-                systemId,
-                firstWal,
-                stopped,
-                orders,
-                lossMax);
-    }
-
-    private static CommitQuorum quorum(WireReader in) throws PgraftException {
-        final int copies = in.u16();
-        return new CommitQuorum(nodes(in), copies);
-    }
-
-    private static Set<Integer> nodes(WireReader in) throws PgraftException {
-        return Set.copyOf(in.list(WireReader::i32));
+        return StateCodec.read(Messages.decodeStored(bytes, FailoverStateProto.parser(), "failover state"));
     }
 }

@@ -1,14 +1,15 @@
 package org.pgraft.failover;
 
+import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.ServerReport.Role;
+import org.pgraft.proto.FailoverProtos.FlushedWalProto;
 
 /**
  * How much WAL each server is known to have flushed. A server that has less is outdated: its files went back in time,
@@ -137,9 +138,9 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
                 .allMatch(earlier -> earlier.lostCommits() == 0);
     }
 
-    /** Appends the binary format. */
-    public WireWriter encode(WireWriter out) {
-        return out.byNode(ends, (all, end) -> all.i64(end.epoch()).i64(end.position()));
+    /** The binary format. */
+    public ByteBuffer encode() {
+        return Messages.encode(ReportCodec.write(this));
     }
 
     /**
@@ -147,7 +148,7 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
      *
      * @throws PgraftException if the bytes are malformed
      */
-    public static FlushedWal decode(WireReader in) throws PgraftException {
-        return new FlushedWal(in.byNode(end -> new WalEnd(end.i64(), end.i64())));
+    public static FlushedWal decode(ByteBuffer bytes) throws PgraftException {
+        return ReportCodec.read(Messages.decode(bytes, FlushedWalProto.parser(), "flushed WAL"));
     }
 }

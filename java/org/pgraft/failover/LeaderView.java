@@ -2,14 +2,14 @@ package org.pgraft.failover;
 
 import java.nio.ByteBuffer;
 import java.util.Map;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.proto.FailoverProtos.LeaderViewProto;
 
 /**
- * The leader's answer to a {@link ServerReport}. Immutable.
+ * The leader's answer to a {@link FailoverReport}. Immutable.
  *
  * @param leaseNanos duration of the primary lease, counted from the time when the report was sent; 0 if the sender is
  *     not the primary of the current epoch
@@ -67,27 +67,7 @@ public record LeaderView(
 
     /** The binary format of the answer. */
     public ByteBuffer encode() {
-        final WireWriter out = new WireWriter()
-                .i64(leaseNanos)
-                .i64(version)
-                .flag(served)
-                .i64(oldest)
-                .i64(unarchived);
-        obstacle.encode(out);
-        out.flag(mayRestart)
-                .byNode(
-                        servers,
-                        (all, server) -> all.i64(server.end())
-                                .flag(server.promotable())
-                                .flag(server.diverged())
-                                .flag(server.faulty())
-                                .i32(server.priority()))
-                .byNode(
-                        states,
-                        (all, lasting) -> all.text(lasting.state().word())
-                                .i64(lasting.sinceMillis())
-                                .text(lasting.before().word()));
-        return flushed.encode(out).done();
+        return Messages.encode(ReportCodec.write(this));
     }
 
     /**
@@ -96,21 +76,6 @@ public record LeaderView(
      * @throws PgraftException if the bytes are malformed
      */
     public static LeaderView decode(ByteBuffer bytes) throws PgraftException {
-        final WireReader in = new WireReader(bytes.duplicate(), "answer of the leader");
-        final LeaderView view = new LeaderView(
-                in.i64(),
-                in.i64(),
-                in.flag(),
-                in.i64(),
-                in.i64(),
-                Obstacle.decode(in),
-                in.flag(),
-                in.byNode(
-                        server -> new Server(server.i64(), server.flag(), server.flag(), server.flag(), server.i32())),
-                in.byNode(state ->
-                        new LastingState(ServerState.of(state.text()), state.i64(), ServerState.of(state.text()))),
-                FlushedWal.decode(in));
-        in.end();
-        return view;
+        return ReportCodec.read(Messages.decode(bytes, LeaderViewProto.parser(), "answer of the leader"));
     }
 }

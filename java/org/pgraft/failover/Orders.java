@@ -12,7 +12,7 @@ import java.util.Set;
  * @param copies node ids of the servers that shall replace their data by a copy of the primary
  */
 public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> copies) {
-    /** Whether another server may be promoted if the primary fails. The order is that of the binary format. */
+    /** Whether another server may be promoted if the primary fails. */
     public enum Mode {
         ACTIVE,
         /** No other server is promoted. */

@@ -2,9 +2,6 @@ package org.pgraft.failover;
 
 import java.util.Locale;
 import java.util.stream.Stream;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 
 /**
  * The start of an epoch: a server was elected as the primary.
@@ -85,21 +82,5 @@ public record Promotion(
 
     Promotion withLostCommits(long commits) {
         return new Promotion(epoch, node, start, atMillis, reason, outageMillis, commits);
-    }
-
-    void encode(WireWriter out) {
-        out.i64(epoch)
-                .i32(node)
-                .i64(start.epoch())
-                .i64(start.position())
-                .i64(atMillis)
-                .text(reason.text())
-                .i64(outageMillis)
-                .i64(lostCommits);
-    }
-
-    static Promotion decode(WireReader in) throws PgraftException {
-        return new Promotion(
-                in.i64(), in.i32(), new WalEnd(in.i64(), in.i64()), in.i64(), Reason.of(in.text()), in.i64(), in.i64());
     }
 }

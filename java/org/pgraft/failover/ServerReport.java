@@ -1,10 +1,6 @@
 package org.pgraft.failover;
 
-import java.nio.ByteBuffer;
 import java.util.Map;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.condition.Condition;
@@ -187,8 +183,6 @@ public record ServerReport(
      */
     public record Flushed(long position, boolean outdated) {}
 
-    private static final int FORMAT = 1;
-
     /** A server that works normally. */
     public ServerReport(
             Member member,
@@ -323,72 +317,5 @@ public record ServerReport(
                 promoting,
                 new Flushed(flushed.position(), true),
                 columns);
-    }
-
-    /** The binary format of the report. */
-    public ByteBuffer encode() {
-        final WireWriter out = new WireWriter()
-                .u8(FORMAT)
-                .i32(member.node())
-                .text(member.address())
-                .i32(member.priority())
-                .i64(systemId)
-                .i64(ownWal)
-                .u8(userData.ordinal())
-                .u8(role.ordinal())
-                .i64(promised)
-                .flag(ready)
-                .flag(promotable)
-                .i64(end.epoch())
-                .i64(end.position())
-                .flag(upstream.receiving())
-                .i64(upstream.ended())
-                .i64(serving.firstRecord())
-                .i64(serving.oldest())
-                .i64(serving.unarchived())
-                .flag(serving.admitted())
-                .byNode(
-                        serving.standbys(),
-                        (all, standby) -> all.i64(standby.flushed()).i64(standby.heardNanos()));
-        condition.encode(out.u8(serving.fault().ordinal()));
-        return out.i64(promoting)
-                .i64(flushed.position())
-                .flag(flushed.outdated())
-                .text(columns)
-                .done();
-    }
-
-    /**
-     * Decodes a report.
-     *
-     * @throws PgraftException if the bytes are malformed
-     */
-    public static ServerReport decode(ByteBuffer bytes) throws PgraftException {
-        final WireReader in = new WireReader(bytes.duplicate(), "server report");
-        in.version(FORMAT);
-        final ServerReport report = new ServerReport(
-                new Member(in.i32(), in.text(), in.i32()),
-                in.i64(),
-                in.i64(),
-                in.constant(UserData.values(), UserData.UNKNOWN),
-                in.constant(Role.values(), Role.FAILED),
-                in.i64(),
-                in.flag(),
-                in.flag(),
-                new WalEnd(in.i64(), in.i64()),
-                new Upstream(in.flag(), in.i64()),
-                new Serving(
-                        in.i64(),
-                        in.i64(),
-                        in.i64(),
-                        in.flag(),
-                        in.byNode(standby -> new Standby(standby.i64(), standby.i64())),
-                        in.constant(Fault.values(), Fault.UNKNOWN)),
-                Condition.decode(in),
-                in.i64(),
-                new Flushed(in.i64(), in.flag()),
-                in.text());
-        in.end();
-        return report;
     }
 }

@@ -1,9 +1,7 @@
 package org.pgraft.lease;
 
 import java.net.InetSocketAddress;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -13,6 +11,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.pgraft.command.Messages;
+import org.pgraft.command.PgraftException;
 import org.pgraft.command.Request;
 import org.pgraft.command.Responses;
 import org.pgraft.common.BootClock;
@@ -20,6 +20,8 @@ import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.PeerClients;
 import org.pgraft.peer.PeerMessage;
 import org.pgraft.peer.PeerStatusTable;
+import org.pgraft.proto.PeerProtos.LeaseAckProto;
+import org.pgraft.proto.PeerProtos.RefusalProto;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.store.LeaderLeaseRecord;
 import org.pgraft.store.Store;
@@ -34,7 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftLeaseQuorum implements LeaseQuorum {
     private static final Logger LOG = LoggerFactory.getLogger(RaftLeaseQuorum.class);
-    private static final int DIRECTORY_BYTES = 2 * Long.BYTES;
     private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int self;
@@ -124,19 +125,21 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
             final PeerMessage.Answer answer = PeerMessage.Answer.decode(bytes);
             final long now = clock.nanos();
             if (answer.verdict() != PeerMessage.Verdict.ANSWERED) {
-                final ByteBuffer rest = answer.body().duplicate();
-                LOG.debug("node {} rejected a lease request: {}", node, PeerMessage.text(rest));
-                hasDirectory(node, rest, now);
+                final RefusalProto refusal = answer.refusal();
+                LOG.debug("node {} rejected a lease request: {}", node, refusal.getReason());
+                if (refusal.hasDirectory()) {
+                    hasDirectory(node, Messages.uuid(refusal.getDirectory()), now);
+                }
                 // The node can have missed changes of the members, and would ask only former ones whether it may
                 // participate.
                 clients.callOnStream(
                         address, KnownPeers.announcement(cluster, self, raft.members()), ANNOUNCEMENT_NANOS);
                 return LeaseAck.NONE;
             }
-            final ByteBuffer in = answer.body();
-            final LeaseAck ack = new LeaseAck(in.getLong(), now - in.getLong());
-            return hasDirectory(node, in, now) ? ack : LeaseAck.NONE;
-        } catch (PeerMessage.MalformedException | BufferUnderflowException e) {
+            final LeaseAckProto in = Messages.decode(answer.body(), LeaseAckProto.parser(), "lease confirmation");
+            final LeaseAck ack = new LeaseAck(in.getTerm(), now - in.getEarlierAgeNanos());
+            return hasDirectory(node, Messages.uuid(in.getDirectory()), now) ? ack : LeaseAck.NONE;
+        } catch (PeerMessage.MalformedException | PgraftException e) {
             throw new IllegalStateException("node " + node + " sent a malformed answer to a lease request", e);
         }
     }
@@ -144,14 +147,8 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
     /**
      * Checks the directory of the member. A server with another directory does not know the votes of the member. So it
      * can neither confirm a lease nor count as the member.
-     *
-     * @param rest the rest of an answer: the directory, or nothing if the member did not read the request
      */
-    private boolean hasDirectory(int node, ByteBuffer rest, long now) {
-        if (!rest.hasRemaining()) {
-            return true;
-        }
-        final UUID directory = new UUID(rest.getLong(), rest.getLong());
+    private boolean hasDirectory(int node, UUID directory, long now) {
         if (store.get()
                 .flatMap(open -> open.member(node))
                 .filter(known -> known.isAnother(directory))
@@ -167,15 +164,10 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
      * lease.
      */
     public static PeerMessage.Answer refusal(int self, UUID directory) {
-        final byte[] reason = ("node " + self + " does not participate yet").getBytes(StandardCharsets.UTF_8);
-        final ByteBuffer body = ByteBuffer.allocate(Integer.BYTES + reason.length + DIRECTORY_BYTES);
-        PeerMessage.putText(body, reason);
-        return new PeerMessage.Answer(
-                PeerMessage.Verdict.REFUSED, put(body, directory).flip());
-    }
-
-    private static ByteBuffer put(ByteBuffer out, UUID directory) {
-        return out.putLong(directory.getMostSignificantBits()).putLong(directory.getLeastSignificantBits());
+        final RefusalProto.Builder out = RefusalProto.newBuilder()
+                .setReason("node " + self + " does not participate yet")
+                .setDirectory(Messages.directory(directory));
+        return new PeerMessage.Answer(PeerMessage.Verdict.REFUSED, Messages.encode(out));
     }
 
     /**
@@ -183,10 +175,11 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
      * age.
      */
     public static PeerMessage.Answer answer(LeaseAck ack, long nowNanos, UUID directory) {
-        final ByteBuffer body = ByteBuffer.allocate(2 * Long.BYTES + DIRECTORY_BYTES);
-        body.putLong(ack.term()).putLong(nowNanos - ack.earlierNanos());
-        return new PeerMessage.Answer(
-                PeerMessage.Verdict.ANSWERED, put(body, directory).flip());
+        final LeaseAckProto.Builder out = LeaseAckProto.newBuilder()
+                .setTerm(ack.term())
+                .setEarlierAgeNanos(nowNanos - ack.earlierNanos())
+                .setDirectory(Messages.directory(directory));
+        return new PeerMessage.Answer(PeerMessage.Verdict.ANSWERED, Messages.encode(out));
     }
 
     @Override

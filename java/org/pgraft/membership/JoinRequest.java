@@ -1,12 +1,10 @@
 package org.pgraft.membership;
 
-import java.nio.BufferUnderflowException;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Request;
 import org.pgraft.command.Requests;
@@ -15,6 +13,7 @@ import org.pgraft.config.HostPort;
 import org.pgraft.peer.ConnectionFailure;
 import org.pgraft.peer.PeerClients;
 import org.pgraft.peer.PeerMessage;
+import org.pgraft.proto.PeerProtos.JoinProto;
 import org.pgraft.raft.Member;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,25 +75,22 @@ public final class JoinRequest {
     }
 
     private byte[] request(int id, Optional<UUID> removed) {
-        final byte[] name = clusterId.getBytes(StandardCharsets.UTF_8);
-        final ByteBuffer body = ByteBuffer.allocate(4 + 4 + name.length + PeerMessage.ID_BYTES);
-        body.putInt(id);
-        PeerMessage.putText(body, name);
-        PeerMessage.putLastId(body, removed);
-        return new PeerMessage(PeerMessage.Kind.JOIN, cluster, self, body.flip()).encode();
+        final JoinProto.Builder out = JoinProto.newBuilder().setNode(id).setClusterId(clusterId);
+        removed.map(Messages::directory).ifPresent(out::setRemoved);
+        return new PeerMessage(PeerMessage.Kind.JOIN, cluster, self, Messages.encode(out)).encode();
     }
 
     private static Reply reply(Member newNode, byte[] bytes) {
         try {
             final PeerMessage.Answer answer = PeerMessage.Answer.decode(bytes);
             if (answer.verdict() != PeerMessage.Verdict.ANSWERED) {
-                return Reply.refusal(answer.reason());
+                return Reply.refusal(answer.refusal().getReason());
             }
             if (Requests.decode(answer.body()) instanceof Request.NodeStart entry && entry.node() == newNode.node()) {
                 return new Reply(entry, null);
             }
             LOG.debug("unexpected response from {}", newNode);
-        } catch (PeerMessage.MalformedException | BufferUnderflowException | PgraftException e) {
+        } catch (PeerMessage.MalformedException | PgraftException e) {
             LOG.debug("could not decode the response from {}", newNode, e);
         }
         return Reply.refusal(

@@ -1,10 +1,10 @@
 package org.pgraft.peer;
 
 import java.net.InetSocketAddress;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -14,13 +14,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.common.BootClock;
 import org.pgraft.config.HostPort;
 import org.pgraft.peer.PeerMessage.Answer;
 import org.pgraft.peer.PeerMessage.Verdict;
+import org.pgraft.proto.PeerProtos.AnnouncementProto;
+import org.pgraft.proto.PeerProtos.MemberAddressProto;
+import org.pgraft.proto.PeerProtos.MemberIdsProto;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -176,17 +178,20 @@ public final class KnownPeers {
      * participate yet.
      */
     public static byte[] announcement(UUID cluster, int self, Map<Integer, InetSocketAddress> members) {
-        final WireWriter out = new WireWriter().u16(members.size());
-        members.forEach((id, address) -> out.i32(id).text(HostPort.format(address.getHostString(), address.getPort())));
-        return new PeerMessage(PeerMessage.Kind.MEMBERS, cluster, self, out.done()).encode();
+        final AnnouncementProto.Builder out = AnnouncementProto.newBuilder();
+        members.forEach((id, address) -> out.addMembers(MemberAddressProto.newBuilder()
+                .setNode(id)
+                .setAddress(HostPort.format(address.getHostString(), address.getPort()))));
+        return new PeerMessage(PeerMessage.Kind.MEMBERS, cluster, self, Messages.encode(out)).encode();
     }
 
     /** Decodes the members in a request, by node id; empty if there are none. */
     public static Map<Integer, String> announced(ByteBuffer request) throws PgraftException {
         final Map<Integer, String> members = new HashMap<>();
-        final WireReader in = new WireReader(request, "list of members");
-        for (int left = request.hasRemaining() ? in.u16() : 0; left > 0; left--) {
-            members.put(in.i32(), in.text());
+        if (request.hasRemaining()) {
+            Messages.decode(request, AnnouncementProto.parser(), "list of members")
+                    .getMembersList()
+                    .forEach(member -> members.put(member.getNode(), member.getAddress()));
         }
         return members;
     }
@@ -208,28 +213,21 @@ public final class KnownPeers {
                 named.values().removeIf(since -> now - since >= ACCEPTED_NANOS);
                 decode(answer.body()).forEach(id -> named.put(id, now));
             }
-        } catch (PeerMessage.MalformedException | BufferUnderflowException e) {
+        } catch (PeerMessage.MalformedException | PgraftException e) {
             LOG.warn("could not decode the list of members from member {}", by);
         }
     }
 
     /** Encodes the ids of the members. */
     public static ByteBuffer encode(Set<Integer> ids) {
-        final ByteBuffer out =
-                ByteBuffer.allocate(Integer.BYTES * (1 + ids.size())).putInt(ids.size());
-        ids.forEach(out::putInt);
-        return out.flip();
+        return Messages.encode(MemberIdsProto.newBuilder().addAllNodes(ids));
     }
 
-    private static Set<Integer> decode(ByteBuffer in) {
-        final int count = in.getInt();
-        if (count > MEMBERS_MAX) {
-            throw new BufferUnderflowException();
+    private static List<Integer> decode(ByteBuffer bytes) throws PgraftException {
+        final MemberIdsProto in = Messages.decode(bytes, MemberIdsProto.parser(), "list of members");
+        if (in.getNodesCount() > MEMBERS_MAX) {
+            throw PgraftException.malformed("list of members");
         }
-        final Set<Integer> ids = new HashSet<>();
-        for (int i = 0; i < count; i++) {
-            ids.add(in.getInt());
-        }
-        return ids;
+        return in.getNodesList();
     }
 }

@@ -1,15 +1,20 @@
 package org.pgraft.peer;
 
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.UUID;
+import org.pgraft.command.Messages;
+import org.pgraft.command.PgraftException;
+import org.pgraft.proto.PeerProtos.RefusalProto;
 
 /**
  * The messages between members over {@link PeerService}. A request consists of version (1 byte), kind (1 byte), cluster
  * id (16 bytes), node id of the sender (4 bytes) and body. A response consists of version (1 byte), verdict (1 byte)
- * and body. Numbers are big-endian. A text is a length (4 bytes) followed by UTF-8.
+ * and body. Numbers are big-endian.
+ *
+ * <p>The header is fixed, so a node rejects messages of other clusters without decoding them, and does not copy
+ * batches. {@code FORWARD} and {@code EXECUTE} carry the formats of {@code org.pgraft.command}. {@code peer.proto}
+ * defines the other bodies. {@code LEASE} and {@code SLOW_DISK} have no body yet; the receiver ignores one.
  *
  * @param kind type of the request
  * @param cluster id of the sender's cluster
@@ -19,9 +24,6 @@ import java.util.UUID;
 public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
     static final byte VERSION = 1;
     private static final int HEADER_BYTES = 1 + 1 + 16 + 4;
-
-    /** Length of the id of a directory. */
-    public static final int ID_BYTES = 16;
 
     /** Type of a request. */
     public enum Kind {
@@ -69,7 +71,7 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         NOT_LEADER(1),
         /** The request may have been executed, or may still be. To find out, repeat the same batch. */
         UNKNOWN(2),
-        /** Permanently rejected. The body contains the reason as a text. */
+        /** Permanently rejected. The body is a {@link RefusalProto}. */
         REFUSED(3);
 
         private final byte code;
@@ -106,18 +108,26 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         }
 
         public static Answer refused(String reason) {
-            final byte[] text = reason.getBytes(StandardCharsets.UTF_8);
             return new Answer(
-                    Verdict.REFUSED,
-                    ByteBuffer.allocate(4 + text.length)
-                            .putInt(text.length)
-                            .put(text)
-                            .flip());
+                    Verdict.REFUSED, Messages.encode(RefusalProto.newBuilder().setReason(reason)));
         }
 
-        /** The reason of a rejection. */
+        /** @throws MalformedException if the body is not that of a rejection */
+        public RefusalProto refusal() throws MalformedException {
+            try {
+                return Messages.decode(body, RefusalProto.parser(), "rejection");
+            } catch (PgraftException e) {
+                throw new MalformedException("malformed reason in the response from a member");
+            }
+        }
+
+        /** The reason, if the verdict is {@code REFUSED}. {@link #decode} has checked it. */
         public String reason() {
-            return text(body.duplicate());
+            try {
+                return refusal().getReason();
+            } catch (MalformedException e) {
+                throw new IllegalStateException(e);
+            }
         }
 
         /** @throws MalformedException if the bytes are not a response of this version */
@@ -129,17 +139,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
                     Verdict.of(bytes[1]),
                     ByteBuffer.wrap(bytes, 2, bytes.length - 2).slice());
             if (answer.verdict() == Verdict.REFUSED) {
-                requireText(answer.body());
+                answer.refusal();
             }
             return answer;
-        }
-
-        private static void requireText(ByteBuffer body) throws MalformedException {
-            try {
-                text(body.duplicate());
-            } catch (BufferUnderflowException e) {
-                throw new MalformedException("malformed reason in the response from a member");
-            }
         }
     }
 
@@ -171,31 +173,5 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         final Kind kind = Kind.of(code)
                 .orElseThrow(() -> new MalformedException("message of unknown type " + code + " on the peer port"));
         return new PeerMessage(kind, new UUID(in.getLong(), in.getLong()), in.getInt(), in.slice());
-    }
-
-    /** Reads a text. Throws {@link BufferUnderflowException} if it is malformed. */
-    public static String text(ByteBuffer in) {
-        final int length = in.getInt();
-        if (length < 0 || length > in.remaining()) {
-            throw new BufferUnderflowException();
-        }
-        final byte[] bytes = new byte[length];
-        in.get(bytes);
-        return new String(bytes, StandardCharsets.UTF_8);
-    }
-
-    /** Writes a text. */
-    public static void putText(ByteBuffer out, byte[] utf8) {
-        out.putInt(utf8.length).put(utf8);
-    }
-
-    /** Reads the id of a directory at the end of a message; empty if the sender knows none. */
-    public static Optional<UUID> lastId(ByteBuffer in) {
-        return in.hasRemaining() ? Optional.of(new UUID(in.getLong(), in.getLong())) : Optional.empty();
-    }
-
-    /** Writes the id of a directory at the end of a message. */
-    public static void putLastId(ByteBuffer out, Optional<UUID> id) {
-        id.ifPresent(known -> out.putLong(known.getMostSignificantBits()).putLong(known.getLeastSignificantBits()));
     }
 }

@@ -7,9 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.common.EngineStatus.Health;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.config.HostPort;
@@ -24,7 +21,6 @@ import org.pgraft.raft.RaftGroup;
  * <p>Thread-safe: the maps are concurrent, and the received view is immutable.
  */
 public final class PeerStatusTable {
-    private static final int NULL = 2;
     private static final long UNKNOWN = -1;
 
     /** The status that a member has reported. */
@@ -254,53 +250,5 @@ public final class PeerStatusTable {
                         UNKNOWN,
                         Health.UNKNOWN)));
         return members;
-    }
-
-    /** Appends the binary format of the members: number (2), then each of them. */
-    public static void encode(List<MemberStatus> members, WireWriter out) {
-        out.u16(members.size());
-        for (MemberStatus member : members) {
-            out.i32(member.nodeId())
-                    .text(member.name())
-                    .text(member.host())
-                    .i32(member.port())
-                    .flag(member.voter())
-                    .u8(member.reachable() == null ? NULL : member.reachable() ? 1 : 0)
-                    .i64(member.matchIndex())
-                    .i64(member.nextIndex())
-                    .i64(member.lastContactMillis())
-                    .i64(member.appliedIndex())
-                    .i64(member.storeBytes())
-                    .i64(member.term())
-                    .i64(member.uptimeMillis())
-                    .u8(member.health().ordinal());
-        }
-    }
-
-    /** @throws PgraftException if the bytes are malformed */
-    public static List<MemberStatus> decode(WireReader in) throws PgraftException {
-        final List<MemberStatus> members = new ArrayList<>();
-        for (int left = in.u16(); left > 0; left--) {
-            members.add(new MemberStatus(
-                    in.i32(),
-                    in.text(),
-                    in.text(),
-                    in.i32(),
-                    in.flag(),
-                    reachable(in.u8()),
-                    in.i64(),
-                    in.i64(),
-                    in.i64(),
-                    in.i64(),
-                    in.i64(),
-                    in.i64(),
-                    in.i64(),
-                    in.constant(Health.values(), Health.UNKNOWN)));
-        }
-        return members;
-    }
-
-    private static Boolean reachable(int code) {
-        return code == NULL ? null : Boolean.valueOf(code == 1);
     }
 }

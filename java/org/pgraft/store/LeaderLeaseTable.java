@@ -5,20 +5,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
+import org.pgraft.command.Messages;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Request;
 import org.pgraft.command.SqlState;
 import org.pgraft.disk.CorruptFileException;
+import org.pgraft.proto.MemberProtos.LeaderLeaseRecordProto;
 
 /**
- * The last acquisition of the leader lease: record "lease" of the table "meta", node (4), term (8), duration in
- * milliseconds (8), released (1).
+ * The last acquisition of the leader lease: record "lease" of the table "meta", a {@link LeaderLeaseRecordProto}.
  *
  * <p>Not thread-safe; apply thread only.
  */
 final class LeaderLeaseTable {
-    private static final int BYTES = 4 + 8 + 8 + 1;
-
     private final Dbi<ByteBuffer> table;
     private final ByteBuffer key = Tables.direct("lease".getBytes(StandardCharsets.US_ASCII));
     private Optional<LeaderLeaseRecord> last = Optional.empty();
@@ -32,11 +31,13 @@ final class LeaderLeaseTable {
         if (found == null) {
             return;
         }
-        if (found.remaining() != BYTES) {
+        try {
+            final LeaderLeaseRecordProto in = Messages.decodeStored(found, LeaderLeaseRecordProto.parser(), "lease");
+            last = Optional.of(
+                    new LeaderLeaseRecord(in.getNode(), in.getTerm(), in.getLeaseMillis(), in.getReleased()));
+        } catch (PgraftException e) {
             throw CorruptFileException.unchecked("the leader lease record is invalid");
         }
-        last = Optional.of(
-                new LeaderLeaseRecord(found.getInt(0), found.getLong(4), found.getLong(12), found.get(20) != 0));
     }
 
     Optional<LeaderLeaseRecord> last() {
@@ -85,11 +86,12 @@ final class LeaderLeaseTable {
     }
 
     private void write(Txn<ByteBuffer> txn, LeaderLeaseRecord lease) {
-        table.reserve(txn, key, BYTES)
-                .putInt(0, lease.node())
-                .putLong(4, lease.term())
-                .putLong(12, lease.leaseMillis())
-                .put(20, (byte) (lease.released() ? 1 : 0));
+        final ByteBuffer bytes = Messages.encode(LeaderLeaseRecordProto.newBuilder()
+                .setNode(lease.node())
+                .setTerm(lease.term())
+                .setLeaseMillis(lease.leaseMillis())
+                .setReleased(lease.released()));
+        table.reserve(txn, key, bytes.remaining()).put(bytes);
         last = Optional.of(lease);
     }
 }

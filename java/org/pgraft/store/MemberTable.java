@@ -5,25 +5,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.UUID;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
 import org.pgraft.command.Incarnations;
+import org.pgraft.command.Messages;
 import org.pgraft.command.Op;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Request;
 import org.pgraft.command.SqlState;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
 import org.pgraft.disk.CorruptFileException;
+import org.pgraft.proto.MemberProtos.MemberRecordProto;
 
 /**
  * All current and former members. Also decides whether a node that starts may participate: it must have its own
  * directory, in the latest state, and must not have been removed.
  *
- * <p>Table "member": node (4) to node (4), directory (16), run (8), host, port (4), name, feature level (4), removed
- * (1), retired run (8).
+ * <p>Table "member": node (4) to {@link MemberRecordProto}.
  *
  * <p>Not thread-safe; apply thread only.
  */
@@ -191,38 +189,34 @@ final class MemberTable {
     }
 
     private void write(Txn<ByteBuffer> txn, MemberRecord member) {
-        final ByteBuffer bytes = new WireWriter()
-                .i32(member.node())
-                .i64(member.directory().getMostSignificantBits())
-                .i64(member.directory().getLeastSignificantBits())
-                .i64(member.start())
-                .text(member.host())
-                .i32(member.port())
-                .text(member.name())
-                .i32(member.featureLevel())
-                .flag(member.removed())
-                .i64(member.retiredStart())
-                .done();
+        final ByteBuffer bytes = Messages.encode(MemberRecordProto.newBuilder()
+                .setNode(member.node())
+                .setDirectory(Messages.directory(member.directory()))
+                .setStart(member.start())
+                .setHost(member.host())
+                .setPort(member.port())
+                .setName(member.name())
+                .setFeatureLevel(member.featureLevel())
+                .setRemoved(member.removed())
+                .setRetiredStart(member.retiredStart()));
         table.reserve(txn, key.putInt(0, member.node()), bytes.remaining()).put(bytes);
         members.put(member.node(), member);
         all = List.copyOf(members.values());
     }
 
     private static MemberRecord read(ByteBuffer bytes) {
-        final WireReader in = new WireReader(bytes, "member");
         try {
-            final MemberRecord member = new MemberRecord(
-                    in.i32(),
-                    new UUID(in.i64(), in.i64()),
-                    in.i64(),
-                    in.text(),
-                    in.i32(),
-                    in.text(),
-                    in.i32(),
-                    in.flag(),
-                    in.i64());
-            in.end();
-            return member;
+            final MemberRecordProto in = Messages.decodeStored(bytes, MemberRecordProto.parser(), "member");
+            return new MemberRecord(
+                    in.getNode(),
+                    Messages.uuid(in.getDirectory()),
+                    in.getStart(),
+                    in.getHost(),
+                    in.getPort(),
+                    in.getName(),
+                    in.getFeatureLevel(),
+                    in.getRemoved(),
+                    in.getRetiredStart());
         } catch (PgraftException e) {
             throw CorruptFileException.unchecked("a member record is invalid");
         }

@@ -1,9 +1,5 @@
 package org.pgraft.failover.condition;
 
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
-
 /**
  * What a server does or waits for. Immutable.
  *
@@ -19,15 +15,5 @@ public record Condition(ServerState state, Obstacle obstacle) {
     /** Returns the condition of a server with this name. */
     public Condition of(String server) {
         return new Condition(state, obstacle.of(server));
-    }
-
-    /** Appends the binary format: the word of the state, then the obstacle. */
-    public void encode(WireWriter out) {
-        obstacle.encode(out.text(state.word()));
-    }
-
-    /** Reads what {@link #encode} has written. */
-    public static Condition decode(WireReader in) throws PgraftException {
-        return new Condition(ServerState.of(in.text()), Obstacle.decode(in));
     }
 }

@@ -1,9 +1,5 @@
 package org.pgraft.failover.condition;
 
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
-import org.pgraft.command.WireWriter;
-
 /**
  * Why a server, or the whole cluster, does not work normally, and what an operator can do. Immutable.
  *
@@ -35,15 +31,5 @@ public record Obstacle(String cause, String hint) {
     /** The text for the server log. */
     public String text() {
         return hint.isEmpty() ? cause : cause + ". " + hint;
-    }
-
-    /** Appends the binary format: cause, hint. */
-    public void encode(WireWriter out) {
-        out.text(cause).text(hint);
-    }
-
-    /** Reads what {@link #encode} has written. */
-    public static Obstacle decode(WireReader in) throws PgraftException {
-        return new Obstacle(in.text(), in.text());
     }
 }

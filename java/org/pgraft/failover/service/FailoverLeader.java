@@ -14,9 +14,9 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.command.PgraftException;
-import org.pgraft.command.WireReader;
 import org.pgraft.common.BootClock;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.failover.FailoverReport;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
@@ -177,16 +177,15 @@ final class FailoverLeader {
      */
     LeaderView answer(ByteBuffer server, FailoverState state, Set<Integer> members, long leaderNanos)
             throws PgraftException {
-        final WireReader in = new WireReader(server.duplicate(), "report of a server");
-        final ServerReport report = ServerReport.decode(in.bytes());
-        final boolean restart = in.flag();
-        archived(in.i64());
-        flushed(FlushedWal.decode(in));
+        final FailoverReport message = FailoverReport.decode(server);
+        final ServerReport report = message.server();
+        archived(message.archivedTimeline());
+        flushed(message.flushed());
         final Progress now = Progress.of(report);
         if (!now.equals(progress.put(report.node(), now))) {
             requestRound.run();
         }
-        return received(report, restart, state, members, leaderNanos);
+        return received(report, message.needsRestart(), state, members, leaderNanos);
     }
 
     /**

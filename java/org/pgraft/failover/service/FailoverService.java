@@ -14,12 +14,12 @@ import java.util.function.Supplier;
 import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
-import org.pgraft.command.WireWriter;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EventSink;
 import org.pgraft.common.HostNames;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.Desired;
+import org.pgraft.failover.FailoverReport;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.OperatorRequests;
@@ -352,11 +352,9 @@ public final class FailoverService {
     /** Sends the report. For the primary, the answer renews its lease from the time of sending. */
     private void report(ServerReport own) {
         final long sent = clock.nanos();
-        final WireWriter report = new WireWriter()
-                .bytes(own.encode())
-                .flag(control.needsRestart())
-                .i64(archive.latest());
-        reports.send(restores.known().encode(report).done(), servers -> answered(own, servers, sent));
+        final FailoverReport report =
+                new FailoverReport(own, control.needsRestart(), archive.latest(), restores.known());
+        reports.send(report.encode(), servers -> answered(own, servers, sent));
     }
 
     /**

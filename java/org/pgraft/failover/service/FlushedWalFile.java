@@ -62,7 +62,7 @@ final class FlushedWalFile implements AutoCloseable {
             final WireReader in = new WireReader(ByteBuffer.wrap(Files.readAllBytes(file)), "flushed WAL");
             final ByteBuffer content = in.bytes();
             if (in.i32() == checksum(content)) {
-                return FlushedWal.decode(new WireReader(content, "flushed WAL"));
+                return FlushedWal.decode(content);
             }
             LOG.info("ignoring file \"{}\": invalid checksum", file);
         } catch (PgraftException e) {
@@ -80,7 +80,7 @@ final class FlushedWalFile implements AutoCloseable {
     }
 
     private void writeNow(FlushedWal value) {
-        final ByteBuffer content = value.encode(new WireWriter()).done();
+        final ByteBuffer content = value.encode();
         final int checksum = checksum(content);
         try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
             DurableFile.writeAll(

@@ -72,33 +72,42 @@ final class Samples {
         all.put(new Request.LogAppend(7, VALUE), op(10).i64(7).text(SECRET).done());
         all.put(
                 new Request.Acquire(3, 1L << 33, 900),
-                op(20).i32(3).i64(1L << 33).i64(900).done());
-        all.put(new Request.Release(3, 1L << 33), op(21).i32(3).i64(1L << 33).done());
+                op(20, new Fields().number(1, 3).number(2, 1L << 33).number(3, 900)));
+        all.put(
+                new Request.Release(3, 1L << 33),
+                op(21, new Fields().number(1, 3).number(2, 1L << 33)));
         all.put(
                 new Request.NodeStart(3, DIRECTORY, 5L << 20, 4L << 20, "host", 7001, "näme", 2),
-                op(22).i32(3)
-                        .i64(0x0123456789abcdefL)
-                        .i64(0xfedcba9876543210L)
-                        .i64(5L << 20)
-                        .i64(4L << 20)
-                        .text("host")
-                        .i32(7001)
-                        .text("näme")
-                        .i32(2)
-                        .done());
+                op(
+                        22,
+                        new Fields()
+                                .number(1, 3)
+                                .message(
+                                        2,
+                                        new Fields()
+                                                .fixed(1, 0x0123456789abcdefL)
+                                                .fixed(2, 0xfedcba9876543210L))
+                                .number(3, 5L << 20)
+                                .number(4, 4L << 20)
+                                .text(5, "host")
+                                .number(6, 7001)
+                                .text(7, "näme")
+                                .number(8, 2)));
         all.put(
                 new Request.NodeRemoved(3, "10.0.0.3", 7003),
-                op(23).i32(3).text("10.0.0.3").i32(7003).done());
+                op(23, new Fields().number(1, 3).text(2, "10.0.0.3").number(3, 7003)));
         all.put(new FailoverRequest.Change(7, VALUE), op(26).i64(7).text(SECRET).done());
         all.put(
                 new StatusReport(3, 1L << 33, 7, -1, 1000, VALUE),
-                op(33).i32(3)
-                        .i64(1L << 33)
-                        .i64(7)
-                        .i64(-1)
-                        .i64(1000)
-                        .text(SECRET)
-                        .done());
+                op(
+                        33,
+                        new Fields()
+                                .number(1, 3)
+                                .number(2, 1L << 33)
+                                .signed(3, 7)
+                                .signed(4, -1)
+                                .number(5, 1000)
+                                .text(6, SECRET)));
         all.put(new FailoverRequest.Status(), op(34).done());
         all.put(new FailoverRequest.History(), op(35).done());
         all.put(
@@ -129,6 +138,10 @@ final class Samples {
         all.put(new AdminRequest.BackupVerify("/a/file"), op(53).text("/a/file").done());
         all.put(new AdminRequest.Restore("/a/file"), op(54).text("/a/file").done());
         return all;
+    }
+
+    private static ByteBuffer op(int code, Fields body) {
+        return op(code).raw(body.encode()).done();
     }
 
     private static Request transaction() {

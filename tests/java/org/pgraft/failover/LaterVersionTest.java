@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.pgraft.command.Fields;
 import org.pgraft.command.PgraftException;
 import org.pgraft.failover.LeaderView.LastingState;
 import org.pgraft.failover.Promotion.Reason;
@@ -17,6 +18,11 @@ import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.proto.FailoverProtos.FailoverReportProto;
+import org.pgraft.proto.FailoverProtos.FailoverStateProto;
+import org.pgraft.proto.FailoverProtos.OrdersProto;
+import org.pgraft.proto.FailoverProtos.ServerReportProto;
+import org.pgraft.proto.FailoverProtos.ServingProto;
 
 /**
  * During an upgrade, members of a later version can send reasons and states that this one does not know. It shows them
@@ -66,19 +72,40 @@ final class LaterVersionTest {
 
     @Test
     void when_a_server_reports_something_else_then_it_is_unknown() throws PgraftException {
-        assertEquals(SERVER, ServerReport.decode(SERVER.encode()));
-        final ByteBuffer later = replace(SERVER.encode(), "streaming", "listening");
-        assertEquals(ServerState.UNKNOWN, ServerReport.decode(later).condition().state());
+        final Fields server = new Fields()
+                .number(ServerReportProto.NODE_FIELD_NUMBER, 1)
+                .message(
+                        ServerReportProto.END_FIELD_NUMBER,
+                        new Fields().number(1, 1).number(2, 100).unknown())
+                .number(ServerReportProto.USER_DATA_FIELD_NUMBER, 100)
+                .number(ServerReportProto.ROLE_FIELD_NUMBER, 100)
+                .text(ServerReportProto.STATE_FIELD_NUMBER, "listening")
+                .message(
+                        ServerReportProto.SERVING_FIELD_NUMBER,
+                        new Fields().number(ServingProto.FAULT_FIELD_NUMBER, 100))
+                .unknown();
+        final Fields report = new Fields().message(FailoverReportProto.SERVER_FIELD_NUMBER, server);
 
-        final int userData = later.position() + 1 + 4 + 4 + ADDRESS.length() + 4 + 8 + 8;
-        later.put(userData, (byte) 100).put(userData + 1, (byte) 100);
-        // before the state, the two lengths of an empty explanation, the epoch of a promotion, the flushed WAL, and no
-        // columns
-        later.put(later.limit() - 4 - 9 - 8 - 4 - 4 - "listening".length() - 4 - 1, (byte) 100);
-        final ServerReport decoded = ServerReport.decode(later);
+        final ServerReport decoded = FailoverReport.decode(report.encode()).server();
+        assertEquals(new WalEnd(1, 100), decoded.end());
+        assertEquals(ServerState.UNKNOWN, decoded.condition().state());
         assertEquals(UserData.UNKNOWN, decoded.userData());
         assertEquals(Role.FAILED, decoded.role());
         assertEquals(Fault.UNKNOWN, decoded.serving().fault());
+    }
+
+    @Test
+    void when_an_operator_has_ordered_another_mode_then_failover_is_paused() throws PgraftException {
+        final Fields state = new Fields()
+                .number(FailoverStateProto.VERSION_FIELD_NUMBER, 1)
+                .number(FailoverStateProto.EPOCH_FIELD_NUMBER, 2)
+                .message(
+                        FailoverStateProto.ORDERS_FIELD_NUMBER,
+                        new Fields().number(OrdersProto.MODE_FIELD_NUMBER, 100));
+
+        assertEquals(
+                Orders.Mode.PAUSED,
+                FailoverState.decode(state.encode()).orders().mode());
     }
 
     @Test

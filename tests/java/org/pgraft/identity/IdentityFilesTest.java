@@ -290,7 +290,7 @@ class IdentityFilesTest {
     }
 
     @Test
-    void when_a_handshake_is_encoded_then_it_decodes_unchanged() {
+    void when_a_handshake_is_encoded_then_it_decodes_unchanged() throws Exception {
         final Handshake sent = new Handshake(
                 3, true, false, Optional.of(new KnownDirectory(UUID.randomUUID(), 42, true)), Optional.empty());
         assertEquals(sent, Handshake.decode(sent.encode()));

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,10 +23,12 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.command.Limits;
+import org.pgraft.command.Messages;
 import org.pgraft.engine.EngineFixture;
 import org.pgraft.engine.TestEngine;
 import org.pgraft.peer.PeerClients;
 import org.pgraft.peer.PeerMessage;
+import org.pgraft.proto.PeerProtos.JoinProto;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.tls.TestAuthority;
 
@@ -63,10 +64,9 @@ final class EarlierLeaderTest extends EngineFixture {
         final InetSocketAddress address = new InetSocketAddress("127.0.0.1", ports[1]);
         try (PeerClients clients =
                 new PeerClients(Limits.MESSAGE_BYTES_MAX, TestAuthority.none(), InetSocketAddress::getHostString)) {
-            final byte[] name = "pgraft".getBytes(StandardCharsets.UTF_8);
-            final ByteBuffer body = ByteBuffer.allocate(8 + name.length).putInt(2);
-            PeerMessage.putText(body, name);
-            final byte[] join = new PeerMessage(PeerMessage.Kind.JOIN, cluster, 1, body.flip()).encode();
+            final ByteBuffer body =
+                    Messages.encode(JoinProto.newBuilder().setNode(2).setClusterId("pgraft"));
+            final byte[] join = new PeerMessage(PeerMessage.Kind.JOIN, cluster, 1, body).encode();
             assertEquals(
                     PeerMessage.Verdict.ANSWERED,
                     PeerMessage.Answer.decode(clients.call(address, join, TimeUnit.SECONDS.toNanos(20))
