@@ -46,7 +46,8 @@ presented_certificate() {
 	shown=$(openssl s_client -connect "127.0.0.1:${RAFT_PORT[$1]}" -alpn h2 -cert "$CERTIFICATES/$1.crt" \
 		-key "$CERTIFICATES/$1.key" </dev/null 2>/dev/null | tr -d '\0') || true
 	openssl x509 -noout -serial <<<"$shown" 2>/dev/null || return 1
-	grep '^CN' <<<"$shown"
+	# A line of the certificate in Base64 can begin with CN, too.
+	grep '^CN *=' <<<"$shown"
 }
 
 # reload_until CONDITION: reloads all running servers, and waits until the function CONDITION succeeds for each of them

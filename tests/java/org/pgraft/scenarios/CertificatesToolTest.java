@@ -57,6 +57,35 @@ final class CertificatesToolTest {
                 listed());
     }
 
+    /** Any line of Base64 can begin with "CN". */
+    @Test
+    void when_a_line_of_a_certificate_begins_like_a_name_then_the_renewal_takes_it_for_no_authority() {
+        run("authority");
+        run("member", "n1", "10.0.0.1");
+        Command.run(List.of(
+                        "bash",
+                        "-euo",
+                        "pipefail",
+                        "-c",
+                        """
+            . "$2"
+            CERTIFICATES=$1
+            declare -A RAFT_PORT=([n1]=1)
+            openssl() {
+              [ "$1" = s_client ] || { command openssl "$@"; return; }
+              # the last line of Base64 belongs to the signature
+              sed "$(($(wc -l <"$CERTIFICATES/n1.crt") - 1))s/^../CN/" "$CERTIFICATES/n1.crt"
+              echo 'Acceptable client certificate CA names'
+              command openssl x509 -in "$CERTIFICATES/authority.crt" -noout -subject | sed 's/^subject=//'
+            }
+            accepts_only_new_authority n1
+            """,
+                        "bash",
+                        directory.toString(),
+                        ToolScripts.script("cluster_certificates.sh")))
+                .orFail("the check of the authorities");
+    }
+
     @Test
     void when_an_old_authority_has_signed_current_certificates_then_it_cannot_be_removed() throws Exception {
         run("authority");
