@@ -169,11 +169,16 @@ public final class FaultyDisk {
 
     /** Number of calls that failed since the last fault was injected. */
     public int failedCalls() {
-        return (int) node.host()
+        return affectedCalls().size();
+    }
+
+    /** The calls that failed or waited since the last fault was injected: a letter for the call, and the path. */
+    public List<String> affectedCalls() {
+        return node.host()
                 .run("sh", "-c", "cat " + fault() + ".hits 2>/dev/null || true")
                 .text()
                 .lines()
-                .count();
+                .toList();
     }
 
     /** Simulates a power failure: kills the server and discards all data that was not synced. */

@@ -65,6 +65,31 @@ final class SlowDiskTest extends ClusterTest {
         return voter;
     }
 
+    /**
+     * A commit needs one fsync of the WAL on each server, as without pgraft. The commits are spread over several
+     * reports to the leader. A checkpoint or an election can disturb an attempt, but an additional fsync shows in all
+     * of them.
+     */
+    private void assertCommitsSyncOnlyTheWal(TestNode primary) throws InterruptedException {
+        int commits = 10;
+        Await.value(
+                "each server syncs only its WAL, at most once for each commit",
+                () -> {
+                    slowDown(cluster.nodes(), Duration.ZERO);
+                    for (int i = 0; i < commits; i++) {
+                        primary.rows("INSERT INTO item SELECT 1 FROM pg_sleep(0.05)");
+                    }
+                    return cluster.nodes().stream()
+                            .map(node -> FaultyDisk.of(node).affectedCalls())
+                            .toList();
+                },
+                servers -> servers.stream()
+                        .allMatch(fsyncs -> !fsyncs.isEmpty()
+                                && fsyncs.size() <= commits
+                                && fsyncs.stream().allMatch(fsync -> fsync.contains("/pg_wal/"))));
+        cluster.nodes().forEach(node -> FaultyDisk.of(node).repair());
+    }
+
     private void assertReplaced(TestNode former) throws Exception {
         cluster.successorOf(former);
         Await.value(
@@ -80,6 +105,7 @@ final class SlowDiskTest extends ClusterTest {
     @Test
     void when_the_disk_of_one_standby_is_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
         TestNode primary = start();
+        assertCommitsSyncOnlyTheWal(primary);
         slowDownVoter(SLOW);
 
         cluster.kill(primary);
