@@ -98,6 +98,13 @@ dequeue(MessageHeader *header, char *text, int *lost)
 	return found;
 }
 
+/* Whether pgraft_log_drain() has something to write. */
+bool
+pgraft_log_is_pending(void)
+{
+	return write_pos != read_pos || dropped > 0;
+}
+
 /* Writes the messages to the server log. */
 void
 pgraft_log_drain(void)

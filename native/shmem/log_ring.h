@@ -13,6 +13,7 @@ typedef enum PgraftLogLevel
 
 /* The engine also calls this; see log_ring.c. */
 extern PGDLLEXPORT void pgraft_log_put(int level, const char *text, int len);
+extern bool pgraft_log_is_pending(void);
 extern void pgraft_log_drain(void);
 
 #endif /* PGRAFT_LOG_RING_H */

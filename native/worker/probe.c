@@ -14,8 +14,8 @@
  * for no lock of a session and for no standby, and an idle server writes no WAL.
  *
  * On a busy server, this process competes with the sessions, and can wait for a long time.
- * So a step also makes progress when another process does the same: a login, a log message,
- * or a flush of the WAL.  A server is unusable only if no process makes progress.
+ * So a step also makes progress when another process does the same: a login, a write to the
+ * log, or a flush of the WAL.  A server is unusable only if no process makes progress.
  *
  * A step that fails is repeated.  The process needs no database.  It also runs on
  * standbys, so that a server that does not work is not preferred in an election.
@@ -30,7 +30,6 @@
 
 #include <fcntl.h>
 #include <netdb.h>
-#include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -49,6 +48,7 @@
 #include "utils/varlena.h"
 
 #include "shmem/shared.h"
+#include "worker/log_progress.h"
 #include "worker/probe.h"
 #include "worker/signals.h"
 
@@ -100,21 +100,6 @@ see_login(Port *port, int status)
 		note_progress();
 	if (previous_client_authentication)
 		previous_client_authentication(port, status);
-}
-
-/*
- * Called before a message is written, so the previous message of this process is complete.
- * That counts as progress if the probe was already waiting for the log before that message.
- */
-static void
-see_message(void)
-{
-	static int64 last_wait = 0;
-	int64 wait = is_at(PGRAFT_PROBE_LOG) ? last_progress() : 0;
-
-	if (wait != 0 && wait == last_wait)
-		note_progress();
-	last_wait = wait;
 }
 
 static bool
@@ -296,29 +281,26 @@ omit_from_log(ErrorData *message)
 		message->output_to_server = false;
 }
 
-/* Only a process with a PGPROC is certain to have the shared memory. */
 static void
 emit_log(ErrorData *message)
 {
 	if (previous_log_hook)
 		previous_log_hook(message);
 	omit_from_log(message);
-	if (message->output_to_server && MyProc != NULL)
-		see_message();
 }
 
 /* ---------- log and disks ---------- */
 
 /*
  * A process that logs a message waits if the pipe to the logger, or to another program,
- * is full.
+ * is full.  This step makes no pauses, in which it could miss the progress of the reader.
  */
 static bool
 can_log(void)
 {
-	struct pollfd log = {.fd = STDERR_FILENO, .events = POLLOUT};
-
-	return poll(&log, 1, 0) != 0;
+	while (pgraft_log_is_full() && !pgraft_log_await_progress())
+		pause_ms(0);
+	return true;
 }
 
 /*

@@ -44,6 +44,7 @@
 #include "worker/disk_reserve.h"
 #include "worker/engine_settings.h"
 #include "worker/jvm.h"
+#include "worker/log_progress.h"
 #include "worker/orphaned_requests.h"
 #include "worker/probe.h"
 #include "worker/process_limits.h"
@@ -313,7 +314,9 @@ serve(void)
 		tick = pgraft_jvm_tick();
 		pgraft_store_release_request();
 		pgraft_events_drain(false);
-		pgraft_log_drain();
+		/* Sessions can keep a slow log busy for minutes.  The messages wait, unless this round is the last. */
+		if (tick == PGRAFT_TICK_FAILED || tick == PGRAFT_TICK_STOPPED || (pgraft_log_is_pending() && !pgraft_log_is_full()))
+			pgraft_log_drain();
 		if (tick == PGRAFT_TICK_FAILED)
 			return;
 		if (tick == PGRAFT_TICK_STOPPED)

@@ -51,6 +51,36 @@ final class BusyPrimaryTest extends ClusterTest {
         assertEquals(epoch, cluster.epoch());
     }
 
+    /** The logger needs most of a minute for each message, and reads no other message meanwhile. */
+    @Test
+    @Tag("long")
+    void when_large_messages_are_read_slowly_then_the_sessions_continue(FailoverCluster cluster) throws Exception {
+        TestNode primary = cluster.primary();
+        long epoch = cluster.epoch();
+        cluster.makeLeader(primary);
+        long worker = primary.worker();
+        primary.set("pgraft.log_level", "info");
+        try (Session writer = primary.connect();
+                SlowLog log = new SlowLog(primary)) {
+            writer.run("CREATE TABLE item (number int)");
+            List<Session> sessions = sessions(primary, 8);
+            CompletableFuture<Set<String>> ends = CompletableFuture.supplyAsync(() -> runUntilTimeout(
+                    sessions, "DO $$ BEGIN LOOP RAISE LOG '%', repeat('x', 4000000); END LOOP; END $$"));
+            for (int second = 0; second < 16; second++) {
+                writer.run("INSERT INTO item SELECT 1 FROM pg_sleep(1)");
+                // The leader logs that the lease has expired, and must still answer the next request.
+                writer.run("SELECT pgraft_lease_grant('2s')");
+            }
+            assertEquals(epoch, cluster.epoch());
+            log.readFast();
+            assertEquals(Set.of(CANCELED), ends.get());
+        } finally {
+            primary.unset("pgraft.log_level");
+            primary.reload();
+        }
+        assertEquals(worker, primary.worker());
+    }
+
     @Test
     @Tag("long")
     void when_the_log_is_no_longer_read_then_a_standby_takes_over_and_the_history_says_why(FailoverCluster cluster)
@@ -191,6 +221,10 @@ final class BusyPrimaryTest extends ClusterTest {
             node.reload();
         }
 
+        void readFast() {
+            node.host().run("rm", "-f", files + ".on").orFail("rm");
+        }
+
         void stopReading() {
             node.write(files + ".stopped", "");
         }
@@ -205,7 +239,7 @@ final class BusyPrimaryTest extends ClusterTest {
         @Override
         public void close() {
             logTo("server.log");
-            node.host().run("rm", files + ".on").orFail("rm");
+            readFast();
         }
     }
 }
