@@ -25,6 +25,7 @@
 #include "failover/subscription.h"
 #include "failover/tablespace.h"
 #include "failover/timeline.h"
+#include "failover/tls_reload.h"
 #include "failover/unlogged.h"
 #include "guc.h"
 #include "notifier/notifier.h"
@@ -83,6 +84,7 @@ _PG_init(void)
 	{
 		pgraft_server_install();
 		pgraft_explain_install();
+		pgraft_tls_reload_install();
 		pgraft_timeline_install();
 		/* The fence has to run first. */
 		pgraft_create_tablespace_install();

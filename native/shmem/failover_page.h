@@ -200,6 +200,9 @@ typedef struct PgraftFailover
 	int64 certificate_expiry;				 /* of the first certificate, in Unix time; 0: no TLS */
 	char unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
 
+	/* BOOTTIME of the reload whose TLS files PostgreSQL uses; 0: the start.  See tls_reload.c. */
+	int64 tls_reload_ns;
+
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char delayed_by[64];
 

@@ -92,6 +92,8 @@ pgraft_engine_settings(void)
 	lines = add_number(lines, "server_port", PostPortNumber);
 	lines = add_text(lines, "server_certificate", tls_file("ssl_cert_file"));
 	lines = add_text(lines, "server_authorities", tls_file("ssl_ca_file"));
+	lines = add_text(lines, "server_crl_file", tls_file("ssl_crl_file"));
+	lines = add_text(lines, "server_crl_dir", tls_file("ssl_crl_dir"));
 	lines = add_text(lines, "restore_command",
 					 pgraft_failover_enabled && XLogArchivingActive() ? pgraft_config_restore_command() : "");
 	/* Maximum number of processes that use LMDB's reader table. */

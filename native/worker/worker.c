@@ -31,6 +31,7 @@
 #include "failover/postmaster_status.h"
 #include "failover/server.h"
 #include "failover/sessions.h"
+#include "failover/tls_reload.h"
 #include "guc.h"
 #include "shmem/corruption_report.h"
 #include "shmem/events.h"
@@ -249,6 +250,7 @@ reload(void)
 	bool feedback = hot_standby_feedback;
 
 	ConfigReloadPending = false;
+	pgraft_tls_reload_assume();
 	ProcessConfigFile(PGC_SIGHUP);
 	if (pgraft_failover_enabled && hot_standby_feedback != feedback)
 		kill(PostmasterPid, SIGHUP);
@@ -315,7 +317,8 @@ serve(void)
 		pgraft_store_release_request();
 		pgraft_events_drain(false);
 		/* Sessions can keep a slow log busy for minutes.  The messages wait, unless this round is the last. */
-		if (tick == PGRAFT_TICK_FAILED || tick == PGRAFT_TICK_STOPPED || (pgraft_log_is_pending() && !pgraft_log_is_full()))
+		if (tick == PGRAFT_TICK_FAILED || tick == PGRAFT_TICK_STOPPED ||
+			(pgraft_log_is_pending() && !pgraft_log_is_full()))
 			pgraft_log_drain();
 		if (tick == PGRAFT_TICK_FAILED)
 			return;

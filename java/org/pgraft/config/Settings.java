@@ -128,6 +128,16 @@ public final class Settings {
         return pgdata().resolve(raw.text("server_authorities"));
     }
 
+    /** The file in {@code ssl_crl_file}; the data directory if PostgreSQL uses none. */
+    public Path serverCrlFile() {
+        return pgdata().resolve(raw.text("server_crl_file"));
+    }
+
+    /** The directory in {@code ssl_crl_dir}; the data directory if PostgreSQL uses none. */
+    public Path serverCrlDirectory() {
+        return pgdata().resolve(raw.text("server_crl_dir"));
+    }
+
     /** PostgreSQL's data directory. */
     public Path pgdata() {
         return Path.of(raw.text("pgdata"));

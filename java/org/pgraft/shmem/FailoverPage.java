@@ -217,6 +217,11 @@ public final class FailoverPage implements PostgresServer {
         return memory.readText(page + PgraftFailover.DELAYED_BY, PgraftFailover.DELAYED_BY_LENGTH);
     }
 
+    /** The time of the reload whose TLS files PostgreSQL uses. It decreases when PostgreSQL rejects new files. */
+    public long tlsReloadNanos() {
+        return memory.read(page + PgraftFailover.TLS_RELOAD_NS);
+    }
+
     /** Sets when the first certificate expires, and the warning about that. */
     public void certificates(Optional<Instant> expiry, Obstacle warning) {
         memory.write(

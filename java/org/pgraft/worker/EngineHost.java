@@ -146,7 +146,7 @@ final class EngineHost {
                 credentials,
                 new Host(failover, lease, server::boottimeNanos, this::changed, bell::ring, this::reportEvent));
         pauses = PauseWatch.ofThisJvm(engine.latencies());
-        certificates = new CertificateWatch(credentials);
+        certificates = new CertificateWatch(credentials, failover::tlsReloadNanos);
         certificates.read(settings);
         metrics =
                 new HttpPages(settings.metrics(), page, engine, failover, poolers, certificates, server::boottimeNanos);
@@ -338,7 +338,8 @@ final class EngineHost {
         final String message = message(status.phase());
         page.engine(status);
         roles.follows(engine.followedPrimary());
-        failover.certificates(certificates.first().map(Expiry::time), certificates.warning(Instant.now()));
+        final Obstacle expiring = certificates.warning(Instant.now());
+        failover.certificates(certificates.first().map(Expiry::time), expiring);
         if (status.phase() == EngineStatus.Phase.WAITING) {
             failover.explain(List.of(new Obstacle(message, engine.waitHint())));
         } else if (!settings.failover().enabled()) {

@@ -27,6 +27,8 @@ public final class TestSettings {
             "server_programs=/usr/bin",
             "server_certificate=",
             "server_authorities=",
+            "server_crl_file=",
+            "server_crl_dir=",
             "restore_command=",
             "max_processes=256");
 

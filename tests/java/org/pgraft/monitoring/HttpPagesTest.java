@@ -42,7 +42,7 @@ final class HttpPagesTest {
         final StatusPage status = new StatusPage(area.shared(), area.layout());
         final FailoverPage failover = new FailoverPage(area.shared(), area.layout(), () -> {});
         final PoolerPage poolers = new PoolerPage(area.shared(), area.layout());
-        final CertificateWatch certificates = new CertificateWatch(TestAuthority.none());
+        final CertificateWatch certificates = new CertificateWatch(TestAuthority.none(), () -> 0);
         try (HttpPages page = new HttpPages(settings, status, engine(), failover, poolers, certificates, () -> 0)) {
             page.open();
             assertEquals(shown.certificate(), certificates.first().orElseThrow().file());

@@ -119,6 +119,30 @@ public final class TestAuthority {
         return sign(name, 0, "IP:127.0.0.1");
     }
 
+    /** Creates an empty certificate revocation list that expires after some days and one second. */
+    public Path revocationList(String file, int days) throws IOException {
+        Files.writeString(directory.resolve("index"), "");
+        Files.writeString(directory.resolve("config"), """
+            [test]
+            database = index
+            certificate = ca.crt
+            private_key = ca.key
+            default_md = sha256
+            """);
+        openssl(
+                "ca",
+                "-gencrl",
+                "-config",
+                "config",
+                "-name",
+                "test",
+                "-crlsec",
+                "" + (days * 86400 + 1),
+                "-out",
+                file);
+        return directory.resolve(file);
+    }
+
     /** The certificate of the authority. */
     public Path certificate() {
         return directory.resolve("ca.crt");
