@@ -267,6 +267,12 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_unused_slot() IS
     'the oldest unused replication slot of this server that holds back VACUUM, or null';
 
+CREATE FUNCTION pgraft_pause_holds_back_vacuum() RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_pause_holds_back_vacuum'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pgraft_pause_holds_back_vacuum() IS
+    'whether this server is a standby whose paused replay holds back VACUUM on the primary';
+
 CREATE FUNCTION pgraft_get_cluster_status() RETURNS TABLE (
     node_id integer,
     current_term bigint,
@@ -913,7 +919,7 @@ SELECT 'CERTIFICATE', s.node_id
 UNION ALL
 SELECT 'VACUUM', s.node_id
   FROM pgraft_node_status() s
- WHERE pgraft_unused_slot() IS NOT NULL;
+ WHERE pgraft_unused_slot() IS NOT NULL OR pgraft_pause_holds_back_vacuum();
 COMMENT ON VIEW pgraft.alarm_list IS 'current problems; no row if there are none';
 
 CREATE VIEW pgraft.endpoint_hashkv AS
@@ -1019,6 +1025,7 @@ REVOKE ALL ON FUNCTION
     pgraft_archiving_failed(),
     pgraft_certificate_expiry(),
     pgraft_unused_slot(),
+    pgraft_pause_holds_back_vacuum(),
     pgraft_get_cluster_status(),
     pgraft_get_nodes(),
     pgraft_get_nodes_from_raft(),
@@ -1044,6 +1051,7 @@ GRANT EXECUTE ON FUNCTION
     pgraft_archiving_failed(),
     pgraft_certificate_expiry(),
     pgraft_unused_slot(),
+    pgraft_pause_holds_back_vacuum(),
     pgraft_get_cluster_status(),
     pgraft_get_nodes(),
     pgraft_get_nodes_from_raft(),

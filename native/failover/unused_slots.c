@@ -1,6 +1,6 @@
 /*
  * unused_slots.c
- *	  Finds replication slots that hold back VACUUM.
+ *	  Finds replication slots that hold back VACUUM, because they are unused or replay is paused.
  *
  * With hot_standby_feedback, the slot of a member keeps the row versions that the member
  * needed when it stopped.  A logical slot stays on a former primary, whose feedback then
@@ -8,14 +8,18 @@
  * needed, so pgraft reports it and does not drop it.
  *
  * Threads: the worker's main thread.
- * Locks: XidGenLock, ReplicationSlotControlLock, and the spinlocks of slots.
+ * Locks: XidGenLock, ReplicationSlotControlLock, and the spinlocks of slots, of WalRcv and of
+ * the recovery state.
  */
 #include "prelude.h"
 
 #include "access/transam.h"
 #include "access/xlog.h"
+#include "access/xlogrecovery.h"
 #include "replication/slot.h"
+#include "replication/walreceiver.h"
 
+#include "failover/replay.h"
 #include "failover/unused_slots.h"
 #include "shmem/shared.h"
 
@@ -24,6 +28,9 @@
 
 /* The age for a logical slot on the primary, whose subscriber may connect only from time to time. */
 #define SUBSCRIBER_AGE_MAX 1000000
+
+/* Bytes of WAL that may wait for a paused replay before it is reported. */
+#define PAUSED_WAL_MAX ((XLogRecPtr) 1024 * 1024)
 
 static int32
 age_of(TransactionId xid, TransactionId next)
@@ -51,7 +58,18 @@ is_unused(const ReplicationSlot *slot)
 #endif
 }
 
-/* Writes the name of the oldest such slot to shared memory. */
+/*
+ * The slot of a paused standby is active, but its feedback does not advance.  Only the standby
+ * knows of the pause.  It does not know the transactions of the primary, so it measures WAL.
+ */
+static bool
+pause_holds_back_vacuum(void)
+{
+	return hot_standby_feedback && pgraft_replay_is_paused() &&
+		   GetWalRcvFlushRecPtr(NULL, NULL) > GetXLogReplayRecPtr(NULL) + PAUSED_WAL_MAX;
+}
+
+/* Writes the name of the oldest unused slot, and the effect of a pause, to shared memory. */
 void
 pgraft_unused_slots_check(int64 unused)
 {
@@ -82,4 +100,5 @@ pgraft_unused_slots_check(int64 unused)
 	}
 	LWLockRelease(ReplicationSlotControlLock);
 	strlcpy(pgraft_failover()->unused_slot, NameStr(oldest), sizeof(pgraft_failover()->unused_slot));
+	pgraft_failover()->pause_holds_back_vacuum = !primary && pause_holds_back_vacuum();
 }

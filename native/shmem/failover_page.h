@@ -199,6 +199,7 @@ typedef struct PgraftFailover
 	char problems[4096];					 /* see explain.c */
 	int64 certificate_expiry;				 /* of the first certificate, in Unix time; 0: no TLS */
 	char unused_slot[PGRAFT_SLOT_NAME_SIZE]; /* written by the worker; see unused_slots.c */
+	int64 pause_holds_back_vacuum;			 /* the same */
 
 	/* BOOTTIME of the reload whose TLS files PostgreSQL uses; 0: the start.  See tls_reload.c. */
 	int64 tls_reload_ns;

@@ -1,6 +1,6 @@
 /*
  * warning_funcs.c
- *	  SQL functions that warn of expiring certificates and unused replication slots.
+ *	  SQL functions that warn of expiring certificates, and of what holds back VACUUM.
  */
 #include "prelude.h"
 
@@ -14,6 +14,7 @@
 
 PG_FUNCTION_INFO_V1(pgraft_certificate_expiry);
 PG_FUNCTION_INFO_V1(pgraft_unused_slot);
+PG_FUNCTION_INFO_V1(pgraft_pause_holds_back_vacuum);
 
 Datum
 pgraft_certificate_expiry(PG_FUNCTION_ARGS)
@@ -37,4 +38,11 @@ pgraft_unused_slot(PG_FUNCTION_ARGS)
 	if (name[0] == '\0')
 		PG_RETURN_NULL();
 	PG_RETURN_TEXT_P(cstring_to_text(name));
+}
+
+Datum
+pgraft_pause_holds_back_vacuum(PG_FUNCTION_ARGS)
+{
+	pgraft_require_preload();
+	PG_RETURN_BOOL(PGRAFT_READ(pgraft_failover()->pause_holds_back_vacuum) != 0);
 }

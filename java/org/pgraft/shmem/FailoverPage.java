@@ -234,7 +234,8 @@ public final class FailoverPage implements PostgresServer {
     public List<Obstacle> warnings() {
         final Obstacle slot = UnusedSlot.explain(
                 memory.readText(page + PgraftFailover.UNUSED_SLOT, PgraftFailover.UNUSED_SLOT_LENGTH));
-        return Stream.of(certificateWarning, slot)
+        final boolean paused = memory.read(page + PgraftFailover.PAUSE_HOLDS_BACK_VACUUM) != 0;
+        return Stream.of(certificateWarning, slot, paused ? UnusedSlot.PAUSED_REPLAY : Obstacle.NONE)
                 .filter(warning -> !warning.isNone())
                 .toList();
     }

@@ -5,6 +5,11 @@ import org.pgraft.failover.condition.Obstacle;
 
 /** Describes a replication slot that holds back VACUUM; see {@code native/failover/unused_slots.c}. */
 public final class UnusedSlot {
+    /** The slot of this standby does not advance on the primary. */
+    public static final Obstacle PAUSED_REPLAY = new Obstacle(
+            "paused replay holds back VACUUM on the primary",
+            "On {server}, run SELECT pg_wal_replay_resume(), or turn off hot_standby_feedback.");
+
     private UnusedSlot() {}
 
     /** Returns {@link Obstacle#NONE} for an empty name. */

@@ -1,5 +1,6 @@
 package org.pgraft.scenarios;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
@@ -69,11 +70,27 @@ final class WarningsTest extends ClusterTest {
         String cause = standby.name() + " (streaming): the certificate in ssl_cert_file";
         awaitFinding(cluster.primary(), cause, "pg_reload_conf()");
 
-        install(standby, authority.sign("long", 31, "IP:127.0.0.1"), "server");
+        TestAuthority.Member renewed = authority.sign("long", 31, "IP:127.0.0.1");
+        standby.write(standby.data() + "/server.crt", Files.readString(renewed.certificate()));
+        standby.reload();
+        Await.until("PostgreSQL rejects the old key", () -> standby.logged("SSL configuration was not reloaded") > 0);
+        // The engine updates the alarms once per second. There is nothing to wait for if nothing changes.
+        standby.rows("SELECT pg_sleep(2)");
+        assertEquals("CERTIFICATE", standby.text(ALARMS));
+
+        install(standby, renewed, "server");
         standby.reload();
         awaitAlarms(standby, "");
+
+        standby.write(standby.data() + "/root.crt", Files.readString(authority.certificate()));
+        standby.write(standby.data() + "/root.crl", Files.readString(authority.revocationList("root.crl", 0)));
+        standby.set("ssl_ca_file", "root.crt");
+        standby.set("ssl_crl_file", "root.crl");
+        standby.reload();
+        awaitAlarms(standby, "CERTIFICATE");
         standby.unset("ssl");
         standby.reload();
+        awaitAlarms(standby, "");
     }
 
     @Test
@@ -114,6 +131,22 @@ final class WarningsTest extends ClusterTest {
 
         former.rows("SELECT pg_drop_replication_slot('feed')");
         awaitAlarms(former, "");
+    }
+
+    @Test
+    void when_paused_replay_holds_back_vacuum_then_it_is_reported_until_replay_continues(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode paused = cluster.standbys().get(0);
+        paused.rows("SELECT pg_wal_replay_pause()");
+        try {
+            primary.rows("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 2000000))");
+            awaitAlarms(paused, "VACUUM");
+            awaitFinding(primary, "holds back VACUUM", "On " + paused.name() + ", run SELECT pg_wal_replay_resume()");
+        } finally {
+            paused.rows("SELECT pg_wal_replay_resume()");
+        }
+        awaitAlarms(paused, "");
     }
 
     @Test
