@@ -3,6 +3,7 @@ package org.pgraft.failover.model;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -12,6 +13,11 @@ import org.pgraft.failover.Rules;
 /** Runs the classes that make the decisions of failover on simulated servers. */
 final class SimulationTest {
     private static final int RUNS = 500;
+
+    /** Violations that need many steps in the right order, and the first seeds that are worth trying. */
+    private static final Map<String, Integer> RARE = Map.of(
+            "a primary counts by a quorum that an earlier change removes", 9_400,
+            "the other quorums are removed before their commits are covered", 11_100);
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 4, 5})
@@ -69,9 +75,10 @@ final class SimulationTest {
                 "the other quorums are removed before their commits are covered"
             })
     void when_a_rule_is_broken_then_the_simulation_detects_it(String broken) {
+        final int first = RARE.getOrDefault(broken, 0);
         final int restores = broken.equals(Mutations.OUTDATED_COUNTS) ? 2 : 0;
         assertThrows(Violation.class, () -> {
-            for (int seed = 0; seed < 40 * RUNS; seed++) {
+            for (int seed = first; seed < first + 40 * RUNS; seed++) {
                 new Simulation(seed, Mutations.all().get(broken), 3)
                         .withRestores(restores)
                         .run();
