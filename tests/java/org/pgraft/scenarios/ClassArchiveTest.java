@@ -93,6 +93,8 @@ final class ClassArchiveTest extends ClusterTest {
                     // these run in a process of their own, without the archive
                     .filter(name ->
                             !name.startsWith("org/pgraft/failover/offline/") && !name.startsWith("org/pgraft/pooler/"))
+                    // most of these only have constants, which the compiler copies
+                    .filter(name -> !name.startsWith("org/pgraft/shmem/Headers"))
                     .map(name -> name.substring(0, name.length() - ".class".length()))
                     .toList();
         }
