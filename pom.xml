@@ -301,6 +301,8 @@
           <groups>${test.groups}</groups>
           <excludedGroups>${test.excludedGroups}</excludedGroups>
           <trimStackTrace>false</trimStackTrace>
+          <!-- By default, the order depends on the file system, and a long class can run last, alone. -->
+          <runOrder>alphabetical</runOrder>
           <!-- for the classes that ask for it: those that mostly wait -->
           <properties>
             <configurationParameters>

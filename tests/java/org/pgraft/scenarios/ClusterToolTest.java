@@ -86,6 +86,7 @@ final class ClusterToolTest {
     }
 
     @Test
+    @Tag("long") // MembershipTest covers the functions that the tool calls
     void when_nodes_are_added_replaced_and_removed_then_the_cluster_has_the_expected_members() {
         text(
                 "init",
@@ -208,6 +209,7 @@ final class ClusterToolTest {
     }
 
     @Test
+    @Tag("long") // CertificatesToolTest and TlsTest cover the steps
     void when_a_cluster_uses_tls_then_its_certificates_can_be_renewed_without_restart() {
         text(
                 "init",

@@ -72,6 +72,7 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long") // BriefChaosTest also kills a node under load
     void when_nodes_are_killed_and_restarted_under_load_then_no_acknowledged_write_is_lost() throws Exception {
         TestCluster cluster = cluster(3);
         Load load = Load.during(cluster.nodes(), 6, running -> {

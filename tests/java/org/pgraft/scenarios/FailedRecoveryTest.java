@@ -118,6 +118,7 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long") // OperatorTest also replaces the files of a standby
     void when_the_files_of_a_standby_are_damaged_then_an_operator_replaces_them(FailoverCluster cluster)
             throws Exception {
         TestNode broken = cluster.standbys().get(0);

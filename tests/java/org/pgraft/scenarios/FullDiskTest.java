@@ -53,6 +53,7 @@ final class FullDiskTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long") // another test fills the disks of all servers
     void when_the_disk_of_a_standby_was_full_then_it_continues_without_a_new_copy(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

@@ -155,6 +155,7 @@ final class JvmCrashTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_worker_has_no_file_descriptors_then_the_cluster_continues_and_the_node_recovers() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "100")));
         JvmAgent agent = JvmAgent.install(cluster.node(1));

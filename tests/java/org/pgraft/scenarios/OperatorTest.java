@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
@@ -82,6 +83,7 @@ final class OperatorTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long") // ExplanationTest also loses the majority
     void when_the_majority_is_lost_then_the_last_server_says_what_is_missing(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         List<TestNode> standbys = cluster.standbys();

@@ -245,6 +245,7 @@ final class PromotableStandbyTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long") // other tests cover missing files, and a promotion that does not end
     void when_the_files_of_a_server_disappear_during_its_promotion_then_another_one_is_promoted(FailoverCluster cluster)
             throws Exception {
         TestNode failed = cluster.primary();

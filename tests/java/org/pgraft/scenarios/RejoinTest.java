@@ -198,6 +198,7 @@ final class RejoinTest extends ClusterTest {
 
     /** pg_rewind copies pg_control, which says that all pages have checksums, but not all pages. */
     @Test
+    @Tag("long") // other tests cover a copy instead of a rewind
     void when_only_the_new_primary_has_data_checksums_then_the_old_one_copies_it(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);

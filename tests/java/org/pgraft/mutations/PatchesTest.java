@@ -11,18 +11,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.PatchedBuild;
 import org.pgraft.scenarios.RollingUpgradeTest;
 
-/** A short version of "make mutations" that is part of the normal test run. */
+/** The patches of "make mutations" and of the rolling upgrade still fit the sources. */
 @Tag("cluster")
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@ExtendWith(LogsOnFailure.class)
-final class BriefMutationTest {
+final class PatchesTest {
     @Test
     void when_a_patch_is_applied_then_pgraft_compiles() throws Exception {
         List<Path> patches =
@@ -34,12 +29,5 @@ final class BriefMutationTest {
             PatchedBuild.check(patch);
         }
         PatchedBuild.check(RollingUpgradeTest.NEXT_VERSION);
-    }
-
-    @ParameterizedTest
-    @Tag("processes")
-    @EnumSource(names = {"SKIP_VOTE_FSYNC", "RETRY_WITH_NEW_ID"})
-    void when_a_bug_is_inserted_then_the_fault_tests_detect_it(Mutation mutation) throws Exception {
-        MutationRun.assertDetected(mutation, 1);
     }
 }
