@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.engine.Engine;
 import org.pgraft.harness.Await;
@@ -105,6 +106,7 @@ final class ClassArchiveTest extends ClusterTest {
     }
 
     @Test
+    @Tag("processes")
     void when_the_archive_is_corrupted_then_the_worker_restarts_without_it() throws Exception {
         Path binaries = Path.of(System.getProperty("pgraft.test.bindir", "/nowhere"));
         assumeTrue(Files.isWritable(binaries), "cannot copy the server");

@@ -179,6 +179,7 @@ final class DiskFailureTest extends ClusterTest {
     }
 
     @Test
+    @Tag("processes")
     void when_the_file_system_is_full_then_sessions_can_read_and_the_node_recovers() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "200")));
         TestNode node = cluster.node(3);
