@@ -11,16 +11,22 @@
  * at once.  But Linux wakes each process in poll() when the reader has made room.  The
  * process then sleeps again, which counts as another voluntary context switch.
  *
+ * A socket, as that of systemd's journal, wakes nobody until three quarters of its buffer
+ * are free.  But its queue shrinks meanwhile.  That counts only on the primary.  A promotion
+ * would wait so long for each message, so such a standby is a bad choice in an election.
+ *
  * Threads: the probe, and the worker's main thread for pgraft_log_is_full().  Locks: none.
  */
 #include "prelude.h"
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "access/xlog.h"
 #include "common/string.h"
 #include "postmaster/syslogger.h"
 #include "storage/fd.h"
@@ -84,6 +90,15 @@ total_size(const int *outputs, int count)
 	return size;
 }
 
+/* Returns the bytes that wait for the reader if standard error is a socket or a terminal, otherwise 0. */
+static int
+queued_bytes(void)
+{
+	int bytes;
+
+	return ioctl(STDERR_FILENO, TIOCOUTQ, &bytes) == 0 ? bytes : 0;
+}
+
 static long
 context_switches(void)
 {
@@ -114,7 +129,9 @@ pgraft_log_await_progress(void)
 	int outputs[OUTPUTS_MAX];
 	int count = open_outputs(outputs);
 	int64 size = total_size(outputs, count);
-	bool progress = await_reader(outputs, count) || total_size(outputs, count) > size;
+	int queued = queued_bytes();
+	bool progress = await_reader(outputs, count) || total_size(outputs, count) > size ||
+					(queued_bytes() < queued && !RecoveryInProgress());
 
 	for (int i = 1; i < count; i++)
 		close(outputs[i]);

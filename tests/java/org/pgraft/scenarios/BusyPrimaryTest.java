@@ -3,6 +3,8 @@ package org.pgraft.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -79,6 +81,35 @@ final class BusyPrimaryTest extends ClusterTest {
             primary.reload();
         }
         assertEquals(worker, primary.worker());
+    }
+
+    /** systemd gives a service such a socket. It wakes writers only when three quarters of its buffer are free. */
+    @Test
+    @Tag("long")
+    void when_the_log_is_a_socket_that_is_read_slowly_then_the_sessions_continue() throws Exception {
+        FailoverCluster cluster =
+                FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.election_timeout", "3s"));
+        closeAfterTest(cluster.cluster());
+        String launcher = Files.readString(Path.of("tests/faults/socket_log.pl"));
+        cluster.nodes().forEach(node -> node.setLauncher(List.of("perl", "-e", launcher)));
+        cluster.form();
+        cluster.awaitRecordedQuorum();
+        TestNode primary = cluster.primary();
+        long epoch = cluster.epoch();
+        String slow = primary.host().directory() + "/server.log.slow";
+        try (Session writer = primary.connect()) {
+            writer.run("CREATE TABLE item (number int)");
+            List<Session> sessions = sessions(primary, 4);
+            primary.write(slow, "");
+            CompletableFuture<Set<String>> ends =
+                    CompletableFuture.supplyAsync(() -> runUntilTimeout(sessions, LOOP_THAT_LOGS));
+            for (int second = 0; second < 16; second++) {
+                writer.run("INSERT INTO item SELECT 1 FROM pg_sleep(1)");
+            }
+            primary.host().run("rm", slow).orFail("rm");
+            assertEquals(Set.of(CANCELED), ends.get());
+        }
+        assertEquals(epoch, cluster.epoch());
     }
 
     @Test
