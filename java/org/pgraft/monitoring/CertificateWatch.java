@@ -67,11 +67,12 @@ public final class CertificateWatch {
         if (reload <= lastReload) {
             return;
         }
-        lastReload = reload;
         final List<Expiry> found = ReplicationCertificates.loadedAtReload(settings);
         if (!found.equals(versionAt(reload))) {
-            versions.put(reload, found);
+            // The engine can start during a reload that PostgreSQL then rejects.
+            versions.put(lastReload < 0 ? 0 : reload, found);
         }
+        lastReload = reload;
         if (versions.size() > VERSIONS_MAX) {
             versions.pollFirstEntry();
         }

@@ -123,6 +123,16 @@ final class CertificateWatchTest {
         assertEquals("", cause(watch, 0));
     }
 
+    @Test
+    void when_the_engine_starts_during_a_reload_that_is_rejected_then_it_still_knows_a_certificate() throws Exception {
+        final Path file = new TestAuthority(root).sign("n1", 20, "IP:" + HOST).certificate();
+        final AtomicLong reloadInUse = new AtomicLong(2);
+        final CertificateWatch watch = new CertificateWatch(TestAuthority.none(), reloadInUse::get);
+        watch.read(TestSettings.parse(List.of("failover=on", "server_certificate=" + file)));
+        reloadInUse.set(1);
+        assertEquals("the certificate in ssl_cert_file expires", cause(watch, 0));
+    }
+
     private static String causeWith(String... settings) throws Exception {
         return cause(watchWith(settings), 0);
     }

@@ -77,6 +77,7 @@ final class WarningsTest extends ClusterTest {
         // The engine updates the alarms once per second. There is nothing to wait for if nothing changes.
         standby.rows("SELECT pg_sleep(2)");
         assertEquals("CERTIFICATE", standby.text(ALARMS));
+        awaitFinding(cluster.primary(), "would not start again", "Correct the error");
 
         install(standby, renewed, "server");
         standby.reload();
