@@ -11,9 +11,9 @@
  * at once.  But Linux wakes each process in poll() when the reader has made room.  The
  * process then sleeps again, which counts as another voluntary context switch.
  *
- * A socket, as that of systemd's journal, wakes nobody until three quarters of its buffer
- * are free.  But its queue shrinks meanwhile.  That counts only on the primary.  A promotion
- * would wait so long for each message, so such a standby is a bad choice in an election.
+ * A socket, such as that of systemd's journal, wakes writers only when three quarters of its
+ * buffer are free.  So on the primary, a shrinking queue also counts as progress.  On a
+ * standby it does not, because the blocked writers would delay a promotion.
  *
  * Threads: the probe, and the worker's main thread for pgraft_log_is_full().  Locks: none.
  */
