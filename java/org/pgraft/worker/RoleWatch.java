@@ -18,8 +18,11 @@ import org.slf4j.LoggerFactory;
 final class RoleWatch {
     private static final Logger LOG = LoggerFactory.getLogger(RoleWatch.class);
 
-    /** How long the exit of the worker waits for the start of a process. It normally takes a few milliseconds. */
-    private static final long START_MILLIS = 250;
+    /**
+     * How long the exit of the worker waits for the start of a process. It normally takes a few milliseconds, but much
+     * longer on a busy machine. The whole exit is limited to 4 seconds; see crash_exit.c.
+     */
+    private static final long START_MILLIS = 3000;
 
     private final FailoverPage failover;
     private final RoleCommand runner;
@@ -76,6 +79,10 @@ final class RoleWatch {
             return;
         }
         final boolean isPrimary = !stopping && failover.servesWrites(fenceWaitNanos, nowNanos);
+        if (isPrimary) {
+            // The engine may report only later that this server no longer follows its predecessor.
+            followed = "";
+        }
         final RoleCall call = new RoleCall(command, isPrimary, isPrimary ? ownName : followed);
         if (call.isDueAfter(last)) {
             LOG.info("running pgraft.role_command with the arguments {}", call.arguments());
@@ -94,5 +101,8 @@ final class RoleWatch {
         started.exceptionally(failure -> null)
                 .completeOnTimeout(null, START_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
+        if (!started.isDone()) {
+            LOG.warn("pgraft.role_command failed: it did not start within {} ms", START_MILLIS);
+        }
     }
 }
