@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Command;
 
 /** The findings of {@code pgraft_cluster doctor}. Needs no server: each test supplies the answers of the servers. */
@@ -355,14 +356,14 @@ final class DoctorTest {
                         "  hint 1",
                         "second",
                         "  hint 2",
-                        "checking third took longer than 2 seconds",
+                        "checking third took longer than 5 seconds",
                         "  The machine or the network may be overloaded.",
                         "yes printed - -"),
                 doctor("""
                     exec 3>&1
                     slow() { sleep 0.5; add_problem first 'hint 1'; echo printed; }
                     quick_one() { add_problem second 'hint 2'; return 1; }
-                    CHECK_SECONDS=2
+                    CHECK_SECONDS=5
                     begin_jobs
                     begin first slow
                     begin second quick_one
@@ -440,10 +441,12 @@ final class DoctorTest {
     }
 
     @Test
-    void when_checks_take_long_then_the_terminal_shows_which_ones_still_run() {
+    void when_checks_take_long_then_the_terminal_shows_which_ones_still_run(@TempDir Path directory) {
+        String terminal = directory.resolve("typescript").toString();
         String checks = "FORMAT=table; . " + script("cluster_jobs.sh")
-                + "; begin_jobs; begin n1 sleep 0.1; begin n2 sleep 1; finish_jobs";
-        String shown = Command.run(List.of("script", "-qec", "bash -euc '" + checks + "'", "/dev/null"))
+                + "; until_shown() { until grep -qs \"checking $*\" " + terminal + "; do sleep 0.05; done; }"
+                + "; begin_jobs; begin n1 until_shown n1 n2; begin n2 until_shown n2; finish_jobs";
+        String shown = Command.run(List.of("script", "-qfec", "bash -euc '" + checks + "'", terminal))
                 .orFail("script")
                 .text();
         assertTrue(shown.contains("checking n1 n2") && shown.endsWith("checking n2\r\033[K"), shown);

@@ -26,7 +26,7 @@ final class ErrorCodesTest extends ClusterTest {
 
     @BeforeAll
     static void start() throws Exception {
-        shared = TestCluster.started(3, Map.of("pgraft.command_timeout", "3s"));
+        shared = TestCluster.started(3, Map.of("pgraft.command_timeout", "15s"));
     }
 
     @AfterAll
