@@ -40,6 +40,7 @@ public final class SharedFailoverCluster
     public void beforeEach(ExtensionContext context) throws Exception {
         if (cluster == null) {
             cluster = FailoverCluster.started(settings);
+            cluster.awaitRecordedQuorum();
         }
     }
 

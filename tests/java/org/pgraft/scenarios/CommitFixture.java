@@ -57,7 +57,7 @@ abstract class CommitFixture extends ClusterTest {
 
     @BeforeEach
     void empty() throws Exception {
-        cluster.awaitStreaming();
+        cluster.awaitRecordedQuorum();
         primary = cluster.primary();
         primary.rows("TRUNCATE item");
     }
