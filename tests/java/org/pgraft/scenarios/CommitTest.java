@@ -57,6 +57,7 @@ final class CommitTest extends CommitFixture {
                 List.of(COMMITTED, COMMITTED, COMMITTED, COMMITTED),
                 List.of(canceled.get(), timedOut.get(), local.get(), prepared.get()));
         assertEquals(CANCELED, procedure.get(), "the procedure continues after its commit");
+        awaitEnd("terminated");
         assertEquals(
                 List.of("canceled", "first of procedure", "local", "prepared", "terminated", "timed out"), items());
     }
@@ -142,10 +143,10 @@ final class CommitTest extends CommitFixture {
 
         signalReceivers(receivers, "CONT");
         assertEquals(COMMITTED, later.get());
-        assertEquals(List.of("later", "worker false", "worker true"), items());
         Await.until(
                 "the workers end",
                 () -> primary.truth("SELECT count(*) = 0 FROM pg_stat_activity WHERE backend_type = 'writer'"));
+        assertEquals(List.of("later", "worker false", "worker true"), items());
     }
 
     /** A worker that missed the signal would sleep for ever, and the server would wait for it. */

@@ -3,7 +3,6 @@ package org.pgraft.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
@@ -40,7 +39,7 @@ final class DurabilityTest extends ClusterTest {
                 "the status explains it",
                 () -> primary.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", primary.name()),
                 reason::equals);
-        assertTrue(primary.log().contains(reason));
+        Await.until("the log explains it", () -> primary.log().contains(reason));
 
         receivers.resume();
         commit.get();

@@ -57,6 +57,7 @@ final class EventsTest extends ClusterTest {
         // A worker that crashes does not release its lease.
         after.signal(after.worker(), "ABRT");
         Await.until("the lost lease is reported", () -> "the worker stopped".equals(last(after, "lease_lost")));
+        Await.until("the crash is reported", () -> last(after, "worker_died") != null);
         assertEquals("a library of the worker aborted", last(after, "worker_died"));
         for (TestNode node : cluster.nodes()) {
             // the next leader may just have acquired its lease

@@ -83,6 +83,8 @@ final class ExplanationTest extends ClusterTest {
         TestNode standby = cluster.standbys().get(0);
         TestNode next = cluster.standbys().get(1);
         refuse(old, standby);
+        // otherwise both standbys can have the same WAL, and the refused one can win
+        old.rows("CREATE TABLE item ()");
         standby.host()
                 .firewall(
                         "-A",
@@ -214,7 +216,10 @@ final class ExplanationTest extends ClusterTest {
             session.run("CREATE FUNCTION only_here() RETURNS int LANGUAGE c AS 'only_here', 'latin2_to_win1250'");
         }
         cluster.awaitReplay();
-        String found = ClusterTool.through(primary).run("doctor").text();
+        String found = Await.value(
+                "the doctor has time for all checks",
+                () -> ClusterTool.through(primary).run("doctor").text(),
+                text -> !text.contains("took longer") && text.contains("use the library only_here"));
         for (TestNode standby : cluster.standbys()) {
             assertTrue(
                     found.contains(
