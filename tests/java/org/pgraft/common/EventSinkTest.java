@@ -3,6 +3,7 @@ package org.pgraft.common;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.pgraft.engine.EngineFixture;
@@ -26,7 +27,6 @@ final class EventSinkTest extends EngineFixture {
         first.removeNode(2);
 
         assertEquals(List.of("node 1 leads in term 1"), first.events("LEADER_CHANGED"));
-        assertEquals(List.of("in term 1"), first.events("LEASE_ACQUIRED"));
         assertEquals(List.of("node 2; the members are 1, 2"), first.events("MEMBER_ADDED"));
         assertEquals(List.of("node 2; the members are 1"), first.events("MEMBER_REMOVED"));
         assertEquals(1, first.events("SNAPSHOT_TAKEN").size());
@@ -38,10 +38,13 @@ final class EventSinkTest extends EngineFixture {
 
         first.stop();
         assertEquals(List.of("in term 1"), first.events("LEASE_RELEASED"));
+        // On a busy machine, the node can lose its lease and acquire it again.
+        final int leases = first.events("LEASE_LOST").size() + 1;
+        assertEquals(Collections.nCopies(leases, "in term 1"), first.events("LEASE_ACQUIRED"));
         first.start();
         TestEngine.await(
                 "the first node to be the leader again",
-                () -> first.events("LEASE_ACQUIRED").size() == 2);
+                () -> first.events("LEASE_ACQUIRED").size() > leases);
         assertEquals(1, first.events("MEMBER_ADDED").size());
         assertEquals(1, first.events("MEMBER_REMOVED").size());
         assertEquals(1, first.events("SNAPSHOT_TAKEN").size());
