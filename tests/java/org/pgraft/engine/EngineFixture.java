@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.common.EngineStatus.Phase;
+import org.pgraft.harness.Await;
 
 /** Runs complete engines and stops them after the test. */
 public abstract class EngineFixture {
@@ -56,7 +57,9 @@ public abstract class EngineFixture {
 
     /** Waits until a node has the leader lease, and returns it. */
     final TestEngine leader() throws InterruptedException {
-        TestEngine.await("a leader", () -> engines.stream().anyMatch(TestEngine::holdsLease));
-        return engines.stream().filter(TestEngine::holdsLease).findFirst().orElseThrow();
+        return Await.value(
+                "a leader",
+                () -> engines.stream().filter(TestEngine::holdsLease).findAny().orElse(null),
+                found -> true);
     }
 }
