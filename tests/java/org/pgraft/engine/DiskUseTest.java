@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 final class DiskUseTest extends EngineFixture {
-    private static final int NODES = 3;
     private static final int KEYS = 10;
     private static final int ENTRY_BYTES = 100_000;
     private static final int INTERVAL = 100;
@@ -47,7 +46,10 @@ final class DiskUseTest extends EngineFixture {
 
     @Test
     void when_much_more_is_written_than_is_kept_then_disk_use_stays_bounded() throws Exception {
-        start();
+        startThree(
+                "snapshot_interval=" + INTERVAL,
+                "max_log_entries=" + KEPT_ENTRIES,
+                "compaction_threshold=" + KEPT_REVISIONS);
         final TestEngine writer = engines.get(0);
         final String padding = "v".repeat(ENTRY_BYTES);
         final List<Sample> curve = new ArrayList<>();
@@ -65,30 +67,6 @@ final class DiskUseTest extends EngineFixture {
         Files.writeString(drawing, DiskUseCurve.draw(curve, ENTRY_BYTES));
         System.out.println("largest size of node 1's directory: " + most + "; the curve is in " + drawing);
         assertTrue(most.total() < (long) ENTRIES * ENTRY_BYTES, "the directory is as large as all writes: " + most);
-    }
-
-    private void start() throws Exception {
-        final int[] ports = TestEngine.freePorts(NODES);
-        final StringBuilder members = new StringBuilder();
-        for (int node = 1; node <= NODES; node++) {
-            members.append(node > 1 ? "," : "")
-                    .append("n")
-                    .append(node)
-                    .append("=127.0.0.1:")
-                    .append(ports[node - 1]);
-        }
-        for (int node = 1; node <= NODES; node++) {
-            engines.add(new TestEngine(
-                            temp,
-                            node,
-                            "name=n" + node,
-                            "initial_cluster=" + members,
-                            "snapshot_interval=" + INTERVAL,
-                            "max_log_entries=" + KEPT_ENTRIES,
-                            "compaction_threshold=" + KEPT_REVISIONS)
-                    .start());
-        }
-        TestEngine.await("a leader", () -> engines.stream().anyMatch(TestEngine::holdsLease));
     }
 
     private Sample check(int node, int entries) {
