@@ -159,10 +159,10 @@ class EngineTest extends EngineFixture {
                 .findFirst()
                 .orElseThrow();
         final long lease =
-                follower.call(TestEngine.request(LEASE_GRANT).i64(1000)).getLong();
+                follower.call(TestEngine.request(LEASE_GRANT).i64(5000)).getLong();
         follower.call(TestEngine.request(PUT).text("k").text("v").i64(lease).u8(0));
         assertEquals(
-                1000,
+                5000,
                 follower.call(TestEngine.request(LEASE_KEEP_ALIVE).i64(lease)).getLong());
         for (TestEngine engine : engines) {
             TestEngine.await("the key is gone", () -> value(engine, "k") == null);
