@@ -35,6 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.config.TlsMode;
 import org.pgraft.config.TlsSettings;
+import org.pgraft.harness.Await;
 import org.pgraft.harness.Ports;
 import org.pgraft.raft.RaftGroup;
 import org.pgraft.tls.Credentials;
@@ -93,7 +94,7 @@ final class ConnectionFailureTest {
     @Test
     void when_the_server_does_not_respond_then_the_hint_names_firewalls() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getByName(HOST))) {
-            assertFailure("the connection timed out", "firewall", connect(silent.getLocalPort(), leader));
+            assertFailure("the connection timed out", "firewall", call(silent.getLocalPort(), clients(leader)));
         }
     }
 
@@ -253,9 +254,22 @@ final class ConnectionFailureTest {
         return Credentials.load(by.settings(TlsMode.ON, member), HOST);
     }
 
-    private ConnectionFailure connect(int port, Credentials credentials) {
+    /** On a busy machine, the first attempt to connect can take longer than the timeout of the call. */
+    private ConnectionFailure connect(int port, Credentials credentials) throws InterruptedException {
+        final PeerClients clients = clients(credentials);
+        final InetSocketAddress address = InetSocketAddress.createUnresolved(HOST, port);
+        assertFalse(clients.connected(address));
+        Await.until("a failed attempt to connect", () -> clients.isUnreachable(address));
+        return call(port, clients);
+    }
+
+    private PeerClients clients(Credentials credentials) {
         final PeerClients clients = new PeerClients(1 << 20, credentials, address -> HOST);
         open.add(clients);
+        return clients;
+    }
+
+    private static ConnectionFailure call(int port, PeerClients clients) {
         final byte[] message =
                 new PeerMessage(PeerMessage.Kind.MEMBERS, RaftGroup.idOf("test"), 2, ByteBuffer.allocate(0)).encode();
         final CompletableFuture<byte[]> answer = clients.callWhenReachable(
