@@ -182,7 +182,9 @@ final class LogAppenderErrorsTest {
             }
             case "isFollowerBootstrapping" -> {
                 final boolean asked = needsSnapshot;
-                needsSnapshot = false;
+                if (asked) {
+                    needsSnapshot = false;
+                }
                 yield asked;
             }
             case "onAppendEntriesReply" -> {
@@ -279,7 +281,11 @@ final class LogAppenderErrorsTest {
     }
 
     private void append() {
-        log.add(LogEntryProto.newBuilder().setTerm(1).setIndex(log.size()).build());
+        log.add(entry(log.size()));
+    }
+
+    private static LogEntryProto entry(long index) {
+        return LogEntryProto.newBuilder().setTerm(1).setIndex(index).build();
     }
 
     private Received receive() throws InterruptedException {
@@ -314,8 +320,7 @@ final class LogAppenderErrorsTest {
     @Test
     void when_an_entry_cannot_be_read_then_the_leader_tries_again() throws Exception {
         unreadableIndex = 1;
-        append();
-        append();
+        log.addAll(List.of(entry(0), entry(1)));
         appender.notifyLogAppender();
         final Received both = receive();
         assertEquals(0, both.firstIndex());
@@ -331,8 +336,8 @@ final class LogAppenderErrorsTest {
         final long before = System.nanoTime();
         transport.sendHeartbeats();
         assertEquals(0, receive().firstIndex());
-        Await.until("the heartbeat is confirmed", () -> confirmedNanos.getLast() - before >= 0);
-        assertTrue(confirmedNanos.getLast() - System.nanoTime() < 0, "the time is not in the future");
+        Await.until("the heartbeat is confirmed", () -> confirmedNanos.stream().anyMatch(at -> at - before >= 0));
+        assertTrue(confirmedNanos.stream().allMatch(at -> at - System.nanoTime() < 0), "the time is not in the future");
     }
 
     @Test
