@@ -59,7 +59,7 @@ final class ElectionTimerTest {
     private long timeoutNanosMax;
     private long now;
 
-    private void follow(long electionTimeoutMillis, LogEntryProto... entries) throws IOException {
+    private void follow(long electionTimeoutMillis, LogEntryProto... entries) throws Exception {
         final int port = Ports.take();
         final RaftProperties properties = RatisProperties.of(directory, "127.0.0.1", port, electionTimeoutMillis, 1000);
         timeoutNanosMax = RaftServerConfigKeys.Rpc.timeoutMax(properties).toLong(TimeUnit.NANOSECONDS);
@@ -86,6 +86,11 @@ final class ElectionTimerTest {
                 .setParameters(parameters)
                 .build();
         server.start();
+        Await.until(
+                "the timer of Ratis has chosen its timeout",
+                () -> Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread -> thread.getName().endsWith(group + "-FollowerState"))
+                        .allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
         timer = new ElectionTimer(() -> Optional.of(follower()), properties, scheduler);
         timer.start();
         server.appendEntries(AppendEntriesRequestProto.newBuilder()
