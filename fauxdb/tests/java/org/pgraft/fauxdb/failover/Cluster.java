@@ -143,11 +143,11 @@ final class Cluster implements AutoCloseable {
     /** Waits until the cluster can lose its primary again. */
     void awaitStandbys() {
         Programs.await(
-                "two standbys stream",
+                "two standbys stream and count for commits",
                 () -> sql(
                                 "primary",
                                 "SELECT count(*) FROM pgraft.failover_status"
-                                        + " WHERE role = 'standby' AND state = 'streaming'")
+                                        + " WHERE role = 'standby' AND state = 'streaming' AND synchronous")
                         .equals("2"));
     }
 
