@@ -78,7 +78,7 @@ final class InvalidArgumentsTest extends ClusterTest {
 
     @Test
     void when_functions_get_null_or_extreme_arguments_then_no_process_crashes() throws Exception {
-        TestCluster cluster = cluster(1, Map.of("pgraft.command_timeout", "2s"));
+        TestCluster cluster = cluster(1, Map.of("pgraft.command_timeout", "30s"));
         TestNode node = cluster.node(1);
         List<List<String>> functions = node.rows("""
             SELECT p.oid::regproc, array_to_string(ARRAY(
@@ -101,7 +101,9 @@ final class InvalidArgumentsTest extends ClusterTest {
         for (List<String> function : functions) {
             for (String call : calls(function.get(0), function.get(1))) {
                 calls++;
+                session.run("SET pgraft.command_timeout = '2s'");
                 call(session, call);
+                session.run("RESET pgraft.command_timeout");
                 if (TAKES_LEASES.contains(function.get(0))) {
                     // Otherwise the next call would wait for the lock of this one.
                     session.run("SELECT pgraft_lease_revoke(lease) FROM pgraft_leases()");

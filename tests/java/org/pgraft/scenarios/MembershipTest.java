@@ -238,10 +238,11 @@ final class MembershipTest extends ClusterTest {
 
     @Test
     void when_a_node_that_does_not_run_is_added_then_the_call_fails_and_the_cluster_continues() throws Exception {
-        TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "3s"));
+        TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode leader = cluster.leader();
         int unusedPort = Ports.take();
         try (Session session = leader.connect()) {
+            session.run("SET pgraft.command_timeout = '3s'");
             String message = session.failure("SELECT pgraft_add_node(9, '127.0.0.1', " + unusedPort + ")")
                     .getMessage();
             assertTrue(message.contains("could not connect to node 9 at 127.0.0.1:" + unusedPort), message);

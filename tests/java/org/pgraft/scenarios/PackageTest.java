@@ -65,7 +65,8 @@ final class PackageTest extends PackageFixture {
                 "echo \"shared_preload_libraries = 'pgraft'\" > /etc/postgresql/17/main/conf.d/pgraft.conf"
                         + " && pg_ctlcluster 17 main start");
         sql(machine, "CREATE EXTENSION pgraft");
-        sql(machine, "SELECT pgraft_init()");
+        // the call waits for the start of the engine, and then listens for members of an existing cluster
+        sql(machine, "SET pgraft.command_timeout = '30s'; SELECT pgraft_init()");
         assertEquals("t", sql(machine, "SELECT pgraft_kv_put('key', 'value')"));
         assertEquals("value", sql(machine, "SELECT pgraft_kv_get('key')"));
         String worker = sql(machine, "SELECT worker_pid FROM pgraft_node_status()");
