@@ -100,6 +100,8 @@ final class IsolatedPrimaryTest extends ClusterTest {
         try (Session session = isolated.connect()) {
             session.run("CREATE TABLE item (number int)");
             session.run("SELECT pgraft_failover_pause()");
+            // if another node leads, this one may not know of the pause yet
+            session.run("SELECT pgraft_log_sync_with_leader()");
             cluster.cluster().isolate(isolated);
             Await.until(
                     "the primary notices it",

@@ -39,7 +39,7 @@ final class MembershipTest extends ClusterTest {
                         >= 6);
         assertEquals(worker, node.worker());
         assertTrue(node.truth("SELECT pgraft_init()"));
-        assertTrue(TestCluster.leaderAmong(cluster.nodes()).leads());
+        Await.until("the node leads", node::leads);
     }
 
     @Test
@@ -270,7 +270,7 @@ final class MembershipTest extends ClusterTest {
                 + " pgraft.listen_address";
         String message = node.text("SELECT message FROM pgraft_node_status()");
         assertTrue(message.startsWith("not a member of a cluster") && message.endsWith("; " + why), message);
-        assertTrue(node.log().contains("pgraft: " + why), node::log);
+        Await.value("the log reports it", node::log, log -> log.contains("pgraft: " + why));
     }
 
     private static void add(TestNode on, TestNode added) throws Exception {

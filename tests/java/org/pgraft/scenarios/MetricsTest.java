@@ -51,10 +51,10 @@ class MetricsTest extends ClusterTest {
                 "SQL and the page show the last write",
                 () -> node.number(entries) == read(where).get("pgraft_log_size")
                         && read(where).get("pgraft_store_keys") == 20);
-        Map<String, Double> page = read(where);
+        Map<String, Double> page =
+                Await.value("the page shows the lease", () -> read(where), found -> found.get("pgraft_is_leader") == 1);
         assertEquals(node.number("SELECT pgraft_get_term()"), page.get("pgraft_term"));
         assertEquals(node.number(), page.get("pgraft_leader_id"));
-        assertEquals(1, page.get("pgraft_is_leader"));
         assertEquals(node.number(entries), page.get("pgraft_log_size"));
         assertEquals(node.number("SELECT commit_index FROM pgraft_log_get_stats()"), page.get("pgraft_commit_index"));
         assertEquals(node.number("SELECT pgraft_get_applied_index()"), page.get("pgraft_applied_index"));
@@ -96,9 +96,9 @@ class MetricsTest extends ClusterTest {
     void when_the_metrics_port_is_in_use_then_the_node_reports_it_and_works() throws Exception {
         TestCluster cluster = cluster(1);
         TestNode node = withMetrics(cluster, cluster.node(1).host().raftPort());
+        Await.until("the log warns", () -> node.log().contains("could not open the metrics page"));
         assertEquals("failed", node.text("SELECT metrics_state FROM pgraft_node_status()"));
-        assertEquals("RUNNING", node.text("SELECT pgraft_get_worker_state()"));
-        assertTrue(node.log().contains("could not open the metrics page"), "no warning in the log");
+        node.awaitState("RUNNING");
         node.put("key", "value");
         assertEquals("value", node.get("key"));
     }
@@ -181,8 +181,9 @@ class MetricsTest extends ClusterTest {
         Map<String, Double> page = Await.value(
                 "the outage is recorded, and the last standby counts",
                 () -> read("http://" + next.host().address() + ":" + port + "/metrics"),
-                found -> found.get("pgraft_primary_outage_seconds") > 0 && found.get("pgraft_commit_copies") == 2);
-        assertEquals(1, page.get("pgraft_is_primary"));
+                found -> found.get("pgraft_primary_outage_seconds") > 0
+                        && found.get("pgraft_commit_copies") == 2
+                        && found.get("pgraft_is_primary") == 1);
         assertEquals(next.number("SELECT max(epoch) FROM pgraft.failover_history"), page.get("pgraft_primary_epoch"));
         assertEquals(0, page.get("pgraft_failover_paused"));
         assertTrue(page.containsKey("pgraft_primary_elected_timestamp_seconds{reason=\"lost\",}"), page::toString);
@@ -311,7 +312,7 @@ class MetricsTest extends ClusterTest {
             Await.until(
                     "the server accepts no new sessions",
                     () -> states(node, port).equals(List.of(200, 200, 503, 503)));
-            assertEquals("t", last.text("SELECT pgraft_is_leader()"), "the existing session still works");
+            Await.until("the existing session still works", () -> last.truth("SELECT pgraft_is_leader()"));
         }
     }
 

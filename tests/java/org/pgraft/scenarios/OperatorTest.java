@@ -33,7 +33,7 @@ final class OperatorTest extends ClusterTest {
         awaitReason(standby, "no primary: failover is paused, and " + primary.name() + " does not respond");
         assertEquals(null, standby.text("SELECT pgraft_primary()"));
         assertEquals(1, standby.number("SELECT number FROM item"), "standbys can be read");
-        assertTrue(refusal(standby).getMessage().contains("failover is paused"));
+        awaitRefusal(standby, "failover is paused");
 
         cluster.start(primary);
         assertEquals(primary, cluster.primary());
@@ -68,9 +68,8 @@ final class OperatorTest extends ClusterTest {
               AND priority = 100
             FROM pgraft.failover_status WHERE name = ?\
             """, target.name()), "operators can compare the servers");
-        SQLException refused = refusal(target);
+        SQLException refused = awaitRefusal(target, "may lack acknowledged commits");
         assertEquals("55000", refused.getSQLState());
-        assertTrue(refused.getMessage().contains("may lack acknowledged commits"), refused::getMessage);
         assertEquals(target.name(), target.text("SELECT pgraft_failover(?, accept_data_loss => true)", target.name()));
         assertEquals(target, cluster.primary());
         assertEquals("forced", target.text("SELECT reason FROM pgraft.failover_history ORDER BY epoch DESC LIMIT 1"));
@@ -226,15 +225,15 @@ final class OperatorTest extends ClusterTest {
                 reason::equals);
     }
 
-    /** Why a server may not take over. A new Raft leader first waits until the lease of the old primary has expired. */
-    private static SQLException refusal(TestNode node) throws InterruptedException {
+    /** The leader gives other reasons until the lease of the old primary has expired, and while reports are late. */
+    private static SQLException awaitRefusal(TestNode node, String reason) throws InterruptedException {
         return Await.value(
-                "the leader knows that the lease has expired",
+                "the order is refused: " + reason,
                 () -> {
                     try (Session session = node.connect()) {
                         return session.failure("SELECT pgraft_failover(?)", node.name());
                     }
                 },
-                error -> !error.getMessage().contains("may still be the primary"));
+                error -> error.getMessage().contains(reason));
     }
 }
