@@ -363,6 +363,19 @@ public class FailoverCluster {
         });
     }
 
+    /**
+     * Waits until only these servers count, for all processes of the primary and for elections. The status shows that a
+     * standby does not count as soon as the change begins.
+     */
+    public void awaitQuorumOf(TestNode primary, TestNode... standbys) throws InterruptedException {
+        String names = nodes().stream()
+                .filter(node -> node == primary || List.of(standbys).contains(node))
+                .map(TestNode::name)
+                .collect(Collectors.joining(", "));
+        String last = "SELECT detail FROM pgraft.events WHERE kind = 'quorum_changed' ORDER BY id DESC LIMIT 1";
+        Await.value("the quorum is " + names, () -> primary.text(last), detail -> detail.endsWith(" of " + names));
+    }
+
     /** Waits until all standbys have replayed everything that the primary has written so far. */
     public void awaitReplay() throws Exception {
         TestNode primary = primary();

@@ -288,6 +288,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         Await.until(
                 "the standbys no longer count",
                 () -> primary.text("SHOW synchronous_standby_names").isEmpty());
+        cluster.awaitQuorumOf(primary);
         primary.signal(process(primary, "checkpointer"), "STOP");
         receivers.resume();
         cluster.awaitStreaming();

@@ -125,6 +125,7 @@ final class TablespaceTest extends ClusterTest {
                 "the standby does not count",
                 () -> standbyState(primary, standby),
                 state -> state.startsWith("f failed \"pg_tblspc/"));
+        cluster.awaitQuorumOf(primary, other);
         cluster.kill(primary);
         assertEquals(other, cluster.primary());
         standby.host().run("mv", disk(standby) + ".away", disk(standby)).orFail("mv");
