@@ -60,8 +60,11 @@ final class StandbyTest extends ClusterTest {
             owner.run("VACUUM removed");
             Standby.awaitReplay(standby, primary);
             assertEquals(CONFLICT, conflict.get().getSQLState(), "the standby cancels sessions with an old snapshot");
-            assertEquals(waits.size(), standby.number("SELECT count(*) " + WAITING));
-            assertEquals(0, standby.number("SELECT count(backend_xmin) " + WAITING));
+            // each session wakes up once per second
+            Await.value(
+                    "all sessions still wait without a snapshot",
+                    () -> standby.number("SELECT count(*) " + WAITING + " AND backend_xmin IS NULL"),
+                    count -> count == waits.size());
 
             assertTrue(owner.truth("SELECT pgraft_unlock(?)", lock));
             assertTrue(owner.truth("SELECT pgraft_resign(?)", office));
