@@ -196,11 +196,12 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
     void when_the_primary_would_not_start_again_then_a_switchover_waits(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         String works = "SELECT state = 'running' AND hint IS NULL FROM pgraft.failover_status WHERE role = 'primary'";
+        String fails = "SELECT detail LIKE '%would not start again%' FROM pgraft.failover_status WHERE name = ?";
         long before = primary.logged("this server would not start again");
         for (String setting : List.of("work_mem", "lc_messages")) {
             primary.set(setting, "lots");
             primary.reload();
-            Await.until("the status shows the invalid value", () -> !primary.truth(works));
+            Await.until("the status shows the invalid value", () -> primary.truth(fails, primary.name()));
             primary.unset(setting);
             primary.reload();
             Await.until("the error is gone", () -> primary.truth(works));
@@ -208,7 +209,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
 
         String rules = primary.data() + "/pg_hba.conf";
         primary.host().run("sed", "-i", "$ a hots all all all trust", rules).orFail("sed");
-        Await.until("the status shows the error in pg_hba.conf", () -> !primary.truth(works));
+        Await.until("the status shows the error in pg_hba.conf", () -> primary.truth(fails, primary.name()));
         assertEquals(1, primary.logged("invalid connection type"));
         assertEquals(before + 3, primary.logged("this server would not start again"));
         orderPostponedSwitchover(cluster, primary);
