@@ -31,11 +31,14 @@ public final class RoleCommand {
      * The server signals the process group of the worker, so a call gets its own session. The worker's threads block
      * and ignore signals, which a program would inherit. The JVM closes the worker's file descriptors.
      */
-    private static final List<String> SHELL =
-            List.of("setsid", "env", "--default-signal", "bash", "--norc", "-o", "pipefail", "-c");
+    private static final List<String> DETACH = List.of("setsid", "env", "--default-signal");
+
+    /** The signal that stops the worker also ends a new process that has no session of its own yet. */
+    private static final int ATTEMPTS = 3;
 
     /**
-     * Prints one line for each failure. If the worker has exited, the line is saved, and the next call prints it.
+     * Prints an empty line when it has started, and one line for each failure. If the worker has exited, the failure is
+     * saved, and the next call prints it.
      *
      * <p>"timeout" kills its process group. "cat" is in this group, so a process that has left it cannot keep "tail"
      * waiting.
@@ -43,6 +46,7 @@ public final class RoleCommand {
     private static final String SCRIPT = """
         file=$1 id=$2 seconds=$3 command=$4' "$@"'
         shift 4
+        (echo) # in a subshell, which can get SIGPIPE
         exec 9<>"$file" && flock 9 || exit
         [ ! -e "$file.failed" ] || { cat "$file.failed" && rm "$file.failed"; }
         [ "$(<"$file")" = "$id" ] || exit 0
@@ -61,6 +65,7 @@ public final class RoleCommand {
         printf '%s\\n' "$line" || printf '%s\\n' "$line" >>"$file.failed"
         """;
 
+    private final List<String> detach;
     private final Path file;
     private final Consumer<String> failures;
     private final Executor starter = EngineThreads.single("pgraft-role");
@@ -71,6 +76,11 @@ public final class RoleCommand {
      * @param failures receives a description of each failure, on any thread
      */
     public RoleCommand(Path directory, Consumer<String> failures) {
+        this(DETACH, directory, failures);
+    }
+
+    RoleCommand(List<String> detach, Path directory, Consumer<String> failures) {
+        this.detach = detach;
         this.file = directory.resolve("role_command");
         this.failures = failures;
     }
@@ -86,26 +96,42 @@ public final class RoleCommand {
 
     private void startProcess(RoleCall call, long limitMillis) {
         final String id = UUID.randomUUID().toString();
-        final List<String> line = new ArrayList<>(SHELL);
+        final List<String> line = new ArrayList<>(detach);
+        line.addAll(List.of("bash", "--norc", "-o", "pipefail", "-c"));
         line.addAll(
                 List.of(SCRIPT, "pgraft", file.toString(), id, Double.toString(limitMillis / 1000.0), call.command()));
         line.addAll(call.arguments());
         try {
             // All ids have the same length. The file is not truncated, so that this also works on a full disk.
             Files.writeString(file, id, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-            final Process process =
-                    new ProcessBuilder(line).redirectErrorStream(true).start();
-            process.getOutputStream().close();
-            readers.execute(() -> read(process));
+            for (int i = 0; i < ATTEMPTS; i++) {
+                if (tryStart(line)) {
+                    return;
+                }
+            }
+            failures.accept("its process has ended before it could run the command");
         } catch (IOException | RuntimeException e) {
             failures.accept(e.toString());
         }
     }
 
-    private void read(Process process) {
-        try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
-            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                failures.accept(line);
+    /** Returns false if the process ends without any output. */
+    private boolean tryStart(List<String> line) throws IOException {
+        final Process process =
+                new ProcessBuilder(line).redirectErrorStream(true).start();
+        process.getOutputStream().close();
+        final BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        final String first = output.readLine();
+        readers.execute(() -> reportFailures(first, output));
+        return first != null;
+    }
+
+    private void reportFailures(String first, BufferedReader rest) {
+        try (rest) {
+            for (String line = first; line != null; line = rest.readLine()) {
+                if (!line.isEmpty()) {
+                    failures.accept(line);
+                }
             }
         } catch (IOException e) {
             failures.accept(e.toString());

@@ -70,6 +70,16 @@ final class RoleCommandTest {
     }
 
     @Test
+    void when_a_signal_ends_the_process_before_it_is_detached_then_the_command_still_runs() throws Exception {
+        String killedOnce = "mkdir \"$0/killed\" 2>/dev/null && kill $$; exec \"$@\"";
+        new RoleCommand(List.of("sh", "-c", killedOnce, directory.toString()), directory, failures::add)
+                .start(new RoleCall("false", false, ""), HOUR_MILLIS)
+                .join();
+
+        assertEquals("role standby: exit status 1", failure());
+    }
+
+    @Test
     void when_a_name_has_special_characters_then_the_shell_does_not_interpret_them() throws Exception {
         String name = "$(id);`id`'\"*\\%s";
         start("printf '%s\\n' $# \"$@\"; exit 3", false, name, HOUR_MILLIS);
