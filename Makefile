@@ -143,8 +143,8 @@ guard: all ## check the limits for speed and memory
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=guard -Dtest.excludedGroups=
 
 long: all ## run the long tests with several servers (TEST=Name, FORKS=2)
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=long -Dtest.excludedGroups= \
-		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' $(SELECTED)
+	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='long$(if $(TAGS), & ($(TAGS)))' -Dtest.excludedGroups= \
+		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' -Dpgraft.test.lateCompilation=true $(SELECTED)
 
 # Options: SECONDS=600 SEED=n NODES=3 FAULTS=name,name RECOVERY=10 (seconds)
 chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,name)
@@ -159,8 +159,8 @@ assertions: ## run regress, it and chaos on PostgreSQL with assertions, with san
 
 mutations: all ## check that the fault tests detect known bugs (MUTATION=name, see tests/mutations)
 	@rm -rf $(TARGET)/mutations
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=mutations -Dtest.excludedGroups= \
-		$(if $(MUTATION),-Dpgraft.mutation=$(MUTATION))
+	@PGRAFT_TEST_BACKEND=namespaces scripts/cluster_tests $(MAVEN) test -Dtest.groups=mutations \
+		-Dtest.excludedGroups= $(if $(MUTATION),-Dpgraft.mutation=$(MUTATION))
 
 # Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,fencing RUN_SECONDS=5 RUNS=3 OUTAGES=30
 # SETTINGS="name=value;…" WRITE_DOCS=1. For PARTS=failovers: CAUSES=kill,lowest_ttl,loaded_kill,switchover,

@@ -28,7 +28,7 @@ public final class TestNode {
 
     /**
      * The engine compiles its code early, which pays off only after minutes. For the short-lived servers of scenarios,
-     * "make it" restores the default of the JVM. That saves a quarter of the CPU time to form a cluster.
+     * the tests restore the default of the JVM. That saves a quarter of the CPU time to form a cluster.
      */
     private static final String LATE_COMPILATION = "-XX:CompileCommand=CompileThresholdScaling,org.pgraft.*::*,1.0"
             + " -XX:CompileCommand=CompileThresholdScaling,org.apache.ratis.*::*,1.0";

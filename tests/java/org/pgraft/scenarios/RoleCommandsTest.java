@@ -156,6 +156,7 @@ final class RoleCommandsTest extends ClusterTest {
 
     @Test
     @Tag("long")
+    @Tag("processes")
     void when_the_postmaster_is_process_1_then_the_command_is_ignored() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of("pgraft.role_command", "false"));
         TestNode node = closeAfterTest(cluster.cluster()).node(1);

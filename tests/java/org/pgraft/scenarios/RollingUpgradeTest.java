@@ -23,6 +23,7 @@ import org.pgraft.harness.TestNode;
 /** Rolling upgrade from the current version to an invented next one. A downgrade is rejected. */
 @Tag("cluster")
 @Tag("long")
+@Tag("processes")
 @ExtendWith(LogsOnFailure.class)
 public final class RollingUpgradeTest {
     /** In the next version, {@code pgraft_kv_compact} uses a log entry that the current one does not know. */
