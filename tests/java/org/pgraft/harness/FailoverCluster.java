@@ -60,6 +60,7 @@ public class FailoverCluster {
             try (Session session = connect()) {
                 session.run("CREATE EXTENSION pgraft");
             }
+            awaitRecordedQuorum();
             awaitReplay();
         } catch (Exception | Error e) {
             cluster.closeAfterFailure(e);

@@ -40,7 +40,6 @@ public final class SharedFailoverCluster
     public void beforeEach(ExtensionContext context) throws Exception {
         if (cluster == null) {
             cluster = FailoverCluster.started(settings);
-            cluster.awaitRecordedQuorum();
         }
     }
 

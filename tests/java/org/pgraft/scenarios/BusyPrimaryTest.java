@@ -93,7 +93,6 @@ final class BusyPrimaryTest extends ClusterTest {
         String launcher = Files.readString(Path.of("tests/faults/socket_log.pl"));
         cluster.nodes().forEach(node -> node.setLauncher(List.of("perl", "-e", launcher)));
         cluster.form();
-        cluster.awaitRecordedQuorum();
         TestNode primary = cluster.primary();
         long epoch = cluster.epoch();
         String slow = primary.host().directory() + "/server.log.slow";

@@ -30,8 +30,11 @@ final class ElectionTest extends ClusterTest {
                             "SELECT node_id, leader_id, num_nodes, current_term > 0 FROM pgraft_get_cluster_status()")
                     .get(0);
             assertEquals(List.of(String.valueOf(node.number()), String.valueOf(id), String.valueOf(size), "t"), status);
-            // leader() has seen the lease of the leader, which can expire for a moment
-            assertTrue(node == leader || !node.leads(), node + " and is_leader");
+            if (node == leader) {
+                Await.until(node + " has the lease", node::leads);
+            } else {
+                assertFalse(node.leads(), node + " and is_leader");
+            }
         }
         leader.put("who", "leads");
         assertEquals("leads", cluster.node(size).get("who"));

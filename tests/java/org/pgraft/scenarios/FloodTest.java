@@ -52,7 +52,6 @@ final class FloodTest extends ClusterTest {
             node.setLauncher(List.of("prlimit", "--nofile=" + FILES));
         }
         cluster.form();
-        cluster.awaitRecordedQuorum();
         TestNode failed = cluster.primary();
         List<TestNode> standbys = cluster.standbys();
 

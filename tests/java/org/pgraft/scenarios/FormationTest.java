@@ -274,7 +274,6 @@ final class FormationTest extends ClusterTest {
     void when_the_primary_is_removed_then_this_needs_force_and_another_server_takes_over() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());
         closeAfterTest(cluster.cluster());
-        cluster.awaitRecordedQuorum();
         TestNode primary = cluster.primary();
         TestNode standby = cluster.standbys().get(0);
         try (Session session = standby.connect()) {

@@ -20,7 +20,6 @@ final class HealthCheckTest extends ClusterTest {
         closeAfterTest(cluster.cluster());
         Map<TestNode, String> pages = Prometheus.enableMetrics(cluster.nodes());
         cluster.form();
-        cluster.awaitRecordedQuorum();
         TestNode primary = cluster.primary();
         TestNode leader = cluster.standbys().get(0);
         TestNode standby = cluster.standbys().get(1);

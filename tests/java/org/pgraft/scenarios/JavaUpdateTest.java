@@ -47,7 +47,6 @@ final class JavaUpdateTest extends ClusterTest {
             node.set("pgraft.role_command", "echo >>" + calls(node));
         }
         cluster.form();
-        cluster.awaitRecordedQuorum();
         for (TestNode node : cluster.nodes()) {
             // An update of pgraft removes its old jars. The worker can use those that it has opened.
             String worker = Long.toString(node.worker());

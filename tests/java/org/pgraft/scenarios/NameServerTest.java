@@ -18,7 +18,6 @@ final class NameServerTest extends ClusterTest {
         closeAfterTest(cluster.cluster());
         NameServer names = NameServer.install(cluster.nodes());
         cluster.form();
-        cluster.awaitRecordedQuorum();
         TestNode failed = cluster.primary();
         names.stop();
         cluster.kill(failed);

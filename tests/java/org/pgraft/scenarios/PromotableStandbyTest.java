@@ -184,12 +184,7 @@ final class PromotableStandbyTest extends ClusterTest {
                 () -> failed.truth(
                         "SELECT NOT synchronous AND state = 'failed' FROM pgraft.failover_status WHERE name = ?",
                         empty.name()));
-        // until then, an election needs both standbys
-        Await.value(
-                "the old quorum is removed",
-                () -> failed.text(
-                        "SELECT detail FROM pgraft.events WHERE kind = 'quorum_changed' ORDER BY id DESC LIMIT 1"),
-                quorum -> quorum.contains(other.name()) && !quorum.contains(empty.name()));
+        cluster.awaitQuorumOf(failed, other);
         cluster.kill(failed);
         assertEquals(other, cluster.primary());
         cluster.kill(empty);
