@@ -59,7 +59,7 @@ final class BackupTest extends ClusterTest {
         assertEquals(kept.size(), follower.number("SELECT keys FROM pgraft_backup_verify(?)", file));
         long revision = follower.number("SELECT revision FROM pgraft_backup_verify(?)", file);
         restore(follower, file);
-        assertTrue(follower.leads());
+        Await.until(follower + " has the lease", follower::leads);
         assertEquals(kept, follower.rows(ALL_KEYS));
         assertTrue(follower.number("SELECT pgraft_kv_revision()") > revision + 1_000_000);
 

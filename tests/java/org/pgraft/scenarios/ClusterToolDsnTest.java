@@ -46,7 +46,7 @@ final class ClusterToolDsnTest extends ClusterTest {
                         fourth.host().address(),
                         Integer.toString(fourth.host().raftPort())));
         assertEquals("the leader is n4", tool.text("transfer", "n4"));
-        assertTrue(fourth.leads());
+        Await.until(fourth + " has the lease", fourth::leads);
 
         ClusterTool ofFourth = ClusterTool.through(fourth);
         String file = fourth.host().directory() + "/saved";

@@ -76,7 +76,7 @@ final class WorkerProcessTest extends ClusterTest {
                 : node.host().run(path, argument, pid);
         assertTrue(output.orFail(tool).text().contains(expected), output.text());
         assertEquals(worker, node.worker());
-        assertTrue(node.leads());
+        Await.until(node + " has the lease", node::leads);
     }
 
     @ParameterizedTest
