@@ -241,6 +241,7 @@ final class CancelledCallsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_client_disconnects_then_its_write_in_progress_is_logged() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode node = cluster.follower();

@@ -329,6 +329,7 @@ final class ClusterToolTest {
     }
 
     @Test
+    @Tag("long")
     void when_an_operator_changes_the_servers_then_the_tool_waits_for_the_result() throws Exception {
         startWithFailover();
         String first = sql("primary", "SHOW cluster_name");

@@ -129,6 +129,7 @@ final class EventsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_notifier_waits_for_a_lock_then_listeners_still_receive_all_events() throws Exception {
         TestNode node = cluster(
                         1,

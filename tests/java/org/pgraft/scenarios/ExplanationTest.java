@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.common.Errors;
@@ -52,6 +53,7 @@ final class ExplanationTest extends ClusterTest {
 
     /** Each refusal is a line in the log of the primary. */
     @Test
+    @Tag("long")
     void when_the_primary_refuses_a_standby_for_long_then_its_log_does_not_grow_quickly(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -167,6 +169,7 @@ final class ExplanationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_engine_of_a_running_server_has_failed_then_the_others_say_where_the_reason_is(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -231,6 +234,7 @@ final class ExplanationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_poolers_have_problems_then_the_doctor_names_them(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         ClusterTool all = ClusterTool.throughEach(cluster.nodes());

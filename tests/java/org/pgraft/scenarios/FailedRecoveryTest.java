@@ -64,6 +64,7 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_directory_is_missing_on_all_standbys_then_they_wait_for_it(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         List<TestNode> standbys = cluster.standbys();

@@ -144,6 +144,7 @@ final class FailoverTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_disk_of_the_primary_is_full_then_a_standby_takes_over_and_the_old_primary_follows_when_there_is_space(
             FailoverCluster cluster) throws Exception {
         TestNode failed = cluster.primary();

@@ -106,6 +106,7 @@ final class FullDiskTest extends ClusterTest {
 
     /** The data directory and the pgraft directory often share a disk. */
     @Test
+    @Tag("long")
     void when_the_disk_of_a_member_is_full_then_it_can_still_become_the_leader(FailoverCluster cluster)
             throws Exception {
         TestNode member = cluster.standbys().get(0);

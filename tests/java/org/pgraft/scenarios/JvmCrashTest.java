@@ -143,6 +143,7 @@ final class JvmCrashTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_jvm_starts_slower_than_hang_timeout_then_it_is_not_killed() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(1, Map.of("pgraft.hang_timeout", "3s")));
         TestNode node = cluster.node(1);

@@ -18,6 +18,7 @@ import org.pgraft.harness.TestNode;
 /** Membership changes through SQL: pgraft_init, pgraft_add_node, pgraft_remove_node. */
 final class MembershipTest extends ClusterTest {
     @Test
+    @Tag("long")
     void when_a_node_waits_longer_than_hang_timeout_then_it_can_still_create_a_cluster() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.waiting(1));
         TestNode node = cluster.node(1);

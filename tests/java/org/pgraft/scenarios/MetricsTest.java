@@ -104,6 +104,7 @@ class MetricsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_worker_is_paused_then_the_pause_is_counted_and_logged() throws Exception {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);
@@ -279,6 +280,7 @@ class MetricsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_standby_accepts_no_connections_then_it_is_not_ready() throws Exception {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);
@@ -301,6 +303,7 @@ class MetricsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_smart_shutdown_waits_for_sessions_then_the_node_is_not_ready() throws Exception {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);

@@ -138,6 +138,7 @@ final class OperatorTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_there_is_a_new_raft_leader_then_requests_wait_until_it_knows_the_servers(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -154,6 +155,7 @@ final class OperatorTest extends ClusterTest {
 
     /** A program can start the server in another directory than PWD says. */
     @Test
+    @Tag("long")
     void when_a_server_was_started_with_a_relative_path_then_it_finds_its_data_after_a_switchover(
             FailoverCluster cluster) throws Exception {
         TestNode server = cluster.standbys().get(0);
@@ -176,6 +178,7 @@ final class OperatorTest extends ClusterTest {
 
     /** The leader hangs, so it does not answer. */
     @Test
+    @Tag("long")
     void when_the_outcome_of_a_switchover_is_unknown_then_the_hint_names_what_to_look_at(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

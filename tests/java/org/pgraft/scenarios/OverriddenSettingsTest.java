@@ -77,6 +77,7 @@ final class OverriddenSettingsTest extends ClusterTest {
 
     /** The primary restarts first, so a server that still runs with the high values takes over. */
     @Test
+    @Tag("long")
     void when_all_files_have_lower_limits_then_rolling_restarts_apply_them() throws Exception {
         FailoverCluster cluster = started(HIGH);
         TestNode first = cluster.primary();

@@ -193,6 +193,7 @@ final class PoolerTest extends ClusterTest {
      * After a failed login, PgBouncer refuses the clients of a pool until a login succeeds. Here that takes a second.
      */
     @Test
+    @Tag("long")
     void when_a_login_to_the_crashed_primary_has_failed_then_no_client_is_refused_after_the_failover()
             throws Exception {
         pooler.configure("log_disconnections = 1");
@@ -325,6 +326,7 @@ final class PoolerTest extends ClusterTest {
 
     /** The primary could not complete its shutdown, and no other server could take over. */
     @Test
+    @Tag("long")
     void when_the_standbys_stop_receiving_during_a_pause_then_the_switchover_is_postponed() throws Exception {
         long postponed = old.logged("postponing the switchover");
         PausedReceivers receivers;
@@ -361,6 +363,7 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_all_standbys_lag_then_the_primary_answers_reads_until_they_have_caught_up() throws Exception {
         List<TestNode> standbys = cluster.standbys();
         for (TestNode standby : standbys) {
@@ -385,6 +388,7 @@ final class PoolerTest extends ClusterTest {
 
     /** PgBouncer logs in to servers with the keys from the last login of a client, which no longer match. */
     @Test
+    @Tag("long")
     void when_a_password_has_changed_then_its_clients_get_an_error_after_a_switchover() throws Exception {
         old.rows("CREATE ROLE rotated LOGIN PASSWORD 'before' IN ROLE app");
         for (TestNode node : cluster.nodes()) {

@@ -104,6 +104,7 @@ final class PromotableStandbyTest extends ClusterTest {
 
     /** PostgreSQL connects again only when replay needs more WAL. */
     @Test
+    @Tag("long")
     void when_standbys_lose_their_connection_while_replay_is_paused_then_they_stream_again_and_one_takes_over(
             FailoverCluster cluster) throws Exception {
         TestNode failed = cluster.primary();
@@ -192,6 +193,7 @@ final class PromotableStandbyTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_standby_cannot_be_read_then_an_operator_can_make_it_the_primary(FailoverCluster cluster)
             throws Exception {
         TestNode failed = cluster.primary();
@@ -238,6 +240,7 @@ final class PromotableStandbyTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_promotion_does_not_end_then_another_server_is_promoted(FailoverCluster cluster) throws Exception {
         TestNode hung = awaitHangingPromotion(cluster);
         assertNotEquals(hung, cluster.primary());

@@ -147,6 +147,7 @@ final class RejoinTest extends ClusterTest {
 
     /** Without the database {@code postgres}, and with messages in another language. */
     @Test
+    @Tag("long")
     void when_the_primary_cannot_read_a_file_then_the_reason_is_shown_and_nothing_is_changed(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);
@@ -348,6 +349,7 @@ final class RejoinTest extends ClusterTest {
 
     /** Replay can be far behind after a restart, after a full disk, or while it is paused. */
     @Test
+    @Tag("long")
     void when_the_primary_has_removed_wal_that_a_standby_has_not_replayed_then_the_standby_uses_its_own(
             FailoverCluster cluster) throws Exception {
         createItems(cluster);

@@ -188,6 +188,7 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_disk_of_the_leader_is_very_slow_then_another_member_leads_and_the_primary_stays() throws Exception {
         // On a busy machine, a pause in addition to the slow disk could cause a failover. The next test uses the
         // default.

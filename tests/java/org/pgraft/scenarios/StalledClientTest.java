@@ -279,6 +279,7 @@ final class StalledClientTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_process_delays_an_election_then_it_is_named_and_nobody_is_told_to_lose_data(FailoverCluster cluster)
             throws Exception {
         TestNode failed = prepare(cluster);

@@ -212,6 +212,7 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_only_the_certificate_is_renewed_then_status_doctor_and_metrics_report_the_old_key() throws Exception {
         int port = Ports.take();
         TestCluster cluster = closeAfterTest(TestCluster.prepared(

@@ -82,6 +82,7 @@ final class UnusablePrimaryTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_postmaster_hangs_during_a_switchover_then_the_sessions_continue(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

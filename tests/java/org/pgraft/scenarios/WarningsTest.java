@@ -135,6 +135,7 @@ final class WarningsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_paused_replay_holds_back_vacuum_then_it_is_reported_until_replay_continues(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -151,6 +152,7 @@ final class WarningsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_member_is_off_then_its_slot_is_reported_until_it_returns(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         TestNode off = cluster.standbys().get(0);

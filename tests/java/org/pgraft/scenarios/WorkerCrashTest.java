@@ -152,6 +152,7 @@ final class WorkerCrashTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_other_processes_crash_repeatedly_then_the_engine_restarts_without_backoff() throws Exception {
         TestNode node = cluster(1).node(1);
         for (int crash = 0; crash < 4; crash++) {
