@@ -28,6 +28,7 @@ int pgraft_pooler_timeout_ms;
 int pgraft_max_requests;
 int pgraft_large_buffers;
 int pgraft_command_timeout;
+int pgraft_election_timeout;
 int pgraft_hang_timeout;
 int pgraft_jvm_heap;
 int pgraft_max_store_size;
@@ -177,8 +178,8 @@ define_failover(void)
 static void
 define_times(void)
 {
-	define_number("pgraft.election_timeout", "Time without a leader before an election starts.", NULL, NULL, 1000, 100,
-				  60000, PGC_POSTMASTER, GUC_UNIT_MS);
+	define_number("pgraft.election_timeout", "Time without a leader before an election starts.", NULL,
+				  &pgraft_election_timeout, 1000, 100, 60000, PGC_POSTMASTER, GUC_UNIT_MS);
 	define_number("pgraft.heartbeat_interval", "Interval at which the leader sends heartbeats, which renew its lease.",
 				  "The leader sends at least three per lease, and four per pgraft.election_timeout.", NULL, 100, 10,
 				  10000, PGC_SIGHUP, GUC_UNIT_MS);

@@ -22,6 +22,7 @@ extern int pgraft_pooler_timeout_ms;
 extern int pgraft_max_requests;
 extern int pgraft_large_buffers;
 extern int pgraft_command_timeout;
+extern int pgraft_election_timeout;
 extern int pgraft_hang_timeout;
 extern int pgraft_jvm_heap;
 extern int pgraft_max_store_size;

@@ -384,6 +384,15 @@ check_worker(const char *operation)
 						pgraft_status()->message[0] == '\0' ? errhint("Check the server log for the reason.") : 0));
 }
 
+static int
+timeout_ms(PgraftOp op, int flags)
+{
+	/* A node listens for an existing cluster, and then elects itself.  Each takes up to two election timeouts. */
+	if (op == PGRAFT_OP_INIT || op == PGRAFT_OP_RESTORE)
+		return pgraft_command_timeout + 4 * pgraft_election_timeout;
+	return (flags & PGRAFT_CALL_BRIEF) ? Min(pgraft_command_timeout, PGRAFT_BRIEF_MS) : pgraft_command_timeout;
+}
+
 /*
  * Sends a request and returns the response, allocated in the current memory
  * context.  The response may be an error of the engine.
@@ -414,9 +423,7 @@ pgraft_call_raw(StringInfo request, int flags)
 	PG_TRY();
 	{
 		claim_slot(flags, op);
-		deadline = pgraft_boottime() + PGRAFT_NS_PER_MS * ((flags & PGRAFT_CALL_BRIEF) ?
-															   Min(pgraft_command_timeout, PGRAFT_BRIEF_MS) :
-															   pgraft_command_timeout);
+		deadline = pgraft_boottime() + PGRAFT_NS_PER_MS * timeout_ms(op, flags);
 		submit(request, deadline, PGRAFT_SLOT_READY);
 		wait_for_response(deadline);
 

@@ -44,6 +44,17 @@ final class MembershipTest extends ClusterTest {
     }
 
     @Test
+    void when_elections_take_longer_than_a_call_then_a_node_can_still_create_a_cluster() throws Exception {
+        TestNode node = closeAfterTest(TestCluster.waiting(1)).node(1);
+        node.set("pgraft.election_timeout", "4s");
+        node.set("pgraft.command_timeout", "5s");
+        node.restart();
+        node.awaitState("WAITING");
+
+        assertTrue(node.truth("SELECT pgraft_init()"));
+    }
+
+    @Test
     void when_nodes_are_added_to_a_new_cluster_then_all_nodes_list_them() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.waiting(3));
         TestNode first = cluster.node(1);
