@@ -206,13 +206,14 @@ final class DurabilityTest extends ClusterTest {
      */
     private static void assertDoesNotCount(TestNode diverged, TestNode primary, List<TestNode> standbys)
             throws Exception {
+        // While this commit waits, the quorum cannot be replaced. So the diverged server is not rewound.
+        PausedReceivers receivers = PausedReceivers.of(standbys.subList(0, 1));
+        CompletableFuture<?> commit = WaitingCommit.begin(primary, "INSERT INTO item VALUES (2)");
         diverged.startServer();
         Await.value(
                 "the diverged server is not admitted",
                 () -> primary.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", diverged.name()),
                 "waiting until it no longer counts for commits"::equals);
-        PausedReceivers receivers = PausedReceivers.of(standbys.subList(0, 1));
-        CompletableFuture<?> commit = WaitingCommit.begin(primary, "INSERT INTO item VALUES (2)");
         Standby.awaitReplay(standbys.get(1), primary);
         // one standby has it, but two must confirm it
         WaitingCommit.await(primary);

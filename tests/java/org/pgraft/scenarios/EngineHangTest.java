@@ -32,6 +32,7 @@ final class EngineHangTest extends ClusterTest {
             throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(1, Map.of("pgraft.hang_timeout", "2s")));
         TestNode node = cluster.node(1);
+        node.set("pgraft.log_level", "debug");
         JvmAgent agent = JvmAgent.install(node);
         node.start();
         cluster.leader();
