@@ -200,7 +200,7 @@ final class AddNodeTest extends ClusterTest {
             }
         });
         try (Session session = leader.connect()) {
-            Await.until(added + " catches up", () -> {
+            Await.promptly(added + " catches up", () -> {
                 if (failure.isDone()) {
                     throw new AssertionError("the call failed before the node caught up: " + failure.join());
                 }
