@@ -36,7 +36,7 @@ final class WarningsTest extends ClusterTest {
 
     @RegisterExtension
     static final SharedFailoverCluster SHARED =
-            new SharedFailoverCluster(Map.of("wal_level", "logical", "hot_standby_feedback", "on"));
+            new SharedFailoverCluster(Map.of("wal_level", "logical", "hot_standby_feedback", "on", "autovacuum", "off"));
 
     @TempDir
     Path directory;
@@ -116,14 +116,19 @@ final class WarningsTest extends ClusterTest {
     void when_a_former_primary_has_a_logical_slot_then_it_is_reported_until_the_slot_is_dropped(FailoverCluster cluster)
             throws Exception {
         TestNode former = cluster.primary();
-        // a new slot is as old as the oldest transaction that a standby has reported
+        // PostgreSQL invalidates the slot if the new primary removes catalog rows that the slot needs. So the slot must
+        // be newer than all changes of the catalog. It is as old as the oldest transaction that a standby has reported.
+        String last = former.text("SELECT pg_current_xact_id()");
         Await.until(
-                "the standbys have reported the transactions of earlier tests",
-                () -> former.truth("SELECT max(age(xmin)) < 100 FROM pg_replication_slots"));
+                "the standbys have reported all earlier transactions",
+                () -> former.truth("SELECT max(age(xmin)) < age(?::xid) FROM pg_replication_slots", last));
         former.rows("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
         cluster.switchOver(former);
         cluster.awaitRecordedQuorum();
         TestNode primary = cluster.primary();
+        Await.until(
+                "the feedback of the former primary protects its slot",
+                () -> primary.truth("SELECT count(catalog_xmin) > 0 FROM pg_replication_slots"));
         awaitAlarms(former, "");
         primary.rows(TRANSACTIONS);
         awaitAlarms(former, "VACUUM");
