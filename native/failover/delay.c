@@ -27,6 +27,7 @@
 #include "common/controldata_utils.h"
 #include "replication/walreceiver.h"
 #include "storage/fd.h"
+#include "utils/wait_event.h"
 
 #include "failover/delay.h"
 #include "failover/work_directory.h"
