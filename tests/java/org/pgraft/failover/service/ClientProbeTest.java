@@ -1,7 +1,11 @@
 package org.pgraft.failover.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.failover.PostgresServer.Probe;
@@ -30,6 +34,12 @@ final class ClientProbeTest {
     private Fault check(long succeeded, Fault next) {
         return probe.check(
                 new Probe(TimeUnit.MILLISECONDS.toNanos(succeeded), next), TimeUnit.MILLISECONDS.toNanos(now));
+    }
+
+    @Test
+    void when_the_probe_pauses_then_the_engine_expects_the_same_interval() throws IOException {
+        assertTrue(Files.readAllLines(Path.of("native/worker/probe.c")).stream()
+                .anyMatch(line -> line.matches("#define INTERVAL_MS\\s+" + PAUSE)));
     }
 
     @Test
