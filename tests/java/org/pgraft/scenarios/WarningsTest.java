@@ -35,8 +35,8 @@ final class WarningsTest extends ClusterTest {
         """;
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED =
-            new SharedFailoverCluster(Map.of("wal_level", "logical", "hot_standby_feedback", "on", "autovacuum", "off"));
+    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(
+            Map.of("wal_level", "logical", "hot_standby_feedback", "on", "autovacuum", "off"));
 
     @TempDir
     Path directory;
