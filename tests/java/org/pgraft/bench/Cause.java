@@ -34,7 +34,11 @@ enum Cause {
     STANDBYS_RESTART("standbys restarted", Row.NO_LIMIT, 5, Crashes::killStandbys, Crashes::startStandbys),
     PAUSE("node paused for 500 ms", FalseAlarm.PAUSE),
     DISK_STALL("disk stalled for 500 ms", FalseAlarm.DISK_STALL),
-    CONNECTION_RESET("connections reset", FalseAlarm.CONNECTION_RESET);
+    CONNECTION_RESET("connections reset", FalseAlarm.CONNECTION_RESET),
+    BUSY_CORE("150 busy sessions on one core for 5 s", FalseAlarm.BUSY_CORE),
+    CPU_QUOTA("node limited to half a core for 5 s", FalseAlarm.CPU_QUOTA),
+    PACKET_LOSS("10 % packet loss for 5 s", FalseAlarm.PACKET_LOSS),
+    STANDBYS_PAUSE("standbys paused for 1 s", FalseAlarm.STANDBYS_PAUSE);
 
     /** Name in the report. */
     final String label;

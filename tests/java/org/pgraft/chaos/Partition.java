@@ -28,17 +28,7 @@ record Partition(String name, Shape shape) implements Fault {
 
     @Override
     public Optional<String> obstacle(TestCluster cluster) {
-        if (shape == Shape.LOSS && cluster.isolationObstacle().isEmpty()) {
-            NodeHost host = cluster.node(1).host();
-            String[] rule = {
-                "-A", "INPUT", "-s", "192.0.2.1", "-m", "statistic", "--mode", "random", "--probability", "0.5"
-            };
-            if (host.firewall(rule).status() != 0) {
-                return Optional.of("iptables does not support the match \"statistic\"");
-            }
-            host.heal();
-        }
-        return cluster.isolationObstacle();
+        return shape == Shape.LOSS ? cluster.packetLossObstacle() : cluster.isolationObstacle();
     }
 
     @Override
@@ -106,9 +96,7 @@ record Partition(String name, Shape shape) implements Fault {
     }
 
     private static String lossy(ChaosCluster cluster, int percent) {
-        for (TestNode node : cluster.nodes()) {
-            node.host().dropSomeFrom(hosts(cluster.testCluster().others(node)), percent / 100.0);
-        }
+        cluster.testCluster().losePackets(percent / 100.0);
         return percent + " % packet loss";
     }
 

@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 import org.pgraft.faults.FaultyDisk;
 
 /**
- * A short fault on the node of the primary. It may cause a Raft election, but no other server may become the primary.
+ * A short fault, usually on the node of the primary. It may cause a Raft election, but no other server may become the
+ * primary.
  */
 public enum FalseAlarm {
     /** All processes of the node are stopped. */
@@ -60,6 +61,59 @@ public enum FalseAlarm {
                 throw new IllegalStateException("no connection of " + node + " was reset");
             }
         }
+    },
+
+    /** The node has one core for 150 busy sessions. Needs a higher {@code max_connections} than the default. */
+    BUSY_CORE {
+        @Override
+        public void inject(FailoverCluster cluster, TestNode node, Duration length) {
+            CpuShortage.onOneCore(node, 150, length);
+        }
+    },
+
+    /** The node has half a core for 16 busy sessions, as in a container with a CPU limit. */
+    CPU_QUOTA {
+        @Override
+        public Optional<String> obstacle(FailoverCluster cluster) {
+            return CpuShortage.quotaObstacle();
+        }
+
+        @Override
+        public void inject(FailoverCluster cluster, TestNode node, Duration length) throws Exception {
+            CpuShortage.withQuota(node, 0.5, 16, length);
+        }
+    },
+
+    /** 10 % of the packets between all members are lost. */
+    PACKET_LOSS {
+        @Override
+        public Optional<String> obstacle(FailoverCluster cluster) {
+            return cluster.cluster().packetLossObstacle();
+        }
+
+        @Override
+        public void inject(FailoverCluster cluster, TestNode node, Duration length) throws InterruptedException {
+            try {
+                cluster.cluster().losePackets(0.1);
+                Thread.sleep(length.toMillis());
+                if (node.host().dropped() == 0) {
+                    throw new IllegalStateException("no packet to " + node + " was dropped");
+                }
+            } finally {
+                cluster.cluster().heal();
+            }
+        }
+    },
+
+    /** All processes of the other nodes are stopped. */
+    STANDBYS_PAUSE {
+        @Override
+        public void inject(FailoverCluster cluster, TestNode node, Duration length) throws Exception {
+            TestCluster.inParallel(cluster.cluster().others(node), standby -> {
+                standby.pauseFor(length);
+                return null;
+            });
+        }
     };
 
     /** Starts three servers that support all of these faults, and waits until each of them may fail. */
@@ -84,7 +138,7 @@ public enum FalseAlarm {
     }
 
     /** Injects the fault, and returns when it has ended. A reset has no length. */
-    public abstract void inject(FailoverCluster cluster, TestNode node, Duration length);
+    public abstract void inject(FailoverCluster cluster, TestNode node, Duration length) throws Exception;
 
     /**
      * Resets the connections that match a filter of ss. Returns whether there were any: ss lists only those that it has

@@ -193,6 +193,11 @@ public final class TableLoad {
         return List.copyOf(errors);
     }
 
+    /** Number of sessions so far that ended with an error from the server or a broken connection, not a timeout. */
+    public int endedSessions() {
+        return failed.size();
+    }
+
     private String lastError() {
         return errors.isEmpty() ? "none" : errors.get(errors.size() - 1);
     }

@@ -295,6 +295,26 @@ public final class TestCluster implements AutoCloseable {
         node.host().isolateFrom(others(node).stream().map(TestNode::host).toList());
     }
 
+    /** The reason why {@link #losePackets} does not work; empty if it does. */
+    public Optional<String> packetLossObstacle() {
+        return isolationObstacle().or(() -> {
+            NodeHost host = node(1).host();
+            String rule = "-A INPUT -s 192.0.2.1 -m statistic --mode random --probability 0.5";
+            if (host.firewall(rule.split(" ")).status() != 0) {
+                return Optional.of("iptables does not support the match \"statistic\"");
+            }
+            host.heal();
+            return Optional.empty();
+        });
+    }
+
+    /** Drops packets between all nodes with a given probability. Clients are not affected. */
+    public void losePackets(double probability) {
+        for (TestNode node : nodes()) {
+            node.host().dropSomeFrom(others(node).stream().map(TestNode::host).toList(), probability);
+        }
+    }
+
     /** Repairs the network. */
     public void heal() {
         nodes().forEach(node -> node.host().heal());

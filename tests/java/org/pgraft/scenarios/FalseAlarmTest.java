@@ -17,6 +17,10 @@ final class FalseAlarmTest extends ClusterTest {
     /** On a busy machine, a fault lasts longer than intended. The default would leave too small a margin. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
 
+    /** Only the benchmark injects the others: they take longer, or slow down other tests. */
+    private static final List<FalseAlarm> ALARMS =
+            List.of(FalseAlarm.PAUSE, FalseAlarm.DISK_STALL, FalseAlarm.CONNECTION_RESET);
+
     private static final long PAUSE_MILLIS = 10;
     private static final int ROWS = 20;
 
@@ -28,7 +32,7 @@ final class FalseAlarmTest extends ClusterTest {
         TestNode primary = cluster.primary();
         long epoch = cluster.epoch();
         TableLoad.during(cluster, 1, PAUSE_MILLIS, load -> {
-                    for (FalseAlarm alarm : FalseAlarm.values()) {
+                    for (FalseAlarm alarm : ALARMS) {
                         Optional<String> obstacle = alarm.obstacle(cluster);
                         if (obstacle.isPresent()) {
                             System.out.println(alarm + " is skipped: " + obstacle.get());
