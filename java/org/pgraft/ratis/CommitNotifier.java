@@ -15,8 +15,8 @@ import org.pgraft.common.EngineTasks;
 /**
  * Sends the commit index to followers soon after it advances, so that a session whose write went through a follower
  * gets its response early. A follower with waiting sessions is notified immediately. The others are notified after one
- * to two times {@link #DELAY_NANOS}, unless the next entries carry the commit index first. It also checks new members
- * while they catch up.
+ * to two times {@link #DELAY_NANOS}, even if they receive other entries meanwhile. So they apply many entries at once,
+ * and do not apply one while the next one waits for their response. It also checks new members while they catch up.
  *
  * <p>Works around Ratis 3.3.0: a follower learns the commit index only with the next entry or heartbeat, and under load
  * the leader never checks whether a new member still responds. Observed as single writes that waited half an election
@@ -32,6 +32,9 @@ public final class CommitNotifier {
     private final Map<RaftPeerId, Follower> followers = new ConcurrentHashMap<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final EngineTasks tasks;
+
+    /** The last entry that was committed before the last delay. */
+    private volatile long delayed = RaftLog.INVALID_LOG_INDEX;
 
     private static final class Follower {
         private final LogAppender appender;
@@ -104,10 +107,17 @@ public final class CommitNotifier {
         }
     }
 
-    /** @param upTo the last entry that was committed before the delay. The next entries may carry later commits. */
+    /** The highest commit index that a message with entries carries to a follower. */
+    long dueIndex(RaftPeerId id) {
+        final Follower follower = followers.get(id);
+        return follower == null ? delayed : Math.max(delayed, follower.awaited);
+    }
+
+    /** @param upTo the last entry that was committed before the delay */
     private void notifyFollowers(long upTo) {
         // Reset first, so that later commits schedule another notification.
         scheduled.set(false);
+        delayed = upTo;
         for (Follower follower : followers.values()) {
             follower.notifyFollower(upTo);
             follower.checkCatchUp();
@@ -132,9 +142,18 @@ public final class CommitNotifier {
         final Follower follower = followers.get(appender.getFollowerId());
         if (follower != null) {
             follower.notifyFollower(follower.awaited);
-            if (!scheduled.get() && followers.values().stream().anyMatch(Follower::needsNotification)) {
+            if (!scheduled.get() && anyNeedsNotification()) {
                 committed(appender.getRaftLog().getLastCommittedIndex());
             }
         }
+    }
+
+    private boolean anyNeedsNotification() {
+        for (Follower follower : followers.values()) {
+            if (follower.needsNotification()) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -1,6 +1,7 @@
 package org.pgraft.ratis;
 
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -25,20 +26,27 @@ import org.apache.ratis.server.raftlog.RaftLog;
  */
 final class CommitNotifyingLeaderState implements LeaderState {
     private final LeaderState leader;
-    private final CommitNotifier notifier;
+    private final Consumer<LogAppender> replied;
+    private final LongSupplier dueIndex;
     private final LongSupplier currentTerm;
 
-    /** @param currentTerm the current term of this node */
-    CommitNotifyingLeaderState(LeaderState leader, CommitNotifier notifier, LongSupplier currentTerm) {
+    /**
+     * @param replied called after each reply
+     * @param dueIndex see {@link CommitNotifier#dueIndex}
+     * @param currentTerm the current term of this node
+     */
+    CommitNotifyingLeaderState(
+            LeaderState leader, Consumer<LogAppender> replied, LongSupplier dueIndex, LongSupplier currentTerm) {
         this.leader = leader;
-        this.notifier = notifier;
+        this.replied = replied;
+        this.dueIndex = dueIndex;
         this.currentTerm = currentTerm;
     }
 
     @Override
     public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
         leader.onAppendEntriesReply(appender, reply);
-        notifier.replied(appender);
+        replied.accept(appender);
     }
 
     @Override
@@ -64,12 +72,17 @@ final class CommitNotifyingLeaderState implements LeaderState {
         if (request.getLeaderTerm() != currentTerm.getAsLong()) {
             throw new IllegalStateException("this node is no longer the leader of term " + request.getLeaderTerm());
         }
-        final long verified = entries.isEmpty()
-                ? RaftLog.INVALID_LOG_INDEX
-                : entries.get(entries.size() - 1).getIndex();
-        return previous != null || request.getLeaderCommit() <= verified
-                ? request
-                : request.toBuilder().setLeaderCommit(verified).build();
+        final long limit;
+        if (entries.isEmpty()) {
+            limit = previous == null ? RaftLog.INVALID_LOG_INDEX : previous.getIndex();
+        } else {
+            limit = Math.min(entries.get(entries.size() - 1).getIndex(), dueIndex.getAsLong());
+        }
+        // The commit indexes of all members are most of a heartbeat, and only clients of Ratis use them.
+        return request.toBuilder()
+                .clearCommitInfos()
+                .setLeaderCommit(Math.min(request.getLeaderCommit(), limit))
+                .build();
     }
 
     @Override

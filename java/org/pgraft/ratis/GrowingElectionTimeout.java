@@ -1,6 +1,7 @@
 package org.pgraft.ratis;
 
-import java.lang.reflect.Field;
+import static org.pgraft.ratis.MemberThreads.field;
+
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
@@ -73,12 +74,6 @@ final class GrowingElectionTimeout implements DivisionProperties {
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("could not replace the election timeout of Ratis", e);
         }
-    }
-
-    private static Field field(RaftServer.Division member, String name) throws NoSuchFieldException {
-        final Field field = member.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field;
     }
 
     private synchronized int shortestMillis(Progress now) {

@@ -1,6 +1,5 @@
 package org.pgraft.ratis;
 
-import java.lang.reflect.Field;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.JvmPauseMonitor;
 
@@ -23,9 +22,7 @@ final class PauseMonitor {
     /** Stops the monitor of a server that has started. Blocks until its thread has ended, which it does at once. */
     static void stop(RaftServer server) {
         try {
-            final Field monitor = server.getClass().getDeclaredField("pauseMonitor");
-            monitor.setAccessible(true);
-            ((JvmPauseMonitor) monitor.get(server)).stop();
+            ((JvmPauseMonitor) MemberThreads.field(server, "pauseMonitor").get(server)).stop();
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("Ratis has another version", e);
         }

@@ -16,7 +16,7 @@ import org.pgraft.ratis.transport.LogTransport;
 import org.pgraft.ratis.transport.NettyLogAppender;
 
 /**
- * The gRPC transport of Ratis, with five differences:
+ * The gRPC transport of Ratis, with four differences:
  *
  * <ul>
  *   <li>The log is sent through a {@link LogTransport}.
@@ -86,8 +86,11 @@ public final class PgraftRpcType implements RpcType {
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            final LeaderState notifying =
-                    new CommitNotifyingLeaderState(state, notifier, server.getInfo()::getCurrentTerm);
+            final LeaderState notifying = new CommitNotifyingLeaderState(
+                    state,
+                    notifier::replied,
+                    () -> notifier.dueIndex(follower.getId()),
+                    server.getInfo()::getCurrentTerm);
             final LogAppender appender = new NettyLogAppender(server, notifying, follower, transport);
             notifier.appending(appender);
             return appender;

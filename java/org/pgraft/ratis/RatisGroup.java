@@ -22,7 +22,6 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.apache.ratis.server.DivisionInfo;
-import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.JavaUtils;
@@ -63,7 +62,7 @@ final class RatisGroup implements RaftGroup {
     private final VoterChanges voterChanges;
     private final Snapshots snapshots;
     private final ScheduledExecutorService timer;
-    private final MemberAddresses addresses = new MemberAddresses();
+    private final ConfigurationCache cache = new ConfigurationCache();
 
     /**
      * @param timer runs timeouts. It should have tasks that are due earlier, because otherwise each entry wakes it up.
@@ -185,19 +184,15 @@ final class RatisGroup implements RaftGroup {
 
     @Override
     public List<Set<Integer>> configurations() {
-        final Optional<RaftServer.Division> open = server.division();
-        if (open.isEmpty()) {
-            return List.of();
-        }
-        final RaftConfiguration configuration = open.get().getRaftConf();
-        final Set<Integer> current = RatisPeers.nodes(configuration.getCurrentPeers());
-        final Set<Integer> previous = RatisPeers.nodes(configuration.getPreviousPeers());
-        return previous.isEmpty() ? List.of(current) : List.of(current, previous);
+        final RaftServer.Division open = server.division().orElse(null);
+        return open == null ? List.of() : cache.voters(open.getRaftConf());
     }
 
     @Override
     public Map<Integer, InetSocketAddress> members() {
-        return server.division().map(open -> addresses.of(open.getRaftConf())).orElse(Map.of());
+        return server.division()
+                .map(open -> cache.addresses(open.getRaftConf()))
+                .orElse(Map.of());
     }
 
     @Override

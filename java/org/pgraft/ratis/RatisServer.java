@@ -205,9 +205,14 @@ public final class RatisServer implements AutoCloseable {
                 .setProperties(properties)
                 .setParameters(parameters(peers, votes, newMemberVotes))
                 .build();
-        server.start();
+        final Optional<RaftServer.Division> member = find();
+        if (member.isPresent()) {
+            ManagementBean.startWithout(server, member.get());
+        } else {
+            server.start();
+        }
         PauseMonitor.stop(server);
-        letElectionTimeoutGrow();
+        adjustMember();
         final ElectionTimer elections = new ElectionTimer(this::division, properties, parts.timer());
         elections.start();
         transport.onDisconnect(
@@ -220,8 +225,11 @@ public final class RatisServer implements AutoCloseable {
         parts.disk().fsynced(nanos);
     }
 
-    private void letElectionTimeoutGrow() {
-        division().ifPresent(member -> GrowingElectionTimeout.install(member, parts.disk()::lastMillis));
+    private void adjustMember() {
+        division().ifPresent(member -> {
+            GrowingElectionTimeout.install(member, parts.disk()::lastMillis);
+            MemberThreads.install(member, transport.eventLoop());
+        });
     }
 
     /** Prevents Ratis from ending the process. The host's handler for uncaught exceptions stays in place. */
@@ -280,7 +288,7 @@ public final class RatisServer implements AutoCloseable {
         }
         return server.groupManagementAsync(requests.open(RatisPeers.peers(members)))
                 .thenAccept(RatisRequests::requireSuccess)
-                .thenRun(this::letElectionTimeoutGrow)
+                .thenRun(this::adjustMember)
                 .thenRun(this::confirmMember)
                 .whenComplete((nothing, failure) -> {
                     if (failure != null && !JavaUtils.isCausedBy(failure, AlreadyExistsException.class)) {

@@ -7,7 +7,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -28,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * its current term for the leader lease. After an error, the connection is closed. The leader then connects again, and
  * repeats the entries that this node has not confirmed.
  *
- * <p>Runs on the event loop of the {@link LogTransport}. Ratis responds on other threads.
+ * <p>Runs on the event loop of the {@link LogTransport}. Delayed responses complete on other threads.
  */
 final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesRequestProto> {
     private static final Logger LOG = LoggerFactory.getLogger(LogRequestHandler.class);
@@ -41,6 +40,9 @@ final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesR
 
     /** The id of the sender; null before the first message. */
     private ByteString leader;
+
+    /** This node in Ratis; null before the first message. All accepted messages are for the same group. */
+    private DivisionInfo member;
 
     /** See {@link LogTransport#accept}. */
     LogRequestHandler(
@@ -79,15 +81,17 @@ final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesR
     }
 
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto request) throws IOException {
-        final DivisionInfo member = server.getDivision(
-                        ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()))
-                .getInfo();
+        if (member == null) {
+            member = server.getDivision(
+                            ProtoUtils.toRaftGroupId(request.getServerRequest().getRaftGroupId()))
+                    .getInfo();
+        }
         if (!member.isAlive()) {
             // Ratis would log an error.
             throw new IOException("this node is stopping");
         }
         if (!member.isFollower()) {
-            follow(request, member);
+            follow(request);
         }
         return transport.deliver(request);
     }
@@ -101,18 +105,17 @@ final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesR
      * wait. Found by reading the source. Remove this method when Ratis does not block; {@code LogRequestHandlerTest}
      * covers it.
      */
-    private void follow(AppendEntriesRequestProto request, DivisionInfo member) {
+    private void follow(AppendEntriesRequestProto request) {
         final AppendEntriesRequestProto empty = request.toBuilder()
                 .clearPreviousLog()
                 .clearEntries()
                 .setLeaderCommit(RaftLog.INVALID_LOG_INDEX)
                 .build();
-        final CompletableFuture<AppendEntriesReplyProto> response = CompletableFuture.supplyAsync(
-                        () -> JavaUtils.callAsUnchecked(
-                                () -> server.appendEntriesAsync(empty), CompletionException::new),
-                        LogTransport.BLOCKING)
-                .thenCompose(Function.identity());
-        while (!response.isDone() && !member.isFollower()) {
+        // Not the response, because Ratis completes that on this thread.
+        final CompletableFuture<?> passed = CompletableFuture.supplyAsync(
+                () -> JavaUtils.callAsUnchecked(() -> server.appendEntriesAsync(empty), CompletionException::new),
+                LogTransport.BLOCKING);
+        while (!passed.isDone() && !member.isFollower()) {
             LockSupport.parkNanos(POLL_NANOS);
         }
     }

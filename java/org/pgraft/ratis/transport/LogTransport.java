@@ -22,18 +22,19 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.io.netty.bootstrap.Bootstrap;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelPromise;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldPrepender;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.MessageToByteEncoder;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufDecoder;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufEncoder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.util.NettyUtils;
 import org.pgraft.common.BootClock;
@@ -221,8 +222,24 @@ public final class LogTransport implements AutoCloseable {
                 .addLast(
                         new LengthFieldBasedFrameDecoder(receivedBytesMax, 0, LENGTH_BYTES, 0, LENGTH_BYTES),
                         new ProtobufDecoder(received),
-                        new LengthFieldPrepender(LENGTH_BYTES),
-                        new ProtobufEncoder());
+                        new Encoder());
+    }
+
+    /** Writes a message after its length. Netty's encoders would need three buffers for that. */
+    private static final class Encoder extends MessageToByteEncoder<MessageLite> {
+        Encoder() {
+            super(MessageLite.class);
+        }
+
+        @Override
+        protected ByteBuf allocateBuffer(ChannelHandlerContext context, MessageLite message, boolean direct) {
+            return context.alloc().ioBuffer(LENGTH_BYTES + message.getSerializedSize());
+        }
+
+        @Override
+        protected void encode(ChannelHandlerContext context, MessageLite message, ByteBuf out) {
+            out.writeInt(message.getSerializedSize()).writeBytes(message.toByteArray());
+        }
     }
 
     /** Closes all connections. */

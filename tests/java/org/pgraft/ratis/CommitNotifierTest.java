@@ -108,4 +108,17 @@ final class CommitNotifierTest {
         assertEquals(1, checks);
         assertEquals(0, heartbeats);
     }
+
+    @Test
+    void when_an_entry_is_committed_then_it_is_due_after_a_delay_or_when_a_session_waits() {
+        reply();
+        notifier.committed(committed);
+        assertEquals(-1, notifier.dueIndex(RatisPeers.id(2)));
+        later();
+        assertEquals(committed, notifier.dueIndex(RatisPeers.id(2)));
+
+        committed++;
+        notifier.awaited(2);
+        assertEquals(committed, notifier.dueIndex(RatisPeers.id(2)));
+    }
 }

@@ -15,7 +15,6 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.pgraft.common.Fake;
-import org.pgraft.common.ManualScheduler;
 
 /** The commit index that a leader sends to followers. The leader has committed the entries 0 to 7. */
 final class CommitNotifyingLeaderStateTest {
@@ -24,8 +23,16 @@ final class CommitNotifyingLeaderStateTest {
     private static final long TERM = 3;
 
     private long currentTerm = TERM;
+    private long due = COMMITTED;
     private final LeaderState state =
-            new CommitNotifyingLeaderState(new Ratis(), new CommitNotifier(new ManualScheduler()), () -> currentTerm);
+            new CommitNotifyingLeaderState(new Ratis(), appender -> {}, () -> due, () -> currentTerm);
+
+    @Test
+    void when_a_follower_need_not_know_a_commit_yet_then_only_heartbeats_carry_it() {
+        due = 4;
+        assertEquals(4, leaderCommit(TermIndex.valueOf(1, 7), 8));
+        assertEquals(COMMITTED, leaderCommit(TermIndex.valueOf(1, 7)));
+    }
 
     @Test
     void when_a_heartbeat_has_no_previous_entry_then_it_commits_nothing() {

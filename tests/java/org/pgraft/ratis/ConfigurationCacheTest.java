@@ -14,11 +14,11 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.junit.jupiter.api.Test;
 import org.pgraft.config.HostPort;
 
-final class MemberAddressesTest {
+final class ConfigurationCacheTest {
     private static final RaftPeer FIRST = RatisPeers.peer(1, "10.0.0.1:7401");
     private static final RaftPeer SECOND = RatisPeers.peer(2, "10.0.0.2:7401");
 
-    private final MemberAddresses addresses = new MemberAddresses();
+    private final ConfigurationCache cache = new ConfigurationCache();
 
     private record Configuration(List<RaftPeer> current, List<RaftPeer> previous) implements RaftConfiguration {
         @Override
@@ -54,16 +54,16 @@ final class MemberAddressesTest {
     void when_the_members_are_changing_then_the_previous_ones_are_included() {
         assertEquals(
                 Map.of(1, HostPort.parse("10.0.0.1:7401"), 2, HostPort.parse("10.0.0.2:7401")),
-                addresses.of(new Configuration(List.of(SECOND), List.of(FIRST))));
+                cache.addresses(new Configuration(List.of(SECOND), List.of(FIRST))));
     }
 
     @Test
     void when_the_configuration_changes_then_the_addresses_change() {
         RaftConfiguration first = new Configuration(List.of(FIRST), List.of());
-        assertSame(addresses.of(first), addresses.of(first));
+        assertSame(cache.addresses(first), cache.addresses(first));
         assertEquals(
                 Map.of(2, HostPort.parse("10.0.0.2:7401")),
-                addresses.of(new Configuration(List.of(SECOND), List.of())));
-        assertEquals(Map.of(1, HostPort.parse("10.0.0.1:7401")), addresses.of(first));
+                cache.addresses(new Configuration(List.of(SECOND), List.of())));
+        assertEquals(Map.of(1, HostPort.parse("10.0.0.1:7401")), cache.addresses(first));
     }
 }
