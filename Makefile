@@ -134,7 +134,7 @@ installcheck: ## run the SQL tests on a running server that preloads pgraft
 # With TEST=MachinePagesTest, PAGE=upgrade selects guides.
 it: all ## run the tests with several servers (TEST=Name, FORKS=2)
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
-		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' -Dpgraft.test.lateCompilation=true \
+		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
 		-Dtest.excludedGroups=$(if $(TEST),,long) $(SELECTED) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true) $(if $(PAGE),-Dpgraft.docs.page=$(PAGE))
 
@@ -144,7 +144,7 @@ guard: all ## check the limits for speed and memory
 
 long: all ## run the long tests with several servers (TEST=Name, FORKS=2)
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='long$(if $(TAGS), & ($(TAGS)))' -Dtest.excludedGroups= \
-		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' -Dpgraft.test.lateCompilation=true $(SELECTED)
+		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' $(SELECTED)
 
 # Options: SECONDS=600 SEED=n NODES=3 FAULTS=name,name RECOVERY=10 (seconds)
 chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,name)

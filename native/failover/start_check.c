@@ -232,9 +232,11 @@ pgraft_start_check(const ConfigVariable *settings)
 	hash = (uint64) rules.st_ctim.tv_sec * PGRAFT_NS_PER_S + rules.st_ctim.tv_nsec;
 	for (const ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
 		hash = add_text(add_text(hash, setting->name), setting->value);
-	/* A worker that has restarted does not know what has changed since the start of the server. */
-	if (last != 0 ? hash != last : pgraft_status()->worker_epoch > 1)
+	if (last != 0 && hash != last)
 		due_ns = pgraft_boottime();
+	/* A worker that has restarted does not know what has changed.  Its engine starts first, because clients wait. */
+	if (last == 0 && pgraft_status()->worker_epoch > 1)
+		due_ns = pgraft_boottime() + RETRY_NS;
 	last = hash;
 	return error[0] == '\0' ? NULL : error;
 }

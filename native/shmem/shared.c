@@ -175,12 +175,6 @@ pgraft_events_area(void)
 	return (PgraftEvents *) part_at(pgraft_shared->off_events);
 }
 
-PgraftFailover *
-pgraft_failover(void)
-{
-	return (PgraftFailover *) part_at(pgraft_shared->off_failover);
-}
-
 PgraftPoolerPage *
 pgraft_pooler_page(void)
 {

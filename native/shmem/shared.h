@@ -262,7 +262,8 @@ typedef struct PgraftShared
 	/* TimestampTz.  Event ids restart at 1 when the area is created again. */
 	int64 created_at;
 	uint64 off_failover;
-	uint64 off_poolers; /* see pooler_page.h */
+	uint64 off_poolers;	 /* see pooler_page.h */
+	int64 next_start_ns; /* see restart_backoff.c */
 } PgraftShared;
 
 extern PgraftShared *pgraft_shared;
@@ -272,6 +273,13 @@ extern PgraftShared *pgraft_shared;
 
 /* Reads an int64 that another process changes. */
 #define PGRAFT_READ(word) (*(const volatile int64 *) &(word))
+
+/* Inline, because each statement needs it. */
+static inline PgraftFailover *
+pgraft_failover(void)
+{
+	return (PgraftFailover *) ((char *) pgraft_shared + pgraft_shared->off_failover);
+}
 
 extern void pgraft_shared_install_hooks(void);
 
@@ -284,7 +292,6 @@ extern pg_atomic_uint64 *pgraft_event_watchers(void);
 extern pg_atomic_uint64 *pgraft_store_readers(void);
 extern const PgraftLeaseHistory *pgraft_leases_held(void);
 extern PgraftEvents *pgraft_events_area(void);
-extern PgraftFailover *pgraft_failover(void);
 extern bool pgraft_find_primary(int64 epoch, char *upstream, Size size);
 
 extern int64 pgraft_worker_epoch(void);

@@ -110,8 +110,13 @@ static jint JNICALL
 print_hook(FILE *stream, const char *format, va_list arguments)
 {
 	int room = (int) sizeof(line) - line_len;
-	int len = vsnprintf(line + line_len, room, format, arguments);
+	int len;
 	bool ends;
+
+	/* for example -Xlog:gc:file=gc.log */
+	if (stream != stdout && stream != stderr)
+		return vfprintf(stream, format, arguments);
+	len = vsnprintf(line + line_len, room, format, arguments);
 
 	line_len += Max(0, Min(len, room - 1));
 	ends = line_len == (int) sizeof(line) - 1;

@@ -14,6 +14,7 @@
 #include <dlfcn.h>
 #include <lmdb.h>
 
+#include "common/string.h"
 #include "storage/fd.h"
 
 #include "guc.h"
@@ -144,19 +145,15 @@ user_options(void)
 	return options;
 }
 
-/* Whether pgraft.jvm_options selects a garbage collector. The JVM accepts only one. */
+/* Whether there is an option with this beginning and end. */
 static bool
-selects_collector(List *options)
+has_option(List *options, const char *begin, const char *end)
 {
-	static const char begin[] = "-XX:+Use";
 	ListCell *cell;
 
 	foreach(cell, options)
 	{
-		const char *option = lfirst(cell);
-		size_t len = strlen(option);
-
-		if (strncmp(option, begin, sizeof(begin) - 1) == 0 && strcmp(option + len - 2, "GC") == 0)
+		if (strncmp(lfirst(cell), begin, strlen(begin)) == 0 && pg_str_endswith(lfirst(cell), end))
 			return true;
 	}
 	return false;
@@ -165,23 +162,16 @@ selects_collector(List *options)
 /* Options that an administrator can change with pgraft.jvm_options. */
 static const char *const defaults[] = {
 	/* Keep memory and threads small, because the JVM shares the machine with a database. */
-	"-Xms8m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
-	"-XX:MaxMetaspaceSize=96m",
+	"-Xms18m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
+	"-XX:MaxMetaspaceSize=96m", "-XX:StringTableSize=16384",
+	/* By default, JNA runs ldconfig.  It calls only functions of this process. */
+	"-Djna.platform.library.path=",
 	/* Netty, which is relocated in Ratis. */
+	"-Dorg.apache.ratis.thirdparty.io.netty.recycler.maxCapacityPerThread=0",
 	"-Dorg.apache.ratis.thirdparty.io.netty.allocator.type=unpooled",
 	"-Dorg.apache.ratis.thirdparty.io.netty.eventLoopThreads=2",
 	/* By default, it records the callers of some allocations. */
 	"-Dorg.apache.ratis.thirdparty.io.netty.leakDetection.level=disabled",
-
-	/*
-	 * By default, the JVM compiles a method after about 250 calls.  An idle engine
-	 * needs minutes for that, and interpreted code uses more CPU time.  So the code of
-	 * pgraft, of Ratis and of the libraries in Ratis is compiled earlier.  With the
-	 * code of the JDK, the start would be slower.  "quiet" is first, because the JVM
-	 * prints the commands before it.
-	 */
-	"-XX:CompileCommand=quiet", "-XX:CompileCommand=CompileThresholdScaling,org.pgraft.*::*,0.1",
-	"-XX:CompileCommand=CompileThresholdScaling,org.apache.ratis.*::*,0.1",
 
 	/*
 	 * By default, the JVM looks several times per second for locks and code that it
@@ -248,8 +238,14 @@ pgraft_jvm_option_texts(bool archive)
 	List *own = user_options();
 	List *options = NIL;
 
-	if (!selects_collector(own))
+	/* The JVM accepts only one garbage collector. */
+	if (!has_option(own, "-XX:+Use", "GC"))
+	{
 		options = lappend(options, "-XX:+UseSerialGC");
+		/* The first full collection enlarges the space for new objects.  An idle engine needs none. */
+		if (!has_option(own, "-Xms", ""))
+			options = lappend(options, "-XX:NewSize=2m");
+	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
 	if (archive)

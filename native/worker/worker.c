@@ -56,16 +56,11 @@
 
 #define TICK_MS			 100
 #define FAILOVER_TICK_MS 5
-#define RESTART_SECONDS	 1
 
 #define STOP_REQUESTED "stop requested"
 
-/*
- * Interval for returning free memory to the kernel: first after the start, then
- * regularly.
- */
-#define FIRST_TRIM_NS	 (10 * PGRAFT_NS_PER_S)
-#define TRIM_INTERVAL_NS (300 * PGRAFT_NS_PER_S)
+/* Interval for returning free memory to the kernel. */
+#define TRIM_INTERVAL_NS (10 * PGRAFT_NS_PER_S)
 
 /* How long the server counts as accepting connections without another check. */
 #define ACCEPTING_NS PGRAFT_NS_PER_S
@@ -277,7 +272,7 @@ static void
 serve(void)
 {
 	int64 started = pgraft_boottime();
-	int64 trim_due = started + FIRST_TRIM_NS;
+	int64 trim_due = started + TRIM_INTERVAL_NS;
 	bool stable = false;
 	bool stopping = false;
 
@@ -351,6 +346,7 @@ pgraft_worker_main(Datum argument)
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pgraft_signals_prepare();
 	BackgroundWorkerUnblockSignals();
+	pgraft_backoff_space_starts();
 	CurrentMemoryContext = AllocSetContextCreate(TopMemoryContext, "pgraft worker", ALLOCSET_DEFAULT_SIZES);
 
 	pgraft_crash_prepare();
@@ -403,9 +399,10 @@ pgraft_worker_register(void)
 							   .bgw_type = "pgraft",
 							   .bgw_flags = BGWORKER_SHMEM_ACCESS,
 							   .bgw_start_time = BgWorkerStart_PostmasterStart,
-							   .bgw_restart_time = RESTART_SECONDS,
+							   .bgw_restart_time = 0,
 							   .bgw_library_name = "pgraft",
 							   .bgw_function_name = "pgraft_worker_main"};
 
 	RegisterBackgroundWorker(&worker);
+	pgraft_backoff_install();
 }

@@ -2,7 +2,6 @@ package org.pgraft.identity;
 
 import java.io.IOException;
 import java.io.StringReader;
-import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -253,9 +252,23 @@ public final class IdentityFiles {
         properties.setProperty("members", identity.membersLine());
         properties.setProperty("introduced", identity.peerDirectoriesLine());
         properties.setProperty(CHECKSUM, checksum(properties));
-        final StringWriter text = new StringWriter();
-        properties.store(text, "Identity of a pgraft node. Never edit, copy or restore this file.");
+        // Properties.store adds the date, for which the JVM would load the names of all time zones.
+        final StringBuilder text =
+                new StringBuilder("#Identity of a pgraft node. Never edit, copy or restore this file.\n");
+        for (String key : new TreeSet<>(properties.stringPropertyNames())) {
+            text.append(key)
+                    .append('=')
+                    .append(escape(properties.getProperty(key)))
+                    .append('\n');
+        }
         DurableFile.replace(file, text.toString().getBytes(StandardCharsets.UTF_8), sync);
+    }
+
+    /** Escapes a value for {@link Properties#load}. */
+    private static String escape(String value) {
+        return value.replaceAll("[\\\\=:]|^[ \t\f]", "\\\\$0")
+                .replace("\n", "\\n")
+                .replace("\r", "\\r");
     }
 
     private static Optional<Identity> read(Path file) throws IOException, EngineException {

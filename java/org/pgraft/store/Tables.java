@@ -10,6 +10,7 @@ import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
+import org.lmdbjava.Meta;
 import org.lmdbjava.Txn;
 import org.pgraft.disk.CorruptFileException;
 
@@ -93,6 +94,20 @@ public record Tables(
         return of(environment(directory, limits), directory.resolve(DATA_FILE), true);
     }
 
+    /**
+     * Loads the library, or waits for another thread that does so. That is slow, because lmdbjava generates code for
+     * each function.
+     */
+    public static void loadLibrary() {
+        Meta.version();
+    }
+
+    private static Env.Builder<ByteBuffer> builder() {
+        // Two threads that begin with different classes of lmdbjava could wait for each other's initializers.
+        loadLibrary();
+        return Env.create().setMaxDbs(TABLES_MAX);
+    }
+
     /** Opens an existing environment. */
     static Tables open(Path directory, Store.Limits limits) {
         return of(environment(directory, limits), directory.resolve(DATA_FILE), false);
@@ -101,8 +116,7 @@ public record Tables(
     /** Opens a single data file read-only and without a lock file. No other process or thread may use the file. */
     public static Tables openCopy(Path file) {
         return of(
-                Env.create()
-                        .setMaxDbs(TABLES_MAX)
+                builder()
                         .setMapSize(file.toFile().length())
                         .open(
                                 file.toFile(),
@@ -122,8 +136,7 @@ public record Tables(
     }
 
     private static Env<ByteBuffer> environment(Path directory, Store.Limits limits) {
-        return Env.create()
-                .setMaxDbs(TABLES_MAX)
+        return builder()
                 .setMapSize(limits.mapBytes())
                 .setMaxReaders(limits.readersMax())
                 .open(directory.toFile(), FILE_MODE, EnvFlags.MDB_NOSYNC, EnvFlags.MDB_NOTLS);

@@ -26,13 +26,6 @@ public final class TestNode {
      */
     static final String INITIALIZED = System.getProperty("pgraft.test.initialized", "/var/lib/postgresql/initialized");
 
-    /**
-     * The engine compiles its code early, which pays off only after minutes. For the short-lived servers of scenarios,
-     * the tests restore the default of the JVM. That saves a quarter of the CPU time to form a cluster.
-     */
-    private static final String LATE_COMPILATION = "-XX:CompileCommand=CompileThresholdScaling,org.pgraft.*::*,1.0"
-            + " -XX:CompileCommand=CompileThresholdScaling,org.apache.ratis.*::*,1.0";
-
     private final int number;
     private final NodeHost host;
     private String binaries;
@@ -118,9 +111,7 @@ public final class TestNode {
         // PostgreSQL's own data need not survive a crash; the engine still calls fsync
         set("fsync", "off");
         set("shared_preload_libraries", "pgraft");
-        if (Boolean.getBoolean("pgraft.test.lateCompilation")) {
-            set("pgraft.jvm_options", LATE_COMPILATION);
-        }
+
         // the test network is private
         set("pgraft.allow_insecure", "on");
     }

@@ -297,4 +297,10 @@ class IdentityFilesTest {
         final Handshake nothing = new Handshake(3, false, false, Optional.empty(), Optional.of(UUID.randomUUID()));
         assertEquals(nothing, Handshake.decode(nothing.encode()));
     }
+
+    @Test
+    void when_the_name_of_the_cluster_has_special_characters_then_it_is_read_back() throws Exception {
+        final String name = " a=b:\\n #c\n\r\t!größe\\";
+        assertEquals(claim(name, 1).identity(), claim(name, 1).identity());
+    }
 }

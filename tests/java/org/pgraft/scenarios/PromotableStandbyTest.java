@@ -147,6 +147,8 @@ final class PromotableStandbyTest extends ClusterTest {
                 """);
             cluster.awaitReplay();
             copy.stop("fast");
+            // in the first seconds after an election, also a standby that is down counts
+            cluster.awaitQuorumOf(primary, other);
             copy.write(copy.data() + "/backup_label", label);
             // pg_ctl waits until the server can be read
             CompletableFuture.runAsync(copy::tryStart);

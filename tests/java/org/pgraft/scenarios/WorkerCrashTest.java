@@ -239,4 +239,30 @@ final class WorkerCrashTest extends ClusterTest {
         cluster.assertSameStores();
         LeaseInterval.assertDisjoint(cluster.others(node));
     }
+
+    @Test
+    void when_the_worker_cannot_find_its_library_then_it_is_started_at_most_once_per_second() throws Exception {
+        TestNode node = cluster(1).node(1);
+        long worker = node.worker();
+        node.set("dynamic_library_path", "/nowhere");
+        node.reload();
+        Await.until(
+                "the path has changed",
+                () -> node.text("SHOW dynamic_library_path").equals("/nowhere"));
+
+        final long begin = System.nanoTime();
+        node.signal(worker, "TERM");
+        long starts = Await.value(
+                "failed starts",
+                () -> node.log()
+                        .lines()
+                        .filter(line -> line.contains("could not access file"))
+                        .count(),
+                count -> count >= 3);
+        assertTrue(starts <= 1 + (System.nanoTime() - begin) / 1e9, () -> starts + " starts");
+
+        node.set("dynamic_library_path", "$libdir");
+        node.reload();
+        node.awaitState("RUNNING");
+    }
 }
