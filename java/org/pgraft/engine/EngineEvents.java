@@ -114,6 +114,7 @@ final class EngineEvents implements RaftEvents {
     @Override
     public void followerResponded(int follower, long term, long connectedNanos, long sentNanos) {
         lease.responded(follower, term, connectedNanos, sentNanos);
+        failover.followerResponded(follower, connectedNanos, sentNanos);
     }
 
     @Override

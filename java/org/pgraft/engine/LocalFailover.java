@@ -128,6 +128,11 @@ record LocalFailover(
         }
 
         @Override
+        public long heardNanos(long nowNanos) {
+            return access.lease().isHeld() ? nowNanos : access.voter().logMessageNanos();
+        }
+
+        @Override
         public Set<Integer> silent() {
             return knownPeers.silent();
         }

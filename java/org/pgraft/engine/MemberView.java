@@ -16,7 +16,7 @@ import org.pgraft.common.BootClock;
 import org.pgraft.common.EngineStatus.Health;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.common.EngineStatus.Role;
-import org.pgraft.lease.LeaderLease;
+import org.pgraft.failover.service.FailoverService;
 import org.pgraft.peer.ClusterStatus;
 import org.pgraft.peer.PeerStatusTable;
 import org.pgraft.raft.RaftGroup;
@@ -115,8 +115,8 @@ final class MemberView {
             return new PeerStatusTable.View(asLeader(), now);
         }
         final PeerStatusTable.View heard = peerStatus.received();
-        final boolean fresh =
-                heard.asOfNanos() != 0 && now - heard.asOfNanos() <= LeaderLease.REQUEST_NANOS + 2 * reachableNanos;
+        final boolean fresh = heard.asOfNanos() != 0
+                && now - heard.asOfNanos() <= FailoverService.REPORT_INTERVAL_NANOS_MAX + 2 * reachableNanos;
         final List<MemberStatus> configured = PeerStatusTable.configured(raft, names());
         return fresh && raft.leader() != 0 ? heard.forMembers(configured) : new PeerStatusTable.View(configured, 0);
     }

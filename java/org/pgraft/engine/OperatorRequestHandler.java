@@ -51,14 +51,14 @@ final class OperatorRequestHandler {
 
     /** The {@link ServerStatus#row} of each server. Empty if failover is turned off. */
     ByteBuffer status(Store open) throws PgraftException {
-        final FailoverState state = FailoverService.stateOf(open);
+        final FailoverState state = failover.stateOf(open);
         final List<ServerStatus> servers = enabled ? failover.servers(state) : List.of();
         return Row.response(servers.stream().map(ServerStatus::row).toList());
     }
 
     /** The {@link Election#row} of the latest promotions, oldest first. */
     ByteBuffer history(Store open) throws PgraftException {
-        final List<Election> elections = FailoverOverview.elections(FailoverService.stateOf(open), names);
+        final List<Election> elections = FailoverOverview.elections(failover.stateOf(open), names);
         return Row.response(elections.stream().map(Election::row).toList());
     }
 
@@ -71,7 +71,7 @@ final class OperatorRequestHandler {
     CompletableFuture<Answer> unlessPrimary(int node, Store open, Supplier<CompletableFuture<Answer>> change) {
         try {
             if (enabled) {
-                final FailoverState state = FailoverService.stateOf(open);
+                final FailoverState state = failover.stateOf(open);
                 requests.checkRemoval(node, state, failover.cluster(state));
             }
             return change.get();
@@ -97,7 +97,7 @@ final class OperatorRequestHandler {
                     "Set pgraft.failover = on in postgresql.conf on all members, and restart the servers.")));
         }
         try {
-            final FailoverState state = FailoverService.stateOf(open);
+            final FailoverState state = failover.stateOf(open);
             final OperatorRequests.Accepted accepted = requests.check(order, state, failover.cluster(state));
             final boolean changes = !accepted.orders().equals(state.orders());
             final Answer done = new Answer(

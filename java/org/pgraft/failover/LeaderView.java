@@ -65,6 +65,11 @@ public record LeaderView(
         states = Map.copyOf(states);
     }
 
+    /** Whether the servers and their states are those of another answer. */
+    public boolean hasSameServers(LeaderView other) {
+        return servers.equals(other.servers) && states.equals(other.states);
+    }
+
     /** The binary format of the answer. */
     public ByteBuffer encode() {
         return Messages.encode(ReportCodec.write(this));

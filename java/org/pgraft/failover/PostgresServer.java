@@ -3,6 +3,7 @@ package org.pgraft.failover;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.condition.Condition;
@@ -199,8 +200,13 @@ public interface PostgresServer {
     /** Whether a primary shall stop, and waits for {@link Action#HAND_OVER} or {@link Action#STOP}. */
     boolean isStopping();
 
-    /** Sets what to call when a part of the report has changed for which a failover waits. */
-    void onProgress(Runnable listener);
+    /**
+     * Sets what to call when the server has changed.
+     *
+     * @param awaited called for the changes for which a failover waits
+     * @param other called for other changes, for example for new WAL, until it returns true
+     */
+    void onChange(Runnable awaited, BooleanSupplier other);
 
     /**
      * Sets what the server shall do.

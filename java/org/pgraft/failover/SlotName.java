@@ -1,6 +1,7 @@
 package org.pgraft.failover;
 
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** The name of a member's replication slots and connections. */
 public final class SlotName {
@@ -8,6 +9,8 @@ public final class SlotName {
 
     /** PostgreSQL's limit for names. */
     private static final int LENGTH_MAX = 63;
+
+    private static final Pattern NOT_ALLOWED = Pattern.compile("[^a-z0-9_]");
 
     private SlotName() {}
 
@@ -21,7 +24,8 @@ public final class SlotName {
      * contains others or is too long, it is changed, and the node id makes it unique.
      */
     public static String of(int node, String name) {
-        final String allowed = name.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_]", "_");
+        final String allowed =
+                NOT_ALLOWED.matcher(name.toLowerCase(Locale.ROOT)).replaceAll("_");
         final String slot = PREFIX + allowed;
         if (!name.isEmpty() && allowed.equals(name) && slot.length() <= LENGTH_MAX) {
             return slot;

@@ -1,5 +1,6 @@
 package org.pgraft.lease;
 
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -102,11 +103,13 @@ final class Confirmations {
     private long reachedByMajorities(List<Set<Integer>> configurations, ToLongFunction<Voter> value) {
         long reached = configurations.isEmpty() ? NEVER : Long.MAX_VALUE;
         for (Set<Integer> configuration : configurations) {
-            final long[] ascending = configuration.stream()
-                    .map(voters::get)
-                    .mapToLong(voter -> voter == null ? NEVER : value.applyAsLong(voter))
-                    .sorted()
-                    .toArray();
+            final long[] ascending = new long[configuration.size()];
+            int count = 0;
+            for (Integer node : configuration) {
+                final Voter voter = voters.get(node);
+                ascending[count++] = voter == null ? NEVER : value.applyAsLong(voter);
+            }
+            Arrays.sort(ascending);
             reached = Math.min(reached, ascending[(ascending.length - 1) / 2]);
         }
         return reached;

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * confirmation. So the later leader is elected after t0, and waits L(1 + ε) from then.
  *
  * <p><b>Lease requests</b> ask for the same confirmation by gRPC, and for the directory of the voter. The leader sends
- * one to each voter every second. A voter that does not respond to log messages gets one at every interval, for example
- * while it installs a snapshot. Before the acquisition, all voters get one at every interval.
+ * one to each voter every 5 seconds. A voter that does not respond to log messages gets one at every interval, for
+ * example while it installs a snapshot. Before the acquisition, all voters get one at every interval.
  *
  * <p><b>End.</b> The lease expires if it is not renewed. It is revoked immediately when this node loses leadership, the
  * fsync of the log stalls, the wall clock jumps relative to the boot clock, or the thread of the steps was suspended.
@@ -51,7 +51,9 @@ public final class LeaderLease {
     private static final long LEASE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /** Time between two lease requests to a voter that responds to log messages. */
-    public static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long REQUEST_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final long REQUEST_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private enum Stage {
         /** Not the leader. */
@@ -93,6 +95,7 @@ public final class LeaderLease {
     private long acquireAtNanos;
     private long requestedNanos;
     private ScheduledFuture<?> steps;
+    private Runnable extended = () -> {};
 
     private volatile long heldTerm;
 
@@ -127,6 +130,11 @@ public final class LeaderLease {
         this.clockWatch = new ClockWatch(clock, wallMillis, leaseNanos);
         this.events = new LeaseEvents(eventSink);
         this.previous = new PreviousLease(self, quorum);
+    }
+
+    /** Sets what to call after each extension of the lease, while the monitor is held. It must not block. */
+    public synchronized void onExtension(Runnable listener) {
+        extended = listener;
     }
 
     /** Changes the time between two heartbeats. */
@@ -328,7 +336,9 @@ public final class LeaderLease {
             requestedNanos = now;
         }
         final Set<Integer> asked = new HashSet<>();
-        quorum.configurations().forEach(asked::addAll);
+        for (Set<Integer> voters : quorum.configurations()) {
+            asked.addAll(voters);
+        }
         asked.removeIf(node -> node == self || (confirmations.takeResponded(node) && !all));
         return asked;
     }
@@ -336,7 +346,7 @@ public final class LeaderLease {
     /** Sends a lease request. An error for one voter must not prevent requests to the others. */
     private void ask(int node, long sentNanos) {
         try {
-            quorum.confirm(node, Math.max(leaseNanos, REQUEST_NANOS))
+            quorum.confirm(node, Math.max(leaseNanos, REQUEST_TIMEOUT_NANOS))
                     .thenAccept(ack -> answered(node, ack, sentNanos))
                     .exceptionally(failure -> {
                         LOG.debug("node {} did not answer a lease request: {}", node, failure.toString());
@@ -422,17 +432,18 @@ public final class LeaderLease {
      */
     private void renew(long sentNanos) {
         final long now = clock.nanos();
-        if (stage != Stage.RENEWING
-                || !isExtension(sentNanos + leaseNanos, now)
-                || clockWatch.hasJumped()
-                || clockWatch.wasSuspended(now, intervalNanos)
-                || quorum.readyTerm() != term
-                || quorum.logIsStalled()) {
+        if (stage != Stage.RENEWING || !isExtension(sentNanos + leaseNanos, now)) {
             return;
         }
         final long confirmed = confirmations.confirmedNanos(quorum.configurations());
         final long until = confirmed + leaseNanos;
         if (confirmed < ignoreSentBefore || until <= now || !isExtension(until, now)) {
+            return;
+        }
+        if (clockWatch.hasJumped()
+                || clockWatch.wasSuspended(now, intervalNanos)
+                || quorum.readyTerm() != term
+                || quorum.logIsStalled()) {
             return;
         }
         if (heldTerm != term || now - heldUntil > leaseNanos) {
@@ -446,6 +457,7 @@ public final class LeaderLease {
         if (publisher.publish(term, until)) {
             events.renewed(term);
         }
+        extended.run();
     }
 
     /** Whether a new expiry is worth publishing. Under load, followers confirm thousands of messages per second. */

@@ -16,6 +16,7 @@ public final class LeaseVoter {
     private long term;
     private long lastNanos;
     private long earlierNanos;
+    private volatile long logMessageNanos;
 
     /** Confirmations before the start are unknown, so the time of the start counts as the last one. */
     public LeaseVoter(BootClock clock) {
@@ -24,18 +25,28 @@ public final class LeaseVoter {
         this.earlierNanos = lastNanos;
     }
 
-    /** Like {@link #confirm(LongSupplier, long)}, for a message that has just arrived. */
+    /** Like {@link #confirm(LongSupplier, long)}, for a lease request that has just arrived. */
     public LeaseAck confirm(LongSupplier currentTerm) {
-        return confirm(currentTerm, clock.nanos());
+        return record(currentTerm, clock.nanos());
+    }
+
+    /** When the last confirmed log message has arrived; 0 if none has. */
+    public long logMessageNanos() {
+        return logMessageNanos;
     }
 
     /**
-     * Confirms the current term. The response must not leave before.
+     * Confirms the current term for a log message. The response must not leave before.
      *
      * @param currentTerm reads the term; must not block
      * @param receivedNanos when the message arrived. The response can be much later if this node waits for its disk.
      */
     public synchronized LeaseAck confirm(LongSupplier currentTerm, long receivedNanos) {
+        logMessageNanos = Math.max(logMessageNanos, receivedNanos);
+        return record(currentTerm, receivedNanos);
+    }
+
+    private synchronized LeaseAck record(LongSupplier currentTerm, long receivedNanos) {
         final long current = currentTerm.getAsLong();
         if (current > term) {
             earlierNanos = lastNanos;

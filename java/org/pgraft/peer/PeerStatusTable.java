@@ -30,7 +30,7 @@ public final class PeerStatusTable {
     public record View(List<MemberStatus> members, long asOfNanos) {
         /**
          * The status of these members and of the learners. After a change of the members, the status from the leader
-         * can be a second older than the configuration of this node.
+         * can be two seconds older than the configuration of this node.
          *
          * @param configured the members, with unknown status
          */
@@ -211,7 +211,7 @@ public final class PeerStatusTable {
     }
 
     /**
-     * The time since the last response. Members report only once per second, but they also respond to log messages.
+     * The time since the last response. Idle members report rarely, but they also respond to log messages.
      *
      * @param follower null if the leader does not send its log to this member yet
      */

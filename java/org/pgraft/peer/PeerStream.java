@@ -10,9 +10,9 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientResponseObserver;
 
 /**
- * Sends requests to a member on a gRPC stream, one after the other. Lease requests are sent at least once a second, and
- * a unary call for each would cost several times as much CPU time. After a timeout, the stream is closed, so that a
- * late response is not taken for that of the next request.
+ * Sends requests to a member on a gRPC stream, one after the other. Lease requests and reports can be sent many times
+ * per second, and a unary call for each would cost several times as much CPU time. After a timeout, the stream is
+ * closed, so that a late response is not taken for that of the next request.
  *
  * <p>There is no timer, because it would wake up a thread for each request. The next request closes the stream instead.
  *

@@ -1,5 +1,6 @@
 package org.pgraft.proposal;
 
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -10,7 +11,9 @@ import java.util.function.Supplier;
 import org.pgraft.command.Batch;
 import org.pgraft.command.BatchResult;
 import org.pgraft.command.Limits;
+import org.pgraft.command.Op;
 import org.pgraft.command.PgraftException;
+import org.pgraft.command.Requests;
 import org.pgraft.common.BootClock;
 import org.pgraft.lease.LeaderLease;
 import org.pgraft.peer.PeerClients;
@@ -142,7 +145,19 @@ public final class LeaderLog implements ProposalQueue.Leader {
                 ? Optional.empty()
                 : raft.addressOf(leader)
                         .filter(clients::connected)
-                        .map(address -> clients.call(
-                                address, new PeerMessage(kind, cluster, self, body.get()).encode(), timeoutNanos));
+                        .map(address -> send(address, kind, body.get(), timeoutNanos));
+    }
+
+    /** Reports are regular, and there is one at a time. So they use the stream, which needs less CPU time. */
+    private CompletableFuture<byte[]> send(
+            InetSocketAddress leader, PeerMessage.Kind kind, ByteBuffer body, long timeoutNanos) {
+        final boolean isReport =
+                kind == PeerMessage.Kind.EXECUTE && Requests.peek(body).orElse(null) == Op.Leader.STATUS_REPORT;
+        final byte[] message = new PeerMessage(kind, cluster, self, body).encode();
+        return isReport
+                ? clients.callOnStream(leader, message, timeoutNanos)
+                        .copy()
+                        .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
+                : clients.call(leader, message, timeoutNanos);
     }
 }

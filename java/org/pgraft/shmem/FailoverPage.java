@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.failover.CommitQuorum;
@@ -48,6 +49,18 @@ public final class FailoverPage implements PostgresServer {
         PgraftFailover.STOPPING
     };
 
+    /** These fields do not change on an idle server. */
+    private static final int[] ACTIVITY = {
+        PgraftFailover.WAL_END,
+        PgraftFailover.RECEIVED_WAL,
+        PgraftFailover.FLUSHED_WAL,
+        PgraftFailover.UNARCHIVED_WAL,
+        PgraftFailover.STANDBYS_COUNT,
+        PgraftFailover.REPLAYING,
+        PgraftFailover.READABLE,
+        PgraftFailover.PROBLEM
+    };
+
     private final SharedMemory memory;
     private final int page;
     private volatile Obstacle certificateWarning = Obstacle.NONE;
@@ -57,8 +70,10 @@ public final class FailoverPage implements PostgresServer {
     private String upstream = "";
     private String problems = "";
     private List<Peer> peers = List.of();
-    private volatile Runnable listener = () -> {};
-    private long checked;
+    private volatile Runnable progressed = () -> {};
+    private volatile BooleanSupplier active = () -> true;
+    private long progress;
+    private long activity;
 
     /** @param wakeWorker wakes the worker's main thread, which carries out the actions */
     public FailoverPage(SharedMemory memory, SharedLayout layout, Runnable wakeWorker) {
@@ -286,25 +301,36 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
-    public void onProgress(Runnable changed) {
-        listener = changed;
+    public void onChange(Runnable awaited, BooleanSupplier other) {
+        progressed = awaited;
+        active = other;
     }
 
-    /** Looks for progress. The worker's main thread calls this frequently. */
-    public void check() {
-        long found = 0;
-        for (int field : PROGRESS) {
-            found = 31 * found + read(field);
+    private long hash(int[] fields) {
+        long hash = 0;
+        for (int field : fields) {
+            hash = 31 * hash + read(field);
         }
+        return hash;
+    }
+
+    /** Looks for changes, and for an expired primary lease. The worker's main thread calls this in each tick. */
+    public void check(long nowNanos) {
+        final long current = hash(ACTIVITY);
+        final long expiry = read(PgraftFailover.LEASE_EXPIRY_NS);
+        if ((current != activity || (expiry != 0 && expiry <= nowNanos)) && active.getAsBoolean()) {
+            activity = current;
+        }
+        long found = hash(PROGRESS);
         if (role() == Role.PRIMARY && read(PgraftFailover.ADMITTED_EPOCH) != read(PgraftFailover.TIMELINE)) {
             // Clients are admitted when enough standbys have the end of the recovery.
             for (int i = 0; i < read(PgraftFailover.STANDBYS_COUNT); i++) {
                 found = 31 * found + read(PgraftFailover.STANDBYS + i * PgraftStandby.SIZEOF + PgraftStandby.FLUSHED);
             }
         }
-        if (found != checked) {
-            checked = found;
-            listener.run();
+        if (found != progress) {
+            progress = found;
+            progressed.run();
         }
     }
 

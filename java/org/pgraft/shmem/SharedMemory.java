@@ -68,12 +68,11 @@ public final class SharedMemory {
 
     /** Reads a NUL-terminated UTF-8 string of at most {@code size} bytes. */
     String readText(int offset, int size) {
-        final byte[] utf8 = bytes(offset, size);
         int length = 0;
-        while (length < size && utf8[length] != 0) {
+        while (length < size && memory.get(offset + length) != 0) {
             length++;
         }
-        return new String(utf8, 0, length, StandardCharsets.UTF_8);
+        return new String(bytes(offset, length), StandardCharsets.UTF_8);
     }
 
     /**

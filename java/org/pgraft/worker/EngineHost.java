@@ -45,6 +45,7 @@ import org.pgraft.shmem.SharedMemory;
 import org.pgraft.shmem.SlotTable;
 import org.pgraft.shmem.StatusPage;
 import org.pgraft.shmem.WatchBell;
+import org.pgraft.store.Tables;
 import org.pgraft.tls.Credentials;
 import org.pgraft.tls.Expiry;
 import org.slf4j.Logger;
@@ -141,6 +142,8 @@ final class EngineHost {
                             + " it can read, change and delete the data of the cluster",
                     settings.listenHost());
         }
+        // In parallel with the handshakes, because the clients of a primary can wait for this start.
+        EngineThreads.daemon("pgraft-lmdb", Tables::loadLibrary).start();
         engine = new Engine(
                 settings,
                 credentials,
@@ -186,11 +189,14 @@ final class EngineHost {
 
     /** If memory is exhausted, allocations may fail. So the first assignment needs none. */
     private void crashed(String what, Throwable thrown) {
-        crashReason = thrown instanceof OutOfMemoryError ? NO_MEMORY : CRASHED;
-        try {
-            crashReason = cause(what, thrown);
-        } finally {
-            mustRestart.set(true);
+        // Later errors are often consequences of the first one.
+        if (!mustRestart.get()) {
+            crashReason = thrown instanceof OutOfMemoryError ? NO_MEMORY : CRASHED;
+            try {
+                crashReason = cause(what, thrown);
+            } finally {
+                mustRestart.set(true);
+            }
         }
         LOG.error("{} crashed", what, thrown);
         server.wakeWorker();
@@ -232,7 +238,7 @@ final class EngineHost {
             return PgraftTick.CONTINUE;
         }
         pauses.roundStarted(now);
-        failover.check();
+        failover.check(now);
         final PgraftTick seen = checkIsDue(now) ? checkEngine(now) : PgraftTick.CONTINUE;
         if (seen == PgraftTick.CONTINUE && started && engine.failure().isEmpty()) {
             slots.takeReady(handler);

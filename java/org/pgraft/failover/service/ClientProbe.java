@@ -25,22 +25,33 @@ final class ClientProbe {
     /** How long a step may make no progress. */
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Longer intervals between two rounds count as this one. */
-    private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(Rounds.RARE_MILLIS);
+    /** An interval between two rounds counts up to this, or up to the planned one if that is longer. */
+    private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private long progressNanos;
     private long lastNanos;
     private long waitedNanos;
     private Fault fault = Fault.NONE;
 
-    /** Returns what is wrong. Called in each round. */
-    Fault check(Probe probe, long nowNanos) {
-        waitedNanos += Math.min(nowNanos - lastNanos, ROUND_NANOS);
+    /** Whether the probe should have made progress by now. */
+    boolean isLate() {
+        return waitedNanos > PAUSE_NANOS + ROUND_NANOS;
+    }
+
+    /**
+     * Returns what is wrong. Called in each round.
+     *
+     * @param plannedMillis the planned time since the last round
+     */
+    Fault check(Probe probe, long plannedMillis, long nowNanos) {
+        final long counted =
+                Math.min(nowNanos - lastNanos, Math.max(ROUND_NANOS, TimeUnit.MILLISECONDS.toNanos(plannedMillis)));
+        waitedNanos += counted;
         lastNanos = nowNanos;
         // Before the first success, the reason can be an unusual configuration, for example of a firewall.
         if (probe.progressNanos() != progressNanos || progressNanos == 0) {
             progressNanos = probe.progressNanos();
-            waitedNanos = 0;
+            waitedNanos = Math.min(counted, nowNanos - progressNanos);
         }
         // The pause is part of the first step.
         final long limit = LIMIT_NANOS + (probe.next() == Fault.CONNECTIONS ? PAUSE_NANOS : 0);

@@ -31,6 +31,9 @@ public interface ClusterAccess {
     /** Node id of the Raft leader, 0 if unknown. */
     int leader();
 
+    /** When the last heartbeat or entry of a leader has arrived; the given time if this node has the leader lease. */
+    long heardNanos(long nowNanos);
+
     /** Without a leader: the members that have not responded to this node for an election timeout. */
     Set<Integer> silent();
 

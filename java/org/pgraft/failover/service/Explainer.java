@@ -31,8 +31,8 @@ import org.pgraft.failover.status.NoLeader;
  * {@link #silenceNanos} and {@link #shown}.
  */
 final class Explainer {
-    /** After this time without an answer, a leader does not respond. */
-    private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    /** After this time without an answer, a leader does not respond. An idle node asks rarely. */
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(Pace.IDLE.millis + 3000);
 
     private static final String MISSING =
             "Mount its disk on {server}, and restart the server. If the data was deleted, stop the server, create a"

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -27,6 +28,7 @@ import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.status.NoPrimary;
 import org.pgraft.failover.status.ServerStatus;
 
@@ -34,7 +36,7 @@ import org.pgraft.failover.status.ServerStatus;
  * The leader's part of failover: it receives the reports of the servers, renews the {@link PrimaryLease}, and decides
  * when a primary must be elected.
  *
- * <p>Threads: any. The monitor guards all state, and nothing blocks while it is held.
+ * <p>Threads: any. The monitor guards all state except the concurrent maps, and nothing blocks while it is held.
  */
 final class FailoverLeader {
     /** See {@link #reportNanos}. A busy machine can delay reports. */
@@ -52,8 +54,8 @@ final class FailoverLeader {
     /** An ordered switchover that takes longer is canceled. The checkpoint before it can take a minute. */
     private static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(90);
 
-    /** A report and the time of its arrival. */
-    private record Received(ServerReport report, long nanos) {}
+    /** A report, the time of its arrival, and that of its last repetition; see {@link #responded}. */
+    private record Received(ServerReport report, long nanos, AtomicLong repeatedNanos) {}
 
     private final PrimaryDecision decision;
     private final IntFunction<String> names;
@@ -70,7 +72,7 @@ final class FailoverLeader {
 
     private final Runnable requestRound;
     private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
-    private final Map<Integer, Received> reports = new HashMap<>();
+    private final Map<Integer, Received> reports = new ConcurrentHashMap<>();
     private final RestartTurns restarts = new RestartTurns();
     private final ElectionTimes elections = new ElectionTimes();
 
@@ -156,8 +158,9 @@ final class FailoverLeader {
         flushed = flushed.with(known);
     }
 
-    /** The part of a report for which an election waits. */
-    private record Progress(Role role, long timeline, long promised, boolean ready, boolean promotable, long ended) {
+    /** The part of a report that needs a round at once, mostly because an election waits for it. */
+    private record Progress(
+            Role role, long timeline, long promised, boolean ready, boolean promotable, long ended, ServerState state) {
         static Progress of(ServerReport server) {
             return new Progress(
                     server.role(),
@@ -165,7 +168,8 @@ final class FailoverLeader {
                     server.promised(),
                     server.ready(),
                     server.promotable(),
-                    server.upstream().ended());
+                    server.upstream().ended(),
+                    server.condition().state());
         }
     }
 
@@ -198,7 +202,7 @@ final class FailoverLeader {
     synchronized LeaderView received(
             ServerReport report, boolean restart, FailoverState state, Set<Integer> members, long leaderNanos) {
         final long now = clock.nanos();
-        reports.put(report.node(), new Received(report, now));
+        reports.put(report.node(), new Received(report, now, new AtomicLong(now)));
         flushed = flushed.with(report, state);
         see(state, now);
         final long granted = lease.renew(report, state, leaderNanos, now);
@@ -225,6 +229,39 @@ final class FailoverLeader {
                 servers,
                 states.all(),
                 flushed);
+    }
+
+    /**
+     * Renews the lease of a primary on this node without a new report. Its last one is still true, because a server
+     * remains the primary of its epoch until it restarts, together with this engine.
+     *
+     * @param leaderNanos how long the leader lease is still valid
+     * @return the duration of the lease, counted from before this call; 0 if it is not renewed
+     */
+    synchronized long renewOwn(int self, FailoverState state, long leaderNanos) {
+        final long now = clock.nanos();
+        final Received own = reports.get(self);
+        responded(self, Long.MIN_VALUE, now);
+        // With asynchronous replication, the primary may write only while it reports how much.
+        final boolean known = own != null && counts(own, now) && state.lossMax() == FailoverSettings.NO_LOSS;
+        return known ? lease.renew(own.report(), state, leaderNanos, now) : 0;
+    }
+
+    /**
+     * Called when a node has responded to a log message. An idle node reports rarely, but at once after a change that
+     * matters for failover. So until its next report is due, a response counts as a repetition of the last one. Never
+     * blocks.
+     *
+     * @param connectedNanos time after the connection to the node was established
+     * @param sentNanos time before the message was created
+     */
+    void responded(int node, long connectedNanos, long sentNanos) {
+        final Received last = reports.get(node);
+        // On a new connection, another engine can respond. It must not revive a report that no longer counts.
+        if (last != null && (connectedNanos <= last.nanos() || counts(last, sentNanos))) {
+            final long due = last.nanos() + TimeUnit.MILLISECONDS.toNanos(Pace.IDLE.millis);
+            last.repeatedNanos().accumulateAndGet(Math.min(sentNanos, due), Math::max);
+        }
     }
 
     /**
@@ -373,11 +410,15 @@ final class FailoverLeader {
     private Map<Integer, ServerReport> fresh(long now) {
         final Map<Integer, ServerReport> fresh = new HashMap<>();
         reports.forEach((node, received) -> {
-            if (now - received.nanos() < reportNanos) {
+            if (counts(received, now)) {
                 fresh.put(node, received.report());
             }
         });
         return fresh;
+    }
+
+    private boolean counts(Received received, long now) {
+        return now - received.repeatedNanos().get() < reportNanos;
     }
 
     private long promotionNanos(FailoverState state) {

@@ -45,23 +45,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the failover of the PostgreSQL primary on this node. In each round, {@link ServerControl} controls the local
- * server, and this class sends the server's report to the leader. The leader's answer renews the primary lease. On the
- * leader, {@link FailoverLeader} elects the primary. Without failover, only the status of the node is reported.
+ * server, and this class sends the server's report to the leader. The leader's answer renews the primary lease. If the
+ * leader is on the node of the primary, its heartbeats do so, too. On the leader, {@link FailoverLeader} elects the
+ * primary. Without failover, only the status of the node is reported.
  *
  * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any
  * thread.
  */
 public final class FailoverService {
     private static final Logger LOG = LoggerFactory.getLogger(FailoverService.class);
+    /** The longest time between two reports of a node. */
+    public static final long REPORT_INTERVAL_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(Pace.IDLE.millis);
+
     private static final long PROPOSAL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final ByteBuffer NO_SERVER = ByteBuffer.allocate(0);
 
-    /**
-     * Time between two reports without failover, and how long one is repeated, for example until a new leader has its
-     * lease.
-     */
-    private static final long STATUS_MILLIS = 1000;
-
+    /** How long a report without failover is repeated, for example until a new leader has its lease. */
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** How long the lag of a standby is known without an answer of the leader. An election normally takes less. */
@@ -94,7 +93,7 @@ public final class FailoverService {
     private final LeaderPlacement placement;
     private final OutageMeter outages = new OutageMeter();
     private final ClientProbe probe = new ClientProbe();
-    private final Rounds rounds = new Rounds(this::round);
+    private final Rounds rounds;
     private final ReportSender reports;
     private final PrimaryHost primaryHost;
     private final Explainer explainer;
@@ -146,6 +145,7 @@ public final class FailoverService {
         this.lease = lease;
         this.group = group;
         this.clock = clock;
+        rounds = new Rounds(this::round, clock);
         final PrimaryLease.Timeouts timeouts =
                 PrimaryLease.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
         reports = new ReportSender(
@@ -189,7 +189,8 @@ public final class FailoverService {
     /** Starts the rounds on a thread. */
     public void begin(ScheduledExecutorService thread) {
         if (settings.enabled()) {
-            server.onProgress(rounds::request);
+            server.onChange(rounds::request, rounds::serverChanged);
+            lease.onExtension(this::renewOwnLease);
         }
         rounds.begin(thread);
     }
@@ -199,35 +200,60 @@ public final class FailoverService {
         rounds.request();
     }
 
+    /** See {@link FailoverLeader#responded}. */
+    public void followerResponded(int node, long connectedNanos, long sentNanos) {
+        leader.responded(node, connectedNanos, sentNanos);
+    }
+
     /** Called on the apply thread after each entry. Does not block. */
     public void applied() {
-        if (settings.enabled()
-                && store.get().map(Store::failover).orElse(FailoverRecord.NONE).version() > state.version()) {
+        rounds.changed();
+        if (settings.enabled() && stored().version() > state.version()) {
             rounds.request();
         }
     }
 
-    /** Returns the milliseconds until the next round. Never throws, because there would be no other round. */
-    private long round() {
+    private FailoverRecord stored() {
+        return store.get().map(Store::failover).orElse(FailoverRecord.NONE);
+    }
+
+    /** Called when the leader lease was extended. After a change of the state, the next round renews the lease. */
+    private void renewOwnLease() {
+        final long now = clock.nanos();
+        final FailoverState current = state;
+        if (stored().version() == current.version()) {
+            final long granted = leader.renewOwn(self.node(), current, lease.remainingNanos(now));
+            if (granted > 0) {
+                server.renewLease(current.epoch(), now + granted);
+            }
+        }
+    }
+
+    /** Never throws, because there would be no other round. */
+    private Pace round() {
         if (!settings.enabled()) {
-            return reportWithoutServer();
+            reportWithoutServer();
+            return Pace.WITHOUT_FAILOVER;
         }
         try {
-            final Fault fault = probe.check(server.probe(), clock.nanos());
+            final long now = clock.nanos();
+            final Fault fault = probe.check(server.probe(), rounds.plannedMillis(), now);
+            if (probe.isLate() || now - group.heardNanos(now) > Pace.LATE_NANOS) {
+                rounds.changed();
+            }
             final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
             final Optional<ServerReport> own =
                     server.report(usable ? self : self.withLowestPriority()).map(found -> found.withFault(fault));
             if (own.isPresent()) {
                 round(own.get());
-                return Rounds.isRare(own.get(), control.desired(), state, view, isLedElsewhere())
-                        ? Rounds.RARE_MILLIS
-                        : Rounds.MILLIS;
+                final boolean leads = lease.isHeld() && !server.isStopping();
+                return Pace.slowest(own.get(), control.desired(), state, view, leads, isLedElsewhere(), now);
             }
             reportWithoutServer();
         } catch (PgraftException | RuntimeException e) {
             LOG.error("could not run a round of failover", e);
         }
-        return Rounds.MILLIS;
+        return Pace.FAST;
     }
 
     private void round(ServerReport found) throws PgraftException {
@@ -237,7 +263,7 @@ public final class FailoverService {
         observed = new Observed(own, server.isReplaying() && server.isReadable(), state);
         reportChange(seen);
         reporter.rebuilt(rebuild.copied());
-        outages.see(seen, state, clock.nanos());
+        outages.see(seen, state, group.heardNanos(clock.nanos()), clock.nanos());
         archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
         // After a restart, the node may not have applied the latest epoch, which it may already have promised. While a
         // snapshot is being installed, the names of the standbys are unknown.
@@ -267,7 +293,7 @@ public final class FailoverService {
     }
 
     private void readState() throws PgraftException {
-        final FailoverRecord record = store.get().map(Store::failover).orElse(FailoverRecord.NONE);
+        final FailoverRecord record = stored();
         if (record.version() > state.version()) {
             state = FailoverState.decode(record.state());
         }
@@ -357,18 +383,16 @@ public final class FailoverService {
         reports.send(report.encode(), servers -> answered(own, servers, sent));
     }
 
-    /**
-     * Without failover, the leader still needs the status of the node. Returns the milliseconds until the next report.
-     */
-    private long reportWithoutServer() {
+    /** Without failover, the leader still needs the status of the node. */
+    private void reportWithoutServer() {
         if (group.leader() != 0 && group.leader() != self.node()) {
             reports.send(NO_SERVER, servers -> {});
         }
-        return STATUS_MILLIS;
     }
 
     private void answered(ServerReport own, ByteBuffer servers, long sent) {
         if (!servers.hasRemaining()) {
+            rounds.changed();
             return;
         }
         try {
@@ -376,8 +400,12 @@ public final class FailoverService {
             if (answer.leaseNanos() > 0) {
                 server.renewLease(own.end().epoch(), sent + answer.leaseNanos());
             }
+            final LeaderView before = view;
             view = answer;
             explainer.answered();
+            if (!answer.served() || !answer.hasSameServers(before)) {
+                rounds.changed();
+            }
         } catch (PgraftException e) {
             LOG.error("could not decode the answer of the leader", e);
         }
@@ -408,9 +436,10 @@ public final class FailoverService {
     }
 
     /** The replicated state. */
-    public static FailoverState stateOf(Store open) throws PgraftException {
+    public FailoverState stateOf(Store open) throws PgraftException {
         final FailoverRecord record = open.failover();
-        return record.version() == 0 ? FailoverState.INITIAL : FailoverState.decode(record.state());
+        final FailoverState decoded = record.version() == 0 ? FailoverState.INITIAL : state;
+        return record.version() == decoded.version() ? decoded : FailoverState.decode(record.state());
     }
 
     private void coordinate(ServerReport own) {

@@ -29,9 +29,10 @@ final class OutageMeter {
      * Learns from an answer of the leader whether there is a primary.
      *
      * @param state the current state
+     * @param heardNanos see {@link ClusterAccess#heardNanos}. An idle node can see an answer only after the failure
      */
     @SuppressWarnings("ReferenceEquality") // two answers can be equal
-    void see(LeaderView answer, FailoverState state, long nowNanos) {
+    void see(LeaderView answer, FailoverState state, long heardNanos, long nowNanos) {
         if (epoch != state.epoch()) {
             epoch = state.epoch();
             epochVersion = state.version();
@@ -48,7 +49,7 @@ final class OutageMeter {
             millis = servedEpoch == 0 ? Promotion.UNMEASURED : TimeUnit.NANOSECONDS.toMillis(nowNanos - servedNanos);
             servedEpoch = epoch;
         }
-        servedNanos = nowNanos;
+        servedNanos = heardNanos == 0 ? nowNanos : heardNanos;
         last = answer;
     }
 

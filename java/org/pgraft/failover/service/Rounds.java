@@ -4,26 +4,25 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
-import org.pgraft.config.FailoverSettings;
-import org.pgraft.failover.Desired;
-import org.pgraft.failover.FailoverState;
-import org.pgraft.failover.LeaderView;
-import org.pgraft.failover.ServerReport;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.pgraft.common.BootClock;
 
 /**
- * Runs a task regularly, and at once when something has changed.
+ * Runs a task regularly, and at once on request. The task chooses the {@link Pace}.
  *
  * <p>Thread-safe. The task runs on one thread.
  */
 final class Rounds {
-    /** Milliseconds between two regular rounds. */
-    static final long MILLIS = 50;
+    /** After a change, so many rounds are not idle. The effects of a change reach all nodes within a few rounds. */
+    private static final int ROUNDS_AFTER_CHANGE = 2;
 
-    /** The same if {@link #isRare}. */
-    static final long RARE_MILLIS = 200;
+    /** Between one and two ticks of the worker. */
+    private static final long SPACING_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-    private final LongSupplier task;
+    private final Supplier<Pace> task;
+    private final BootClock clock;
+    private final AtomicLong sinceChange = new AtomicLong();
     private final AtomicBoolean requested = new AtomicBoolean();
 
     /** Null before {@link #begin}. */
@@ -32,25 +31,44 @@ final class Rounds {
     /** The next regular round; null while a round runs. Only the thread uses it. */
     private Future<?> next;
 
-    /** @param task returns the milliseconds until its next run. It must not throw, because it would not run again */
-    Rounds(LongSupplier task) {
+    /** The pace before the current round. Only the thread uses it. */
+    private Pace pace = Pace.FAST;
+
+    /** When a tick has last requested a round. Only the worker's main thread uses it. */
+    private long tickNanos = -SPACING_NANOS;
+
+    /** @param task returns the slowest pace that it permits. It must not throw, because it would not run again */
+    Rounds(Supplier<Pace> task, BootClock clock) {
+        this.clock = clock;
         this.task = task;
     }
 
+    /** How long the task had to wait for the current round at most, if the machine was not overloaded. */
+    long plannedMillis() {
+        return pace.millis;
+    }
+
+    /** Ends the idle pace. Unlike {@link #request}, frequent calls cause no additional rounds. */
+    void changed() {
+        if (sinceChange.getAndSet(0) > ROUNDS_AFTER_CHANGE) {
+            request();
+        }
+    }
+
     /**
-     * Whether regular rounds can be rare, because this server is a standby of a primary that serves clients. Everything
-     * for which a failover waits then requests a round. With asynchronous replication, each node must always know how
-     * much the primary has written, because it can become the leader.
+     * Called in a tick that has found a change of the server. A round that follows a tick records the current end of
+     * the WAL; a regular one could record an older end.
      *
-     * @param ledElsewhere whether another node is the Raft leader and can act as such
+     * @return false if it is too early for a round, so that the next tick must call again
      */
-    static boolean isRare(
-            ServerReport own, Desired desired, FailoverState state, LeaderView seen, boolean ledElsewhere) {
-        return ledElsewhere
-                && seen.served()
-                && desired.action() == Desired.Action.FOLLOW
-                && own.upstream().receiving()
-                && state.lossMax() == FailoverSettings.NO_LOSS;
+    boolean serverChanged() {
+        final long now = clock.nanos();
+        if (now - tickNanos < SPACING_NANOS) {
+            return false;
+        }
+        tickNanos = now;
+        request();
+        return true;
     }
 
     void begin(ScheduledExecutorService executor) {
@@ -64,6 +82,7 @@ final class Rounds {
         if (executor != null && requested.compareAndSet(false, true)) {
             executor.execute(() -> {
                 requested.set(false);
+                sinceChange.set(0);
                 if (next != null) {
                     next.cancel(false);
                 }
@@ -75,6 +94,13 @@ final class Rounds {
     private void run() {
         // A task that cancels itself would lose its exception.
         next = null;
-        next = thread.schedule(this::run, task.getAsLong(), TimeUnit.MILLISECONDS);
+
+        pace = task.get();
+        if (pace != Pace.IDLE) {
+            sinceChange.set(0);
+        } else if (sinceChange.incrementAndGet() <= ROUNDS_AFTER_CHANGE) {
+            pace = Pace.STEADY;
+        }
+        next = thread.schedule(this::run, pace.millis, TimeUnit.MILLISECONDS);
     }
 }

@@ -2,6 +2,7 @@ package org.pgraft.failover;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.condition.Obstacle;
 
@@ -63,7 +64,7 @@ public final class UnmanagedServer implements PostgresServer {
     public void explain(List<Obstacle> obstacles) {}
 
     @Override
-    public void onProgress(Runnable listener) {}
+    public void onChange(Runnable awaited, BooleanSupplier other) {}
 
     @Override
     public String missingFile() {

@@ -21,13 +21,10 @@ final class LeaseRenewalByLogTest extends LeaderLeaseFixture {
     void when_followers_respond_to_log_messages_then_this_renews_the_lease() {
         followByLog();
         quorum.sentAt.clear();
-        pass(5 * LEASE);
+        pass(10_000);
         assertEquals(7, lease.heldTerm(now));
         assertEquals(quorum.heartbeatAt + LEASE * MS, publisher.lastExpiry());
-        assertEquals(
-                2 * 5 * LEASE / 1000,
-                quorum.sentAt.size(),
-                "each gets a request per second, for the status of the members");
+        assertEquals(2 * 2, quorum.sentAt.size(), "each gets a request every 5 seconds");
     }
 
     @Test
@@ -37,7 +34,7 @@ final class LeaseRenewalByLogTest extends LeaderLeaseFixture {
         pass(INTERVAL);
         quorum.sentAt.clear();
         pass(10 * INTERVAL);
-        assertEquals(10 + 1, quorum.sentAt.size());
+        assertEquals(10, quorum.sentAt.size());
     }
 
     @Test
@@ -54,7 +51,7 @@ final class LeaseRenewalByLogTest extends LeaderLeaseFixture {
         followByLog();
         quorum.followers.remove(3);
         quorum.terms.put(2, LeaseAck.NONE.term());
-        pass(1000 + LEASE);
+        pass(5000 + LEASE);
         assertEquals(0, lease.heldTerm(now));
     }
 

@@ -69,13 +69,13 @@ final class FailoverPageTest {
     @Test
     void when_the_primary_becomes_silent_then_the_engine_learns_it_at_once() {
         final AtomicInteger rounds = new AtomicInteger();
-        page.onProgress(rounds::incrementAndGet);
+        page.onChange(rounds::incrementAndGet, () -> true);
         memory.putLong(PgraftFailover.RECEIVING, 1);
-        page.check();
-        page.check();
+        page.check(0);
+        page.check(0);
         assertEquals(1, rounds.get());
         memory.putLong(PgraftFailover.RECEIVING, 0);
-        page.check();
+        page.check(0);
         assertEquals(2, rounds.get());
     }
 
@@ -101,5 +101,19 @@ final class FailoverPageTest {
         assertFalse(page.serves(2, 50, 150));
         page.giveUpLease(110);
         assertFalse(page.serves(2, 50, 110), "sessions do not wait any more");
+    }
+
+    @Test
+    void when_there_is_new_wal_or_the_lease_has_expired_then_the_server_is_not_idle() {
+        final AtomicInteger changes = new AtomicInteger();
+        page.onChange(() -> {}, () -> changes.incrementAndGet() > 1);
+        page.renewLease(2, 100);
+        memory.putLong(PgraftFailover.WAL_END, 500);
+        page.check(97);
+        page.check(98);
+        page.check(99);
+        assertEquals(2, changes.get(), "the first call was too early");
+        page.check(100);
+        assertEquals(3, changes.get());
     }
 }

@@ -15,9 +15,11 @@ import org.pgraft.failover.ServerReport.Fault;
 final class ClientProbeTest {
     private static final long LIMIT = 5000;
     private static final long PAUSE = 2000;
+    private static final long START = 1_000_000;
 
     private final ClientProbe probe = new ClientProbe();
-    private long now = 1_000_000;
+    private long now = START;
+    private Pace pace = Pace.FAST;
 
     /** Returns after how much time a fault is found; the whole time if there is none. */
     private long passUntilFault(long millis, long round, long succeeded, Fault next) {
@@ -33,7 +35,9 @@ final class ClientProbeTest {
 
     private Fault check(long succeeded, Fault next) {
         return probe.check(
-                new Probe(TimeUnit.MILLISECONDS.toNanos(succeeded), next), TimeUnit.MILLISECONDS.toNanos(now));
+                new Probe(TimeUnit.MILLISECONDS.toNanos(succeeded), next),
+                pace.millis,
+                TimeUnit.MILLISECONDS.toNanos(now));
     }
 
     @Test
@@ -44,16 +48,16 @@ final class ClientProbeTest {
 
     @Test
     void when_a_step_does_not_end_then_it_is_the_fault_until_it_makes_progress() {
-        check(1, Fault.CONNECTIONS);
-        assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.WAL));
-        assertEquals(Fault.WAL, check(1, Fault.WAL));
-        assertEquals(Fault.NONE, check(2, Fault.CONNECTIONS));
+        check(START, Fault.CONNECTIONS);
+        assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, START, Fault.WAL));
+        assertEquals(Fault.WAL, check(START, Fault.WAL));
+        assertEquals(Fault.NONE, check(now, Fault.CONNECTIONS));
     }
 
     @Test
     void when_the_probe_pauses_between_two_attempts_then_that_time_does_not_count() {
-        check(1, Fault.CONNECTIONS);
-        assertEquals(PAUSE + LIMIT + 50, passUntilFault(2 * LIMIT, 50, 1, Fault.CONNECTIONS));
+        check(START, Fault.CONNECTIONS);
+        assertEquals(PAUSE + LIMIT + 50, passUntilFault(2 * LIMIT, 50, START, Fault.CONNECTIONS));
     }
 
     @Test
@@ -63,7 +67,20 @@ final class ClientProbeTest {
 
     @Test
     void when_the_machine_is_overloaded_then_the_server_has_more_time() {
-        check(1, Fault.CONNECTIONS);
-        assertEquals(5 * (LIMIT + 200), passUntilFault(10 * LIMIT, 1000, 1, Fault.WAL));
+        check(START, Fault.CONNECTIONS);
+        assertEquals(5 * (LIMIT + 200), passUntilFault(10 * LIMIT, 1000, START, Fault.WAL));
+    }
+
+    @Test
+    void when_the_node_was_idle_then_a_fault_is_found_after_the_same_time() {
+        check(START, Fault.CONNECTIONS);
+        final long succeeded = START + 100;
+        pace = Pace.IDLE;
+        passUntilFault(2 * pace.millis, pace.millis, succeeded, Fault.WAL);
+        assertTrue(probe.isLate());
+
+        pace = Pace.FAST;
+        passUntilFault(LIMIT, pace.millis, succeeded, Fault.WAL);
+        assertEquals(LIMIT + 50, now - succeeded);
     }
 }

@@ -32,7 +32,7 @@ final class OutageMeterTest {
                 epoch == 3 && version < 12 ? Optional.of(Reason.SWITCHOVER) : Optional.empty();
         final FailoverState state = new FailoverState(
                 version, epoch, electing, "", Set.of(), List.of(), 7, 0, false, Orders.NONE, FailoverSettings.NO_LOSS);
-        meter.see(answer, state, TimeUnit.MILLISECONDS.toNanos(now));
+        meter.see(answer, state, TimeUnit.MILLISECONDS.toNanos(now), TimeUnit.MILLISECONDS.toNanos(now));
     }
 
     @Test

@@ -22,6 +22,11 @@ final class ReportSenderTest {
     private final ReportSender reports = new ReportSender(
             new ClusterAccess() {
                 @Override
+                public long heardNanos(long nowNanos) {
+                    return nowNanos;
+                }
+
+                @Override
                 public Set<Integer> slowDisks() {
                     throw new UnsupportedOperationException();
                 }

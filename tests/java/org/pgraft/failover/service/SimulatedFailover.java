@@ -68,7 +68,7 @@ final class SimulatedFailover {
         timeline = cluster.initial().epoch();
         promised = timeline;
         followRestart();
-        simulation.at(simulation.random().nextLong(Rounds.MILLIS * MS), this::round);
+        simulation.at(simulation.random().nextLong(Pace.FAST.millis * MS), this::round);
     }
 
     /** The epoch in which this server accepts writes now, by its own clock; 0 if it has no valid lease. */
@@ -106,7 +106,7 @@ final class SimulatedFailover {
 
     private void round() {
         // Changes request additional rounds.
-        simulation.at(simulation.now() + (simulation.happens(0.2) ? 5 : Rounds.MILLIS) * MS, this::round);
+        simulation.at(simulation.now() + (simulation.happens(0.2) ? 5 : Pace.FAST.millis) * MS, this::round);
         if (member.isPaused()) {
             return;
         }
@@ -116,8 +116,20 @@ final class SimulatedFailover {
             leader.learn(state, view);
             act(state);
         }
+        member.lease().onExtension(this::renewOwnLease);
         report();
         coordinate(state);
+    }
+
+    /** A real server restarts together with its engine, so no engine knows the report of an earlier primary. */
+    private void renewOwnLease() {
+        final FailoverState state = member.applied(cluster.initial());
+        final long now = member.nanos();
+        final long granted = leader.renewOwn(member.id(), state, member.lease().remainingNanos(now));
+        if (granted > 0 && role == Role.PRIMARY && timeline == state.epoch()) {
+            leaseUntilNanos = Math.max(leaseUntilNanos, now + granted);
+            cluster.checkLeases();
+        }
     }
 
     private void act(FailoverState state) {
