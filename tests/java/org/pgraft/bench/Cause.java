@@ -30,7 +30,7 @@ enum Cause {
             (cluster, old) -> cluster.cluster().heal()),
     FREEZE("node frozen", 2, Row.NO_LIMIT, FailoverCluster::pause, FailoverCluster::resume),
     BACKEND_CRASH("backend crashed", Row.NO_LIMIT, 4, Crashes::killBackend, (cluster, old) -> {}),
-    ENGINE_CRASH("engine crashed", Row.NO_LIMIT, 2.5, Crashes::crashEngine, Crashes::forgetEngineCrash),
+    ENGINE_CRASH("engine crashed", 1.2, 2.5, Crashes::crashEngine, Crashes::forgetEngineCrash),
     STANDBYS_RESTART("standbys restarted", Row.NO_LIMIT, 5, Crashes::killStandbys, Crashes::startStandbys),
     PAUSE("node paused for 500 ms", FalseAlarm.PAUSE),
     DISK_STALL("disk stalled for 500 ms", FalseAlarm.DISK_STALL),

@@ -119,7 +119,7 @@ final class Fencing {
         }
         for (int clients : CLIENTS) {
             String what = "pgbench, read-write, " + clients + (clients == 1 ? " client" : " clients");
-            bench.add(Row.paired(what, 0.98, with.rates.get(clients), without.rates.get(clients), "/s", ALONE));
+            bench.add(Row.paired(what, 0.99, with.rates.get(clients), without.rates.get(clients), "/s", ALONE));
             bench.add(Row.paired(
                     what + ": CPU time of the sessions per transaction",
                     1.02,

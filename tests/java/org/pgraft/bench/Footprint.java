@@ -42,6 +42,8 @@ final class Footprint {
             try (TestCluster servers = database.cluster()) {
                 Thread.sleep(WARM_UP_MILLIS);
                 idleCpu(cluster, servers, database.primary());
+                idleMemory("primary", database.primary());
+                idleMemory("standby", database.standbys().get(0));
             }
             bench.add(Row.limited("worker memory, idle", 85, largest(workers(cluster)), "MB"));
             cpuOfPuts(cluster);
@@ -57,6 +59,11 @@ final class Footprint {
                 "memory, MB",
                 false,
                 memory);
+    }
+
+    private void idleMemory(String role, TestNode node) throws InterruptedException {
+        double anonymous = ProcessUsage.ofWorker(node).memory().anonymous() / KB_PER_MB;
+        bench.add(Row.limited("anonymous memory of an idle " + role + " with failover", 50, anonymous, "MB"));
     }
 
     /** Samples a value every few seconds in its own thread. */
@@ -113,7 +120,8 @@ final class Footprint {
         bench.add(Row.limited("CPU of an idle leader", 1, ofLeader, "% of a core"));
         bench.add(Row.limited("CPU of an idle follower", 1, (sum(ours) - ofLeader) / (ours.size() - 1), "% of a core"));
         bench.add(Row.limited("CPU of an idle primary with failover", 1, percent.get(ours.size()), "% of a core"));
-        bench.add(Row.limited("CPU of an idle standby with failover", 1, percent.get(ours.size() + 1), "% of a core"));
+        bench.add(
+                Row.limited("CPU of an idle standby with failover", 0.7, percent.get(ours.size() + 1), "% of a core"));
         if (bench.etcd().isPresent()) {
             double theirs = sum(percent.subList(ours.size() + 2, percent.size()));
             bench.add(Row.atMost("CPU of three idle nodes", 1, sum(ours), theirs, "% of a core", "etcd"));

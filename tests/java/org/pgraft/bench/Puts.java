@@ -11,7 +11,7 @@ import org.pgraft.harness.TestNode;
 
 /** Measures writes: compared with etcd, with many keys per call, in a large store, and during snapshots. */
 final class Puts {
-    private static final double LATENCY_TARGET = 1.2;
+    private static final double LATENCY_TARGET = 1.0;
     private static final double RATE_TARGET = 1.2;
     private static final long MANY = 1_000_000;
     private static final int AT_ONCE = 1000;

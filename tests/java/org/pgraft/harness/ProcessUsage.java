@@ -1,5 +1,8 @@
 package org.pgraft.harness;
 
+import java.util.Map;
+import java.util.stream.Collectors;
+
 /** Resource usage of a process, usually the worker of a node. */
 public final class ProcessUsage {
     /** Clock ticks per second in /proc/PID/stat, the same on all supported platforms. */
@@ -55,6 +58,15 @@ public final class ProcessUsage {
     /** Number of open files and connections. */
     public long descriptors() {
         return Long.parseLong(run("ls /proc/\"$1\"/fd | wc -l", ""));
+    }
+
+    /** How often each thread has gone to sleep so far, by its file in /proc. */
+    public Map<String, Long> wakeUps() {
+        // a thread can end meanwhile
+        return run("grep -sH ^voluntary_ctxt_switches /proc/\"$1\"/task/*/status || test -d /proc/\"$1\"", "")
+                .lines()
+                .map(line -> line.split(":\\s*"))
+                .collect(Collectors.toMap(fields -> fields[0], fields -> Long.parseLong(fields[2])));
     }
 
     /** CPU time used so far, in seconds. */
