@@ -94,7 +94,6 @@ final class Rounds {
     private void run() {
         // A task that cancels itself would lose its exception.
         next = null;
-
         pace = task.get();
         if (pace != Pace.IDLE) {
             sinceChange.set(0);
