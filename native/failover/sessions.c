@@ -66,6 +66,7 @@ static ExecutorStart_hook_type previous_executor_start = NULL;
 static ProcessUtility_hook_type previous_process_utility = NULL;
 static object_access_hook_type previous_object_access = NULL;
 static ClientAuthentication_hook_type previous_client_authentication = NULL;
+static emit_log_hook_type previous_log_hook = NULL;
 
 /* The login changed default_transaction_read_only, because the fence was closed. */
 static bool admitted_read_only = false;
@@ -258,6 +259,28 @@ object_access(ObjectAccessType access, Oid class, Oid object, int part, void *ar
 		calls_others = true;
 }
 
+/*
+ * emit_log_hook: the parser looks up names before any hook can apply the fence.  If it
+ * fails, the client must not conclude that the cluster lacks the object.
+ */
+static void
+mark_unknown_name(ErrorData *error)
+{
+	int code = error->sqlerrcode;
+
+	if (error->elevel == ERROR &&
+		(code == ERRCODE_UNDEFINED_TABLE || code == ERRCODE_UNDEFINED_COLUMN || code == ERRCODE_UNDEFINED_SCHEMA) &&
+		pgraft_is_client() && pgraft_fence_reads && (admitted_read_only || RecoveryInProgress()) &&
+		!pgraft_fence_is_open())
+	{
+		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
+		error->detail = pstrdup("This server is fenced, so it may lack objects that the primary has.");
+		error->hint = pstrdup("Connect to another server. SHOW pgraft.problem shows why this one is fenced.");
+	}
+	if (previous_log_hook)
+		previous_log_hook(error);
+}
+
 /* ---------- other commands ---------- */
 
 static bool
@@ -427,6 +450,8 @@ pgraft_sessions_install(void)
 	object_access_hook = object_access;
 	previous_client_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = client_authentication;
+	previous_log_hook = emit_log_hook;
+	emit_log_hook = mark_unknown_name;
 #if PG_VERSION_NUM >= 190000
 	pgraft_setting("in_hot_standby")->_bool.show_hook = show_in_hot_standby;
 #else

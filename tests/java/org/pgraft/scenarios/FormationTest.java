@@ -1,8 +1,10 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -317,6 +319,8 @@ final class FormationTest extends ClusterTest {
                 () -> primary.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", other.name()),
                 "has user data of another cluster"::equals);
         try (Session session = other.connect()) {
+            SQLException error = assertThrows(SQLException.class, () -> session.run("TABLE only_on_the_primary"));
+            assertEquals("57P03", error.getSQLState(), "its catalog says nothing about the tables of the cluster");
             session.run("SET pgraft.fence_reads = off");
             assertEquals(2, session.number("SELECT i FROM t"));
         }

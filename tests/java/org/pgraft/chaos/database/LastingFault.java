@@ -123,6 +123,8 @@ enum LastingFault {
         for (TestNode node : nodes) {
             // the usual limit of a service, which a flood exceeds
             node.setLauncher(List.of("prlimit", "--nofile=1024"));
+            // A shutdown waits this long for the connections of a flood.
+            node.set("authentication_timeout", "20s");
             if (relays && SlowLink.obstacle(node.host()).isEmpty()) {
                 SlowLink.install(node);
             }
