@@ -22,7 +22,7 @@ PG_MAJOR := $(shell echo '$(PG_VERSION)' | sed -nE 's/^PostgreSQL ([0-9]+).*/\1/
 PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 
 TARGET := target/pg$(or $(PG_MAJOR),none)
-SOURCES := pom.xml scripts/generate_messages $(shell find native java -type f 2>/dev/null)
+SOURCES := pom.xml scripts/generate_messages tools/pgraft $(shell find native java -type f 2>/dev/null)
 # Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
 LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)
@@ -56,10 +56,11 @@ $(TARGET)/configured: FORCE | require-server require-jdk
 
 $(TARGET)/pgraft.so: $(SOURCES) $(TARGET)/configured
 	@echo "building pgraft for $(PG_VERSION) with the JDK in $(JAVA_HOME)"
-	@rm -rf $(TARGET)/lib
+	@rm -rf $(TARGET)/lib $(TARGET)/tool
 	@# The plugin does not know which C files include a header.
 	@[ -z "$$(find native \( -name '*.h' -o -name '*.java' \) -newer $@ 2>&1)" ] || rm -rf $(TARGET)/nar
 	@$(MAVEN) -q -Dpg.include=$(PG_INCLUDE) -Dmaven.test.skip=true package
+	@cp tools/pgraft $(TARGET)/tool/
 	@cp $$(find $(TARGET)/nar -name 'libpgraft-$(VERSION).so') $@
 
 require-server:

@@ -40,12 +40,17 @@
     <simpleclient.version>0.16.0</simpleclient.version>
     <slf4j.version>2.0.17</slf4j.version>
 
+    <!-- what the program pgraft runs on, in addition to JNA -->
+    <picocli.version>4.7.7</picocli.version>
+    <gson.version>2.13.2</gson.version>
+    <ascii-table.version>1.13.0</ascii-table.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+
     <!-- what the tests run on -->
     <junit.version>5.11.4</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <postgresql.version>42.7.7</postgresql.version>
     <archunit.version>1.5.1</archunit.version>
-    <gson.version>2.13.2</gson.version>
 
     <!-- what the build runs on; all work with Maven 3.8 -->
     <nar.plugin.version>3.10.1</nar.plugin.version>
@@ -153,6 +158,32 @@
       <version>${slf4j.version}</version>
     </dependency>
 
+    <!-- For the program pgraft. The scope keeps them out of the worker. -->
+    <dependency>
+      <groupId>info.picocli</groupId>
+      <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+      <version>${gson.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.github.freva</groupId>
+      <artifactId>ascii-table</artifactId>
+      <version>${ascii-table.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <version>${bouncycastle.version}</version>
+      <scope>provided</scope>
+    </dependency>
+
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -169,12 +200,6 @@
       <groupId>org.postgresql</groupId>
       <artifactId>postgresql</artifactId>
       <version>${postgresql.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-      <version>${gson.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -354,7 +379,7 @@
           <outputFormat>json</outputFormat>
           <outputName>bom</outputName>
           <includeTestScope>false</includeTestScope>
-          <includeProvidedScope>false</includeProvidedScope>
+          <includeProvidedScope>true</includeProvidedScope>
         </configuration>
       </plugin>
       <plugin>
@@ -367,7 +392,26 @@
             <configuration>
               <excludes>
                 <exclude>org/pgraft/pooler/**</exclude>
+                <exclude>org/pgraft/tool/**</exclude>
               </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- the program pgraft -->
+            <id>tool</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>tool</classifier>
+              <outputDirectory>${project.build.directory}/tool</outputDirectory>
+              <includes>
+                <include>org/pgraft/tool/**</include>
+                <include>org/pgraft/pooler/**</include>
+                <include>org/pgraft/credentials/**</include>
+                <include>org/pgraft/disk/**</include>
+                <include>org/pgraft/config/**</include>
+              </includes>
             </configuration>
           </execution>
           <execution>
@@ -411,6 +455,20 @@
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tool-libraries</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeArtifactIds>
+                picocli,gson,ascii-table,jna,bcpkix-jdk18on,bcprov-jdk18on,bcutil-jdk18on
+              </includeArtifactIds>
+              <outputDirectory>${project.build.directory}/tool</outputDirectory>
+              <stripVersion>true</stripVersion>
             </configuration>
           </execution>
         </executions>

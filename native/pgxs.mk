@@ -22,8 +22,13 @@ install-engine: uninstall-engine
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(DESTDIR)$(pkglibdir)/pgraft.so'
 	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(DESTDIR)$(pkglibdir)/pgraft/'
 	$(INSTALL_SCRIPT) tools/class_archive '$(DESTDIR)$(pkglibdir)/pgraft/'
+	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft/tool' '$(DESTDIR)$(bindir)'
+	$(INSTALL_DATA) $(TARGET)/tool/*.jar '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
+	$(INSTALL_SCRIPT) tools/pgraft '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
+	ln -sr '$(DESTDIR)$(pkglibdir)/pgraft/tool/pgraft' '$(DESTDIR)$(bindir)/pgraft'
 
 uninstall-engine:
+	rm -rf '$(DESTDIR)$(bindir)/pgraft' '$(DESTDIR)$(pkglibdir)/pgraft/tool'
 	rm -f '$(DESTDIR)$(pkglibdir)/pgraft.so' '$(DESTDIR)$(pkglibdir)'/pgraft/*.jar \
 		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive)
 	[ ! -d '$(DESTDIR)$(pkglibdir)/pgraft' ] || rmdir --ignore-fail-on-non-empty '$(DESTDIR)$(pkglibdir)/pgraft'

@@ -7,12 +7,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
@@ -39,12 +42,13 @@ public final class DurableFile {
     }
 
     /** Writes a new file, replacing a leftover with that name. The name is not durable yet. */
-    public static void create(Path file, byte[] content) throws IOException {
+    public static void create(Path file, byte[] content, FileAttribute<?>... attributes) throws IOException {
         // After a failed fsync, the next fsync of the same file can succeed although data was lost. So never reuse the
         // file.
         Files.deleteIfExists(file);
         boolean written = false;
-        try (FileChannel out = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        try (FileChannel out =
+                FileChannel.open(file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), attributes)) {
             writeAll(out, ByteBuffer.wrap(content));
             out.force(true);
             written = true;
@@ -65,6 +69,16 @@ public final class DurableFile {
         final Path temporary = file.resolveSibling(file.getFileName() + ".new");
         create(temporary, content);
         rename(temporary, file, sync);
+    }
+
+    /** As above, with permissions such as {@code rw-------}. The file never has more than these. */
+    public static void replace(Path file, byte[] content, String permissions) throws IOException {
+        final Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);
+        final Path temporary = file.resolveSibling(file.getFileName() + ".new");
+        create(temporary, content, PosixFilePermissions.asFileAttribute(wanted));
+        // The umask can have removed some.
+        Files.setPosixFilePermissions(temporary, wanted);
+        rename(temporary, file, DurableFile::sync);
     }
 
     /** Renames a file or directory within its directory, replacing an existing file. */

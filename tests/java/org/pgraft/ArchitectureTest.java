@@ -34,6 +34,7 @@ final class ArchitectureTest {
             "tls",
             "metrics",
             "disk",
+            "credentials",
             "store",
             "store.files",
             "common",
@@ -57,7 +58,17 @@ final class ArchitectureTest {
             "engine",
             "shmem",
             "monitoring",
-            "worker");
+            "worker",
+            "tool.cli",
+            "tool.sql",
+            "tool.machine",
+            "tool.certificates",
+            "tool.pooler",
+            "tool.cluster",
+            "tool.doctor",
+            "tool.sandbox",
+            "tool.setup",
+            "tool");
 
     /** The same for the folders of C. */
     private static final List<String> FOLDERS = List.of("shmem", "store", "failover", "worker", "notifier", "sql");

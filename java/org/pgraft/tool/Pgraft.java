@@ -1,0 +1,126 @@
+package org.pgraft.tool;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.ExitStatus;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Account;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Parses the command line, runs the command, and reports its result. */
+@Command(name = "pgraft", description = "Set up and operate a pgraft cluster.")
+public final class Pgraft {
+    @Option(
+            names = "--json",
+            scope = CommandLine.ScopeType.INHERIT,
+            description = "Print the result as one JSON object.")
+    boolean json;
+
+    @Option(
+            names = {"-h", "--help"},
+            usageHelp = true,
+            scope = CommandLine.ScopeType.INHERIT,
+            description = "Show this help.")
+    boolean help;
+
+    private Pgraft() {}
+
+    /** All commands by their names, in the order of the help. */
+    private static Map<String, Class<?>> commands() {
+        final Map<String, Class<?>> commands = new LinkedHashMap<>();
+        // membership
+
+        // state
+
+        // problems
+
+        // operation
+
+        // other programs
+
+        // tests
+
+        return commands;
+    }
+
+    /**
+     * The definition of the command line. picocli needs time for each command, so it gets only the first one in the
+     * arguments, or else all.
+     */
+    static CommandLine definition(String... arguments) {
+        final Map<String, Class<?>> commands = commands();
+        Stream.of(arguments)
+                .filter(argument -> !argument.equals("--json"))
+                .findFirst()
+                .filter(commands::containsKey)
+                .ifPresent(name -> commands.keySet().retainAll(Set.of(name)));
+        final CommandLine line = new CommandLine(new Pgraft());
+        commands.forEach(line::addSubcommand);
+        return line.setExpandAtFiles(false).setCaseInsensitiveEnumValuesAllowed(true);
+    }
+
+    public static void main(String[] arguments) throws InterruptedException {
+        // also for errors in the command line
+        final Output out = new Output(List.of(arguments).contains("--json"));
+        try {
+            System.exit(run(out, arguments).code());
+        } catch (ToolException e) {
+            out.error(e);
+            System.exit(e.status().code());
+        }
+    }
+
+    private static ExitStatus run(Output out, String[] arguments) throws InterruptedException {
+        try {
+            final CommandLine.ParseResult parsed = definition(arguments).parseArgs(arguments);
+            if (CommandLine.printHelpIfRequested(parsed)) {
+                return ExitStatus.SUCCESS;
+            }
+            final List<CommandLine> path = parsed.asCommandLineList();
+            final CommandLine command = path.get(path.size() - 1);
+            if (!(command.getCommand() instanceof Action action)) {
+                command.usage(System.out);
+                return ExitStatus.SUCCESS;
+            }
+            out.field("command", command.getCommandName());
+            action.run(out);
+            out.flush();
+            return action.status();
+        } catch (CommandLine.ParameterException e) {
+            throw ToolException.usage(
+                    e.getMessage(), "See " + e.getCommandLine().getCommandSpec().qualifiedName() + " --help.");
+        } catch (IOException e) {
+            throw describe(e);
+        } catch (UncheckedIOException e) {
+            throw describe(e.getCause());
+        } catch (UnsatisfiedLinkError e) {
+            throw ToolException.failed("could not load a library", "Install libpq; on Debian, the package libpq5.")
+                    .withDetail(e.getMessage());
+        }
+    }
+
+    private static ToolException describe(IOException error) {
+        if (error instanceof AccessDeniedException) {
+            return ToolException.failed(
+                    "the user " + Account.current().name() + " has no permission for " + error.getMessage(),
+                    "Correct the owner or the permissions, and repeat the command.");
+        }
+        return ToolException.failed(
+                error instanceof NoSuchFileException
+                        ? error.getMessage() + " does not exist"
+                        : Objects.toString(error.getMessage(), error.toString()),
+                "Remove this cause, and repeat the command.");
+    }
+}

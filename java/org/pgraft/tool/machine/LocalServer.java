@@ -1,0 +1,144 @@
+package org.pgraft.tool.machine;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.sql.Endpoint;
+
+/**
+ * A PostgreSQL server of this machine, running or not. Call {@link #becomeOwner} before anything that runs its
+ * programs.
+ *
+ * @param data its data directory
+ * @param config the directory of {@code postgresql.conf}
+ */
+public record LocalServer(Path data, Path config) {
+    private static final Path DEBIAN = Path.of("/etc/postgresql");
+
+    /** The server with this data directory. */
+    public static LocalServer at(Path directory) throws IOException {
+        if (!Files.exists(directory.resolve("PG_VERSION"))) {
+            throw ToolException.usage(
+                    directory + " is not a data directory",
+                    "Specify that of a server, and run this command as its user or as root.");
+        }
+        final Path data = directory.toRealPath();
+        for (LocalServer server : ofDebian()) {
+            if (Files.exists(server.data) && Files.isSameFile(server.data, data)) {
+                return server;
+            }
+        }
+        return new LocalServer(data, data);
+    }
+
+    /** The servers in Debian's layout. Programs such as pg_lsclusters would take longer than a whole command. */
+    public static List<LocalServer> ofDebian() throws IOException {
+        final List<LocalServer> servers = new ArrayList<>();
+        if (!Files.isDirectory(DEBIAN)) {
+            return servers;
+        }
+        try (Stream<Path> files = Files.find(DEBIAN, 3, (file, attributes) -> file.endsWith("postgresql.conf"))) {
+            for (Path file : files.sorted().filter(Files::isReadable).toList()) {
+                Pattern.compile("(?m)^data_directory\\s*=?\\s*'([^']+)'")
+                        .matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
+                        .results()
+                        .reduce((earlier, later) -> later)
+                        .ifPresent(line -> servers.add(new LocalServer(Path.of(line.group(1)), file.getParent())));
+            }
+        }
+        return servers;
+    }
+
+    /** For Debian's layout, the version and the name, such as {@code 17-main}. */
+    public Optional<String> debianName() {
+        return config.startsWith(DEBIAN)
+                ? Optional.of(config.getParent().getFileName() + "-" + config.getFileName())
+                : Optional.empty();
+    }
+
+    /** Continues as the user of the server. */
+    public LocalServer becomeOwner() throws IOException {
+        final Account owner = Account.ownerOf((Files.exists(data.resolve("PG_VERSION")) ? data : config).toRealPath());
+        if (owner.uid() == 0) {
+            throw ToolException.failed(data + " belongs to root", "Give it to the user of the server with chown.");
+        }
+        owner.become();
+        return this;
+    }
+
+    /** The installation that runs this server, or else one with its version. */
+    public Installation installation() throws IOException, InterruptedException {
+        if (debianName().isPresent()) {
+            return new Installation(
+                    Path.of("/usr/lib/postgresql/" + config.getParent().getFileName() + "/bin"));
+        }
+        final List<Installation> candidates = new ArrayList<>(Installation.all());
+        final Path lastStart = data.resolve("postmaster.opts");
+        if (Files.exists(lastStart)) {
+            final Path program = Path.of(Files.readString(lastStart).replaceFirst("(?s)( \"|\n).*", ""));
+            if (program.isAbsolute() && Files.isExecutable(program)) {
+                candidates.add(0, new Installation(program.getParent()));
+            }
+        }
+        final String version = Files.readString(data.resolve("PG_VERSION")).strip();
+        for (Installation candidate : candidates) {
+            if (candidate.version().equals(version)) {
+                return candidate;
+            }
+        }
+        throw ToolException.failed(
+                "PostgreSQL " + version + " not found", "Set PG_CONFIG to the path of its program pg_config.");
+    }
+
+    /** A value in the configuration files. Empty for a setting of pgraft that they do not contain. */
+    public String setting(String name) throws IOException, InterruptedException {
+        final Programs.Result result = Programs.run(installation().program("postgres"), "-C", name, "-D", config);
+        if (!result.succeeded() && name.startsWith("pgraft.")) {
+            // fails if the cause is an error in the files
+            setting("port");
+            return "";
+        }
+        return result.orFail("cannot read the settings in " + config, "Correct this error.");
+    }
+
+    /** The directory with the log and the store of pgraft. */
+    public Path pgraftDirectory() throws IOException, InterruptedException {
+        final String configured = setting("pgraft.data_dir");
+        return configured.isEmpty() ? Path.of(data + ".pgraft") : data.resolve(configured);
+    }
+
+    /** Its main process, if it runs. */
+    public Optional<ProcessHandle> postmaster() {
+        try {
+            final long pid = Long.parseLong(
+                    Files.readAllLines(data.resolve("postmaster.pid")).get(0));
+            // The file remains after a crash, and copies contain it.
+            return Files.isSameFile(Path.of("/proc/" + pid + "/cwd"), data) ? ProcessHandle.of(pid) : Optional.empty();
+        } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Its Unix socket, for the role with the name of the present user, or that in PGUSER. */
+    public Endpoint endpoint() throws IOException, InterruptedException {
+        final String role =
+                System.getenv().getOrDefault("PGUSER", Account.current().name());
+        final List<String> running =
+                postmaster().isPresent() ? Files.readAllLines(data.resolve("postmaster.pid")) : List.of();
+        return running.size() > 4 && !running.get(4).isEmpty()
+                ? Endpoint.of(running.get(4), Integer.parseInt(running.get(3)), role)
+                : Endpoint.of(
+                        setting("unix_socket_directories")
+                                .replaceFirst(",.*", "")
+                                .strip(),
+                        Integer.parseInt(setting("port")),
+                        role);
+    }
+}

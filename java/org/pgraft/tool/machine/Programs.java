@@ -1,0 +1,67 @@
+package org.pgraft.tool.machine;
+
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.tool.cli.ToolException;
+
+/** Runs other programs as the present user, without a shell. */
+public final class Programs {
+    private Programs() {}
+
+    /** The exit status of a program, and what it has written to the standard output and the standard error. */
+    public record Result(int status, String output, String errors) {
+        public boolean succeeded() {
+            return status == 0;
+        }
+
+        /** Returns the output, or fails with the errors of the program as the detail. */
+        public String orFail(String message, String hint) {
+            if (!succeeded()) {
+                throw ToolException.failed(message, hint).withDetail(errors.isEmpty() ? output : errors);
+            }
+            return output;
+        }
+    }
+
+    /** Prepares a program. It runs in a directory that each user can enter. */
+    public static ProcessBuilder builder(List<?> command) {
+        final ProcessBuilder builder =
+                new ProcessBuilder(command.stream().map(Object::toString).toList()).directory(new File("/"));
+        if (Account.startedByRoot()) {
+            final Account user = Account.current();
+            builder.environment().putAll(Map.of("HOME", user.home(), "USER", user.name(), "LOGNAME", user.name()));
+        }
+        return builder;
+    }
+
+    /** Runs a program without input, and waits for its end. */
+    public static Result run(Object... command) throws IOException, InterruptedException {
+        final Process process =
+                builder(List.of(command)).redirectInput(new File("/dev/null")).start();
+        final CompletableFuture<String> errors =
+                CompletableFuture.supplyAsync(() -> read(process.errorReader()), task -> new Thread(task).start());
+        final String output = read(process.inputReader());
+        return new Result(process.waitFor(), output, errors.join());
+    }
+
+    private static String read(BufferedReader stream) {
+        return stream.lines().collect(Collectors.joining("\n"));
+    }
+
+    /** Looks for a program in the PATH and in {@code /usr/sbin}. */
+    public static Optional<Path> find(String name) {
+        return Stream.of((System.getenv("PATH") + ":/usr/sbin").split(":"))
+                .map(directory -> Path.of(directory, name))
+                .filter(file -> file.isAbsolute() && Files.isExecutable(file))
+                .findFirst();
+    }
+}

@@ -1,0 +1,282 @@
+package org.pgraft.tool.sql;
+
+import com.sun.jna.Memory;
+import com.sun.jna.Pointer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.pgraft.tool.cli.ExitStatus;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+
+/**
+ * A connection to a server. Values are bound parameters ({@code $1}), and each call has a time limit. Errors are
+ * {@link ToolException}s, whose status says whether a statement can have had an effect.
+ *
+ * <p>The owner of a database chooses its defaults, and can create objects in all schemas except {@code pg_catalog}. So
+ * the login replaces these defaults, and queries must name no other schema.
+ *
+ * <p>One thread at a time can use a session.
+ */
+public final class Session implements AutoCloseable {
+    private static final String OPTIONS = "-c "
+            + String.join(
+                    " -c ",
+                    "search_path=pg_catalog,pg_temp",
+                    "role=none",
+                    "standard_conforming_strings=on",
+                    "array_nulls=on",
+                    "quote_all_identifiers=off",
+                    "exit_on_error=off",
+                    "statement_timeout=0",
+                    "lock_timeout=0",
+                    "idle_session_timeout=0",
+                    "idle_in_transaction_session_timeout=0",
+                    "default_transaction_read_only=off",
+                    "default_transaction_isolation=read\\ committed",
+                    "synchronous_commit=on",
+                    "DateStyle=ISO",
+                    "local_preload_libraries=",
+                    "client_min_messages=error");
+
+    /** Time for the server to report that its own limit has passed. */
+    private static final Duration MARGIN = Duration.ofSeconds(2);
+
+    private static final short POLLIN = 1;
+
+    /** A field, because libpq does not keep it from being collected. */
+    private static final Libpq.NoticeReceiver WARNINGS = (argument, notice) -> Output.warn(field(notice, 'M'));
+
+    private final Endpoint endpoint;
+    private Pointer connection;
+    private Duration limit = Duration.ofSeconds(10);
+
+    private Session(Endpoint endpoint, Pointer connection) {
+        this.endpoint = endpoint;
+        this.connection = connection;
+    }
+
+    /** Connects, by default within 5 seconds. */
+    public static Session open(Endpoint endpoint) {
+        final Map<String, String> parameters = new HashMap<>(endpoint.parameters());
+        parameters.putIfAbsent("connect_timeout", System.getenv().getOrDefault("PGCONNECT_TIMEOUT", "5"));
+        // The options of the operator come last, and take precedence.
+        parameters.put(
+                "options",
+                OPTIONS + " "
+                        + parameters.getOrDefault("options", System.getenv().getOrDefault("PGOPTIONS", "")));
+        parameters.put("client_encoding", "SQL_ASCII");
+        parameters.put("fallback_application_name", "pgraft");
+        final Session session;
+        try (Memory names = CStrings.array(parameters.keySet());
+                Memory values = CStrings.array(parameters.values())) {
+            session = new Session(endpoint, Libpq.PQconnectdbParams(names, values, 0));
+        }
+        try {
+            if (Libpq.PQstatus(session.connection) != Libpq.CONNECTION_OK) {
+                throw refused(session.lastError());
+            }
+            Libpq.PQsetNoticeReceiver(session.connection, WARNINGS, null);
+            // Warnings during the login could contain text of the owner of the database.
+            session.rows("SET client_min_messages = warning");
+            return session;
+        } catch (ToolException e) {
+            session.close();
+            throw e;
+        }
+    }
+
+    /** libpq has no SQLSTATE for a failed connection. */
+    private static ToolException refused(String message) {
+        if (message.contains("session is read-only")) {
+            return ToolException.notAccepted(
+                    message,
+                    "There may be no primary. To use any server, remove target_session_attrs from the"
+                            + " connection string.");
+        }
+        return ToolException.notAccepted(
+                message,
+                message.contains("unsupported startup parameter")
+                        ? "Connect to a server, not to a pooler."
+                        : "Check that the server is running and accepts your connection. Put passwords into"
+                                + " ~/.pgpass.");
+    }
+
+    public Endpoint endpoint() {
+        return endpoint;
+    }
+
+    public boolean isSuperuser() {
+        return "on".equals(CStrings.read(Libpq.PQparameterStatus(connection, "is_superuser")));
+    }
+
+    /** Sets the time limit of later calls, also for the functions of pgraft; at most one hour. */
+    public Session limit(Duration time) {
+        // SET has no parameters, and a fenced server refuses set_config().
+        rows("SET pgraft.command_timeout = " + time.toMillis());
+        limit = time;
+        return this;
+    }
+
+    /** Lets a superuser read the catalog of a fenced server. Functions of pgraft always work. */
+    public Session unfenced() {
+        if (isSuperuser()) {
+            rows("SET pgraft.fence_reads = off");
+        }
+        return this;
+    }
+
+    /** Runs one statement. The parameters are sent as text; null is NULL. */
+    public List<Row> rows(String statement, Object... parameters) {
+        try (Memory values = CStrings.array(Arrays.asList(parameters))) {
+            if (Libpq.PQsendQueryParams(
+                            connection, CStrings.bytes(statement), parameters.length, null, values, null, null, 0)
+                    == 0) {
+                throw ToolException.notAccepted("the connection to the server is closed", "Repeat the command.");
+            }
+        }
+        final long deadline = System.nanoTime() + limit.plus(MARGIN).toNanos();
+        List<Row> rows = List.of();
+        ToolException error = null;
+        // The commit can fail after the rows have arrived.
+        for (Pointer result = next(deadline); result != null; result = next(deadline)) {
+            if (Libpq.PQresultStatus(result) != Libpq.FATAL_ERROR) {
+                rows = read(result);
+            } else if (error == null) {
+                error = error(result);
+            }
+            Libpq.PQclear(result);
+        }
+        if (error != null) {
+            throw error;
+        }
+        return rows;
+    }
+
+    /** The first value of the first row; null for NULL, and if there is no row. */
+    public String text(String statement, Object... parameters) {
+        final List<Row> rows = rows(statement, parameters);
+        return rows.isEmpty()
+                ? null
+                : Objects.toString(rows.get(0).values().values().iterator().next(), null);
+    }
+
+    /** Whether the first value of the first row is true. */
+    public boolean is(String statement, Object... parameters) {
+        return "true".equals(text(statement, parameters));
+    }
+
+    /** Runs a command that cannot have parameters, such as CREATE ROLE. The server inserts them at %I and %L. */
+    public void command(String format, Object... values) {
+        final List<Object> parameters = new ArrayList<>(List.of(values));
+        parameters.add(0, format);
+        rows(text(
+                IntStream.rangeClosed(1, parameters.size())
+                        .mapToObj(number -> "$" + number + "::text")
+                        .collect(Collectors.joining(", ", "SELECT format(", ")")),
+                parameters.toArray()));
+    }
+
+    /** The SCRAM secret for {@code PASSWORD} in a command, so that the server never receives the password. */
+    public String scramSecret(String password) {
+        final Pointer secret = Libpq.PQencryptPasswordConn(connection, CStrings.bytes(password), "", "scram-sha-256");
+        if (secret == null) {
+            throw ToolException.failed(lastError(), null);
+        }
+        final String text = CStrings.read(secret);
+        Libpq.PQfreemem(secret);
+        return text;
+    }
+
+    private Pointer next(long deadline) {
+        try (Memory descriptor = new Memory(2 * Integer.BYTES)) {
+            descriptor.setInt(0, Libpq.PQsocket(connection));
+            descriptor.setShort(Integer.BYTES, POLLIN);
+            while (Libpq.PQisBusy(connection) != 0) {
+                final long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
+                if (left <= 0) {
+                    close();
+                    throw ToolException.unknown(
+                            "the server has not responded within " + limit.toSeconds() + " seconds",
+                            "Check it with pgraft doctor. You can safely repeat the command.");
+                }
+                Libpq.poll(descriptor, 1, (int) left);
+                if (Libpq.PQconsumeInput(connection) == 0) {
+                    break;
+                }
+            }
+        }
+        return Libpq.PQgetResult(connection);
+    }
+
+    private static List<Row> read(Pointer result) {
+        final List<Row> rows = new ArrayList<>();
+        for (int row = 0; row < Libpq.PQntuples(result); row++) {
+            final Map<String, Object> values = new LinkedHashMap<>();
+            for (int column = 0; column < Libpq.PQnfields(result); column++) {
+                values.put(
+                        CStrings.read(Libpq.PQfname(result, column)),
+                        Libpq.PQgetisnull(result, row, column) != 0
+                                ? null
+                                : value(
+                                        Libpq.PQftype(result, column),
+                                        CStrings.read(Libpq.PQgetvalue(result, row, column))));
+            }
+            rows.add(new Row(Collections.unmodifiableMap(values)));
+        }
+        return rows;
+    }
+
+    /** @param type an OID in {@code pg_type} */
+    private static Object value(int type, String text) {
+        return switch (type) {
+            case 16 -> text.equals("t");
+            case 20, 21, 23 -> Long.valueOf(text);
+            case 700, 701, 1700 -> Double.valueOf(text);
+            default -> text;
+        };
+    }
+
+    private ToolException error(Pointer result) {
+        final String repeat = "Check the result with pgraft status. You can safely repeat the command.";
+        final String code = field(result, 'C');
+        if (code == null) {
+            return ToolException.unknown(lastError(), repeat);
+        }
+        final ExitStatus status = switch (code) {
+            case "PGR01", "57P03", "40001" -> ExitStatus.NOT_ACCEPTED;
+            // A function of pgraft can take effect although its statement is canceled.
+            case "08007", "57014" -> ExitStatus.UNKNOWN;
+            default -> "ERROR".equals(field(result, 'V')) ? ExitStatus.FAILED : ExitStatus.UNKNOWN;
+        };
+        final String advice = switch (code) {
+            case "42501" -> "Connect as a superuser, or as a role that has this privilege.";
+            default -> status == ExitStatus.UNKNOWN ? repeat : null;
+        };
+        final String hint = field(result, 'H');
+        return new ToolException(status, field(result, 'M'), field(result, 'D'), hint == null ? advice : hint, code);
+    }
+
+    private static String field(Pointer result, char code) {
+        return CStrings.read(Libpq.PQresultErrorField(result, code));
+    }
+
+    private String lastError() {
+        return CStrings.read(Libpq.PQerrorMessage(connection)).strip();
+    }
+
+    @Override
+    public void close() {
+        Libpq.PQfinish(connection);
+        connection = null;
+    }
+}
