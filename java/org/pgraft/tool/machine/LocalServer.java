@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
@@ -36,6 +37,48 @@ public record LocalServer(Path data, Path config) {
             }
         }
         return new LocalServer(data, data);
+    }
+
+    /**
+     * Finds the server to set up, continues as its user, and checks that pgraft is installed for it.
+     *
+     * @param pgdata its data directory; null for the one server in Debian's layout that can load pgraft
+     */
+    public static LocalServer find(Path pgdata) throws IOException, InterruptedException {
+        final LocalServer server = (pgdata == null ? onlyOneOfDebian() : at(pgdata)).becomeOwner();
+        if (!Files.exists(server.config.resolve("postgresql.conf"))) {
+            throw ToolException.usage(
+                    "there is no postgresql.conf in " + server.config, "Specify the data directory of a server.");
+        }
+        final Installation installation = server.installation();
+        if (!installation.hasPgraft()) {
+            throw ToolException.failed(
+                    "pgraft is not installed in PostgreSQL " + installation.version(),
+                    "Install its package, or run make install in the pgraft sources.");
+        }
+        return server;
+    }
+
+    private static LocalServer onlyOneOfDebian() throws IOException, InterruptedException {
+        final List<LocalServer> all = ofDebian();
+        final List<LocalServer> usable = new ArrayList<>();
+        for (LocalServer server : all) {
+            if (Files.exists(server.installation().programs().resolveSibling("lib/pgraft.so"))) {
+                usable.add(server);
+            }
+        }
+        final List<LocalServer> found = usable.isEmpty() ? all : usable;
+        if (found.isEmpty()) {
+            throw ToolException.usage("no PostgreSQL server found", "Specify its data directory with --pgdata.");
+        }
+        if (found.size() > 1) {
+            throw ToolException.usage(
+                    "there are several PostgreSQL servers on this machine",
+                    found.stream()
+                            .map(server -> server.data.toString())
+                            .collect(Collectors.joining(" ", "Choose one with --pgdata: ", "")));
+        }
+        return found.get(0);
     }
 
     /** The servers in Debian's layout. Programs such as pg_lsclusters would take longer than a whole command. */

@@ -3,7 +3,11 @@ package org.pgraft.tool.machine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Option;
@@ -19,24 +23,112 @@ public final class Target {
     @Option(names = "--pgdata", paramLabel = "DIR", description = "Data directory of a member on this machine.")
     private Path pgdata;
 
+    @Option(
+            names = "--dir",
+            paramLabel = "SANDBOX",
+            description = "Directory of a sandbox. Default: PGRAFT_SANDBOX; or the default sandbox, if no server of"
+                    + " this machine uses pgraft.")
+    private Path directory;
+
+    private List<Endpoint> endpoints;
+    private Sandbox sandbox;
+
     /** Whether the user has chosen the login. Otherwise the tool works as the user of a server of this machine. */
     public boolean isRemote() {
         return !dsns.isEmpty();
     }
 
-    /** The servers that are known without asking one. */
+    /** The sandbox, if one is selected. */
+    public Optional<Sandbox> sandbox() throws IOException, InterruptedException {
+        endpoints();
+        return Optional.ofNullable(sandbox);
+    }
+
+    /** The servers that are known without asking one. Unless they are remote, the tool continues as their user. */
     public List<Endpoint> endpoints() throws IOException, InterruptedException {
+        if (endpoints == null) {
+            endpoints = select();
+        }
+        return endpoints;
+    }
+
+    private List<Endpoint> select() throws IOException, InterruptedException {
+        if (Collections.frequency(List.of(isRemote(), pgdata != null, directory != null), true) > 1) {
+            throw ToolException.usage(
+                    "--dsn, --pgdata and --dir cannot be used together",
+                    "Use --dir for a sandbox, --pgdata for a server of this machine, and --dsn for any other.");
+        }
         if (isRemote()) {
             return dsns.stream().map(Endpoint::parse).toList();
         }
-        return List.of((pgdata == null ? LocalServer.ofDebian().get(0) : LocalServer.at(pgdata))
-                .becomeOwner()
-                .endpoint());
+        if (pgdata != null) {
+            return List.of(ServerSearch.running(LocalServer.at(pgdata)));
+        }
+        if (directory == null && Sandbox.ofEnvironment().isEmpty()) {
+            final Optional<Endpoint> local = ServerSearch.find();
+            if (local.isPresent()) {
+                return List.of(local.get());
+            }
+            if (!Sandbox.isIn(Sandbox.defaultDirectory())) {
+                throw ToolException.usage(
+                        "no PostgreSQL server of this machine uses pgraft",
+                        "Run pgraft init or pgraft join, or select another server with --dsn, --pgdata or --dir.");
+            }
+        }
+        sandbox = Sandbox.open(directory == null ? Sandbox.defaultDirectory() : directory);
+        return sandbox.nodes().stream().map(Sandbox.Node::endpoint).toList();
     }
 
-    /** A session on a server that has the extension. */
+    /** A session on a server that has the extension; in a sandbox, preferably on the leader. */
     public Session connect() throws IOException, InterruptedException {
-        return Session.open(endpoints().get(0)).unfenced();
+        if (dsns.size() > 1) {
+            throw ToolException.usage(
+                    "only doctor accepts more than one --dsn",
+                    "To name several hosts, list them in one connection string: host=a,b,c.");
+        }
+        final Session session = Session.open(
+                sandbox().isEmpty()
+                        ? endpoints.get(0)
+                        : sandbox.member()
+                                .or(() -> sandbox.running().stream().findFirst())
+                                .orElseThrow(() -> ToolException.notAccepted(
+                                        "no server in " + sandbox.directory() + " is running",
+                                        "Start the servers with pgraft sandbox start."))
+                                .endpoint());
+        try {
+            if (!session.unfenced().is("SELECT true FROM pg_extension WHERE extname = 'pgraft'")) {
+                throw ToolException.failed(
+                        "the extension pgraft is not installed in this database",
+                        "Run CREATE EXTENSION pgraft on the primary, or select another database with --dsn. If"
+                                + " there is no primary, run pgraft doctor.");
+            }
+            return session;
+        } catch (ToolException e) {
+            session.close();
+            throw e;
+        }
+    }
+
+    /**
+     * Opens sessions while servers restart. A server can accept connections long before it reaches the leader, so the
+     * servers take turns.
+     */
+    public Supplier<Session> sessions() throws IOException, InterruptedException {
+        // Since version 16, libpq then shuffles the hosts. Older versions would refuse the connection parameter.
+        Libc.setenv("PGLOADBALANCEHOSTS", "random", 1);
+        final List<Endpoint> order = new ArrayList<>(endpoints());
+        return () -> {
+            for (int attempt = 1; ; attempt++) {
+                Collections.rotate(order, 1);
+                try {
+                    return Session.open(order.get(0));
+                } catch (ToolException e) {
+                    if (attempt == order.size()) {
+                        throw e;
+                    }
+                }
+            }
+        };
     }
 
     /** The login for the other members; complete it with {@link Endpoint#at}. */

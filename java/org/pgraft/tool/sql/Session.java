@@ -28,6 +28,9 @@ import org.pgraft.tool.cli.ToolException;
  * <p>One thread at a time can use a session.
  */
 public final class Session implements AutoCloseable {
+    /** The SQLSTATE of a call of pgraft on a server that has not received the extension yet. */
+    public static final String UNDEFINED_FUNCTION = "42883";
+
     private static final String OPTIONS = "-c "
             + String.join(
                     " -c ",
@@ -131,6 +134,14 @@ public final class Session implements AutoCloseable {
     public Session unfenced() {
         if (isSuperuser()) {
             rows("SET pgraft.fence_reads = off");
+        }
+        return this;
+    }
+
+    /** Keeps the errors of a superuser out of the server log, where operators look for the cause of a problem. */
+    public Session quiet() {
+        if (isSuperuser()) {
+            rows("SET log_min_messages = fatal");
         }
         return this;
     }

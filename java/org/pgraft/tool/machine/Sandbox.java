@@ -1,0 +1,218 @@
+package org.pgraft.tool.machine;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+import org.pgraft.disk.DurableFile;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Row;
+import org.pgraft.tool.sql.Session;
+
+/**
+ * A test cluster in one directory. It contains {@code cluster.conf}, the sockets in {@code run}, and for each node a
+ * data directory ({@code n1}), a pgraft directory ({@code n1.pgraft}) and a server log ({@code n1.log}). Immutable.
+ *
+ * @param nodes in the order of their ids
+ * @param settings {@code name=value}, for the {@code postgresql.conf} of each new node
+ */
+public record Sandbox(
+        Path directory, Installation installation, Path sockets, List<Node> nodes, List<String> settings) {
+    /** The file that makes a directory a sandbox. */
+    public static final String FILE = "cluster.conf";
+
+    /** A server of a sandbox, running or not. */
+    public record Node(int id, int port, int peerPort, Path directory, Path sockets) {
+        public String name() {
+            return "n" + id;
+        }
+
+        public LocalServer server() {
+            return new LocalServer(directory.resolve(name()), directory.resolve(name()));
+        }
+
+        public Path log() {
+            return directory.resolve(name() + ".log");
+        }
+
+        public boolean isRunning() {
+            return server().postmaster().isPresent();
+        }
+
+        public Endpoint endpoint() {
+            return Endpoint.of(sockets.toString(), port, "postgres");
+        }
+
+        /** The result of a query; empty if the server does not run or cannot answer yet. */
+        public Optional<Row> ask(String query) {
+            try (Session session = Session.open(endpoint())) {
+                return session.limit(Duration.ofSeconds(2)).quiet().rows(query).stream()
+                        .findFirst();
+            } catch (ToolException e) {
+                if (e.isTemporary() || Session.UNDEFINED_FUNCTION.equals(e.sqlState())) {
+                    return Optional.empty();
+                }
+                throw e;
+            }
+        }
+
+        /** Whether the server answers, and the query returns true. */
+        public boolean confirms(String query) {
+            return ask(query).filter(row -> row.values().containsValue(true)).isPresent();
+        }
+    }
+
+    public Sandbox {
+        nodes = List.copyOf(nodes);
+        settings = List.copyOf(settings);
+    }
+
+    static Optional<Path> ofEnvironment() {
+        return variable("PGRAFT_SANDBOX");
+    }
+
+    private static Optional<Path> variable(String name) {
+        return Optional.ofNullable(System.getenv(name))
+                .filter(value -> !value.isEmpty())
+                .map(Path::of);
+    }
+
+    /** The directory without the option {@code --dir}. */
+    public static Path defaultDirectory() {
+        return ofEnvironment()
+                .orElseGet(() -> Account.startedByRoot()
+                        ? Path.of("/var/lib/pgraft")
+                        : variable("XDG_STATE_HOME")
+                                .orElse(variable("HOME")
+                                        .orElse(Path.of(Account.current().home()))
+                                        .resolve(".local/state"))
+                                .resolve("pgraft"));
+    }
+
+    public static boolean isIn(Path directory) {
+        return Files.exists(directory.resolve(FILE));
+    }
+
+    /** Continues as the owner of a sandbox, who chooses its programs, and reads its configuration. */
+    public static Sandbox open(Path path) throws IOException {
+        if (Files.isDirectory(path) && !Files.isExecutable(path)) {
+            Account.ownerOf(path.toRealPath()).become();
+        }
+        if (!isIn(path)) {
+            throw ToolException.usage(
+                    "there is no sandbox in " + path,
+                    "Create one with pgraft sandbox init, or select another with --dir.");
+        }
+        final Path directory = path.toRealPath();
+        final Path file = directory.resolve(FILE);
+        final Account owner = Account.ownerOf(file);
+        if (owner.uid() == 0) {
+            throw ToolException.failed(file + " belongs to root", "Give it to the user of the servers with chown.");
+        }
+        owner.become();
+        final List<String> lines = Files.readAllLines(file);
+        try {
+            final Path sockets = Path.of(values(lines, "sockets=").get(0));
+            final List<Node> nodes = values(lines, "node=n").stream()
+                    .map(line -> Stream.of(line.split(" +"))
+                            .mapToInt(Integer::parseInt)
+                            .toArray())
+                    .map(numbers -> new Node(numbers[0], numbers[1], numbers[2], directory, sockets))
+                    .toList();
+            return new Sandbox(
+                    directory,
+                    new Installation(Path.of(values(lines, "bindir=").get(0))),
+                    sockets,
+                    nodes,
+                    values(lines, "setting="));
+        } catch (NumberFormatException | IndexOutOfBoundsException e) {
+            throw ToolException.failed(
+                    file + " is invalid", "It needs bindir=DIR, sockets=DIR, and lines such as node=n1 5433 7001.");
+        }
+    }
+
+    private static List<String> values(List<String> lines, String prefix) {
+        return lines.stream()
+                .filter(line -> line.startsWith(prefix))
+                .map(line -> line.substring(prefix.length()))
+                .toList();
+    }
+
+    /** Writes the configuration atomically. */
+    public void save() throws IOException {
+        final StringJoiner lines = new StringJoiner("\n", "", "\n")
+                .add("# Written by pgraft sandbox. To change a port, also change it in the node's postgresql.conf.")
+                .add("bindir=" + installation.programs())
+                .add("sockets=" + sockets);
+        nodes.forEach(node -> lines.add("node=" + node.name() + " " + node.port() + " " + node.peerPort()));
+        settings.forEach(setting -> lines.add("setting=" + setting));
+        DurableFile.replace(directory.resolve(FILE), lines.toString().getBytes(StandardCharsets.UTF_8), "rw-------");
+    }
+
+    public Sandbox with(List<Node> others) {
+        return new Sandbox(directory, installation, sockets, others, settings);
+    }
+
+    public boolean hasFailover() {
+        return settings.contains("pgraft.failover=on");
+    }
+
+    public List<Node> running() {
+        return nodes.stream().filter(Node::isRunning).toList();
+    }
+
+    /** The node that holds the leader lease. */
+    public Optional<Node> leader() {
+        return first("SELECT pgraft_is_leader()");
+    }
+
+    /** The leader, or else any member that works. */
+    public Optional<Node> member() {
+        return leader().or(() -> first("SELECT pgraft_get_worker_state() = 'RUNNING'"));
+    }
+
+    private Optional<Node> first(String query) {
+        return running().stream().filter(node -> node.confirms(query)).findFirst();
+    }
+
+    /** The node with a name or an id. With failover, it waits for the one that {@code primary} stands for. */
+    public Node node(String name) throws InterruptedException {
+        if (name.equals("primary") && hasFailover()) {
+            return Wait.value(
+                            Duration.ofMinutes(1),
+                            () -> running().stream().filter(Sandbox::isPrimary).findFirst())
+                    .orElseThrow(
+                            () -> ToolException.failed("there was no primary within 60 seconds", "Run pgraft doctor."));
+        }
+        return nodes.stream()
+                .filter(node -> node.name().equals(name) || node.name().equals("n" + name))
+                .findFirst()
+                .orElseThrow(() -> ToolException.usage(
+                        "there is no node " + name + " in " + directory,
+                        "The nodes are " + String.join(" ", names(nodes)) + "."));
+    }
+
+    private static boolean isPrimary(Node node) {
+        try {
+            Session.open(node.endpoint().with("target_session_attrs", "primary"))
+                    .close();
+            return true;
+        } catch (ToolException e) {
+            if (e.isTemporary()) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    public static List<String> names(List<Node> nodes) {
+        return nodes.stream().map(Node::name).toList();
+    }
+}

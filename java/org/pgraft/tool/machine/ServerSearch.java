@@ -1,0 +1,166 @@
+package org.pgraft.tool.machine;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Session;
+
+/** Finds the server of this machine that uses pgraft. If it accepts connections, no other program is started. */
+final class ServerSearch {
+    private static final Pattern SOCKET = Pattern.compile("/.*/\\.s\\.PGSQL\\.\\d{1,5}$", Pattern.MULTILINE);
+    private static final int WRITABLE_BY_ALL = 0x2;
+    private static final int STICKY = 0x200;
+
+    private ServerSearch() {}
+
+    /** If root has started the tool, it continues as the user of the server that was found. */
+    static Optional<Endpoint> find() throws IOException, InterruptedException {
+        final Account user = Account.current();
+        final List<Path> found = new ArrayList<>();
+        for (Path socket : trustedSockets(read(Path.of("/proc/net/unix")), List.of("root", "postgres", user.name()))) {
+            if (usesPgraft(socket)) {
+                found.add(socket);
+            }
+            user.become();
+        }
+        if (found.size() > 1) {
+            throw ToolException.usage(
+                    "several servers of this machine have pgraft",
+                    "Choose one with --pgdata or --dsn, for example --dsn 'host="
+                            + found.get(0).getParent() + " port=" + port(found.get(0)) + " dbname=postgres'.");
+        }
+        if (!found.isEmpty()) {
+            return Optional.of(login(found.get(0)));
+        }
+        for (LocalServer server : LocalServer.ofDebian()) {
+            if (Account.startedByRoot()) {
+                server.becomeOwner();
+            }
+            if (configuresPgraft(server)) {
+                return Optional.of(running(server));
+            }
+            user.become();
+        }
+        return Optional.empty();
+    }
+
+    /** Continues as the user of a server, and reports the cause if the server does not run. */
+    static Endpoint running(LocalServer server) throws IOException, InterruptedException {
+        if (server.becomeOwner().postmaster().isEmpty()) {
+            throw StoppedServer.of(server).explain();
+        }
+        return server.endpoint();
+    }
+
+    /**
+     * Every user can add any path to the kernel's list, and could ask for a password on a socket. So this returns only
+     * sockets that no other user can replace, each once, and without links.
+     */
+    static List<Path> trustedSockets(String list, List<String> users) throws IOException {
+        final Map<Object, Path> sockets = new LinkedHashMap<>();
+        for (String name : SOCKET.matcher(list)
+                .results()
+                .map(MatchResult::group)
+                .distinct()
+                .sorted()
+                .toList()) {
+            try {
+                final Path socket = Path.of(name).toRealPath();
+                if (SOCKET.matcher(socket.toString()).matches() && isTrusted(socket, users)) {
+                    sockets.putIfAbsent(Files.getAttribute(socket, "fileKey"), socket);
+                }
+            } catch (FileSystemException | InvalidPathException e) {
+                // The socket is gone, or this user cannot reach it.
+            }
+        }
+        return List.copyOf(sockets.values());
+    }
+
+    /** Checks from the root down, so no checked directory can change meanwhile. */
+    private static boolean isTrusted(Path file, List<String> users) throws IOException {
+        final Path parent = file.getParent();
+        return parent == null
+                || (isTrusted(parent, users)
+                        && ((Integer) Files.getAttribute(parent, "unix:mode") & (WRITABLE_BY_ALL | STICKY))
+                                != WRITABLE_BY_ALL
+                        && users.contains(Account.ownerOf(file).name())
+                        && !Files.isSymbolicLink(file));
+    }
+
+    private static int port(Path socket) {
+        return Integer.parseInt(socket.toString().replaceFirst(".*\\.", ""));
+    }
+
+    private static Endpoint login(Path socket) throws IOException {
+        final Endpoint endpoint =
+                new Endpoint(Map.of("dbname", "postgres")).at(socket.getParent().toString(), port(socket));
+        if (!Account.startedByRoot()) {
+            return endpoint;
+        }
+        final Account owner = Account.ownerOf(socket);
+        owner.become();
+        return endpoint.with("user", owner.name());
+    }
+
+    private static boolean usesPgraft(Path socket) throws IOException, InterruptedException {
+        final Endpoint endpoint = login(socket);
+        // The second line of the lock file is the data directory. A pooler has no such file.
+        final Path lock = Path.of(socket + ".lock");
+        final Optional<Path> data = Account.current().uid() != 0
+                        && Files.isReadable(lock)
+                        && Account.ownerOf(lock).equals(Account.current())
+                ? read(lock).lines().skip(1).findFirst().map(Path::of)
+                : Optional.empty();
+        if (data.map(Path::getParent).filter(Sandbox::isIn).isPresent()) {
+            return false;
+        }
+        try (Session session = Session.open(endpoint)) {
+            return containsPgraft(session.text("SHOW shared_preload_libraries"));
+        } catch (ToolException e) {
+            // The command reports this error if the files show that it is the right server.
+            return data.isPresent()
+                    && Files.exists(data.get().resolve("PG_VERSION"))
+                    && configuresPgraft(LocalServer.at(data.get()));
+        }
+    }
+
+    private static boolean configuresPgraft(LocalServer server) throws IOException, InterruptedException {
+        try {
+            return containsPgraft(server.setting("shared_preload_libraries"));
+        } catch (ToolException | IOException e) {
+            // The files contain errors, or the programs are missing, so the value is unknown.
+            final Pattern mention = Pattern.compile("(?m)^[^#\n]*pgraft");
+            try (Stream<Path> files = Files.walk(server.config(), 2)) {
+                for (Path file : files.filter(path -> path.toString().endsWith(".conf") && Files.isReadable(path))
+                        .toList()) {
+                    if (mention.matcher(read(file)).find()) {
+                        return true;
+                    }
+                }
+            }
+            return false;
+        }
+    }
+
+    private static boolean containsPgraft(String libraries) {
+        return Stream.of(libraries.split(","))
+                .anyMatch(library -> library.strip().equals("pgraft"));
+    }
+
+    private static String read(Path file) throws IOException {
+        return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+    }
+}
