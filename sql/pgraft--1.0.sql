@@ -1424,7 +1424,9 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     synchronous boolean,
     priority integer,
     detail text,
-    hint text)
+    hint text,
+    host text,
+    port integer)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';
@@ -1466,7 +1468,8 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this server uses another value than configured';
 
 CREATE VIEW pgraft.failover_status AS
-SELECT * FROM pgraft_failover_status();
+SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint
+  FROM pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
     'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, '

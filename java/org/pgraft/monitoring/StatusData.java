@@ -110,7 +110,8 @@ record StatusData(Engine engine, PoolerPage poolers) {
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
         Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
-                .filter(column -> !List.of("name", "node_id", "address").contains(column))
+                .filter(column ->
+                        !List.of("name", "node_id", "address", "host", "port").contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(
                 "since",

@@ -1,5 +1,6 @@
 package org.pgraft.failover.status;
 
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -12,6 +13,7 @@ import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
 import org.pgraft.command.Row;
 import org.pgraft.common.Errors;
+import org.pgraft.config.HostPort;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView.LastingState;
 import org.pgraft.failover.Orders;
@@ -206,7 +208,7 @@ public record ServerStatus(
                         + " run, start it.");
     }
 
-    /** The row of {@code pgraft.failover_status}. The view omits the node and the address; C code uses them. */
+    /** The row of {@code pgraft_failover_status()}. SQL omits "node_id" and "address"; C code uses them. */
     public Row row() {
         final Row row = new Row();
         for (String line : columns.split("\n", -1)) {
@@ -214,6 +216,10 @@ public record ServerStatus(
             if (sign > 0) {
                 row.value(line.substring(0, sign), line.substring(sign + 1));
             }
+        }
+        if (!address.isEmpty()) {
+            final InetSocketAddress server = HostPort.parse(address);
+            row.value("host", server.getHostString()).value("port", server.getPort());
         }
         return row.value("node_id", node)
                 .text("address", address)
