@@ -14,7 +14,21 @@ import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.AddCommand;
+import org.pgraft.tool.cluster.FailoverCommand;
+import org.pgraft.tool.cluster.HistoryCommand;
+import org.pgraft.tool.cluster.PauseCommand;
+import org.pgraft.tool.cluster.ReinitCommand;
+import org.pgraft.tool.cluster.RemoveCommand;
+import org.pgraft.tool.cluster.ReplaceCommand;
+import org.pgraft.tool.cluster.ResumeCommand;
+import org.pgraft.tool.cluster.SnapshotCommand;
+import org.pgraft.tool.cluster.StatusCommand;
+import org.pgraft.tool.cluster.SwitchoverCommand;
+import org.pgraft.tool.cluster.TransferCommand;
+import org.pgraft.tool.cluster.WatchCommand;
 import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.sandbox.SandboxCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -41,16 +55,30 @@ public final class Pgraft {
     private static Map<String, Class<?>> commands() {
         final Map<String, Class<?>> commands = new LinkedHashMap<>();
         // membership
+        commands.put("remove", RemoveCommand.class);
 
         // state
+        commands.put("status", StatusCommand.class);
+        commands.put("watch", WatchCommand.class);
+        commands.put("history", HistoryCommand.class);
 
         // problems
 
         // operation
+        commands.put("switchover", SwitchoverCommand.class);
+        commands.put("failover", FailoverCommand.class);
+        commands.put("pause", PauseCommand.class);
+        commands.put("resume", ResumeCommand.class);
+        commands.put("reinit", ReinitCommand.class);
+        commands.put("transfer", TransferCommand.class);
+        commands.put("snapshot", SnapshotCommand.class);
+        commands.put("add", AddCommand.class);
+        commands.put("replace", ReplaceCommand.class);
 
         // other programs
 
         // tests
+        commands.put("sandbox", SandboxCommand.class);
 
         return commands;
     }

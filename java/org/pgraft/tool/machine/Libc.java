@@ -3,7 +3,7 @@ package org.pgraft.tool.machine;
 import com.sun.jna.Native;
 import com.sun.jna.Pointer;
 
-/** The functions of the C library for users; see their man pages. */
+/** The functions of the C library for users and processes; see their man pages. */
 final class Libc {
     static {
         Native.register(Libc.class, "c");
@@ -22,6 +22,10 @@ final class Libc {
     static native int setresuid(int real, int effective, int saved);
 
     static native int setresgid(int real, int effective, int saved);
+
+    static native int chdir(String directory);
+
+    static native int execvp(String program, Pointer arguments);
 
     static native int setenv(String name, String value, int overwrite);
 }

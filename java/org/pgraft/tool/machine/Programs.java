@@ -1,5 +1,7 @@
 package org.pgraft.tool.machine;
 
+import com.sun.jna.Native;
+import com.sun.jna.StringArray;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -51,6 +53,17 @@ public final class Programs {
                 CompletableFuture.supplyAsync(() -> read(process.errorReader()), task -> new Thread(task).start());
         final String output = read(process.inputReader());
         return new Result(process.waitFor(), output, errors.join());
+    }
+
+    /** Replaces this process, so that the program gets the terminal, the signals and the exit status. */
+    public static void replaceWith(List<String> command) throws IOException {
+        if (!Files.isExecutable(Path.of("").toAbsolutePath())) {
+            Libc.chdir("/");
+        }
+        try (StringArray arguments = new StringArray(command.toArray(String[]::new))) {
+            Libc.execvp(command.get(0), arguments);
+        }
+        throw new IOException("could not run " + command.get(0) + ": error " + Native.getLastError());
     }
 
     private static String read(BufferedReader stream) {

@@ -1,0 +1,110 @@
+package org.pgraft.tool.cluster;
+
+import java.util.List;
+import java.util.Objects;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.sql.Session;
+
+/**
+ * Whether a cluster would continue by itself if any one of its servers failed now.
+ *
+ * @param survives null if it is unknown
+ * @param message one line with the reason and what to do; null if the cluster survives
+ */
+public record FaultTolerance(Boolean survives, String message) {
+    private static final int VOTERS_NEEDED = 3;
+    private static final String DOCTOR = "Run pgraft doctor.";
+
+    /** Asks a member for the present state. */
+    public static FaultTolerance of(Session session) {
+        return of(ClusterState.read(session));
+    }
+
+    static FaultTolerance of(ClusterState cluster) {
+        final List<Members.Member> all = cluster.members().all();
+        final List<Members.Member> voters =
+                all.stream().filter(Members.Member::votes).toList();
+        if (cluster.members().leader().isEmpty()) {
+            return new FaultTolerance(false, "This server knows no leader. " + Members.NO_LEADER_HINT);
+        }
+        if (voters.size() < VOTERS_NEEDED) {
+            final String command = cluster.hasFailover() ? "pgraft join." : "pgraft add.";
+            return new FaultTolerance(
+                    false,
+                    "The cluster cannot yet survive the failure of a server: "
+                            + switch (all.size()) {
+                                case 1 -> "it has only one member. Add two more with " + command;
+                                case 2 -> "it has only two members. Add one more with " + command;
+                                default -> "fewer than three members vote. Wait until the new ones have caught up.";
+                            });
+        }
+        final List<Members.Member> missing = voters.stream()
+                .filter(voter -> !voter.health().equals("healthy"))
+                .toList();
+        final List<String> down = missing.stream()
+                .filter(voter -> !voter.health().equals("unknown"))
+                .map(voter -> voter.name() + " is " + voter.health())
+                .toList();
+        final int tolerated = (voters.size() - 1) / 2;
+        if (down.size() >= tolerated) {
+            return cannot(String.join(", ", down), "Start the servers that are down, or run pgraft doctor.");
+        }
+        if (missing.size() >= tolerated
+                || (cluster.hasFailover()
+                        && voters.stream()
+                                .anyMatch(voter ->
+                                        cluster.servers().named(voter.name()).state() == null))) {
+            return new FaultTolerance(
+                    null,
+                    "It is unknown whether the cluster can survive the failure of a server. Run pgraft status"
+                            + " in a few seconds.");
+        }
+        return cluster.hasFailover() ? ofServers(cluster, voters) : new FaultTolerance(true, null);
+    }
+
+    private static FaultTolerance ofServers(ClusterState cluster, List<Members.Member> voters) {
+        final Servers servers = cluster.servers();
+        if (servers.primary().isEmpty()) {
+            return new FaultTolerance(false, "The cluster has no primary. If this lasts, run pgraft doctor.");
+        }
+        // SQL shows a pause only in this text.
+        final String detail =
+                Objects.toString(servers.named(servers.primary().get()).detail(), "");
+        for (String pause : List.of("failover is paused", "failover is disabled")) {
+            if (detail.endsWith(pause)) {
+                return cannot(pause, "Run pgraft resume.");
+            }
+        }
+        final long successors = voters.stream()
+                .map(voter -> servers.named(voter.name()))
+                .filter(server -> server.is("streaming") && server.eligible())
+                .filter(server -> Boolean.TRUE.equals(server.synchronous())
+                        || cluster.durability().equals("async"))
+                .count();
+        if (successors == 0) {
+            return cannot("no standby can take over", "Wait until one has caught up, or add one with pgraft join.");
+        }
+        final long counting = voters.stream()
+                .filter(voter -> !servers.named(voter.name()).is("voting"))
+                .map(voter -> servers.named(voter.name()))
+                .filter(server -> server.eligible() || server.is("unreachable"))
+                .count();
+        if (cluster.durability().equals("strict") && successors <= counting / 2) {
+            return cannot("commits would wait for more standbys, because pgraft.durability is strict", DOCTOR);
+        }
+        return new FaultTolerance(true, null);
+    }
+
+    private static FaultTolerance cannot(String reason, String hint) {
+        return new FaultTolerance(false, "The cluster cannot survive the failure of a server: " + reason + ". " + hint);
+    }
+
+    /** Prints the message, if there is one, and adds the fields {@code survives_failure} and {@code warning}. */
+    public void report(Output out) {
+        out.field("survives_failure", survives);
+        out.field("warning", message);
+        if (message != null) {
+            out.say(message);
+        }
+    }
+}

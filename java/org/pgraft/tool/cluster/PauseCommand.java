@@ -1,0 +1,25 @@
+package org.pgraft.tool.cluster;
+
+import java.io.IOException;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code pgraft pause}. */
+@Command(header = "Let no other server take over.", description = "The pause lasts until pgraft resume.")
+public final class PauseCommand implements Action {
+    @Mixin
+    private Target target;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        try (Session session = target.connect()) {
+            final boolean changed = session.is("SELECT pgraft_failover_pause()");
+            out.say(changed ? "failover is paused; resume it with pgraft resume" : "failover was already paused");
+            out.field("changed", changed);
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package org.pgraft.tool.cluster;
+
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.sql.Session;
+
+/** Waits until the servers of a cluster with failover reach a state, and shows what they do meanwhile. */
+public final class Progress {
+    /** A copy of a large database can take days. */
+    public static final Duration COPY_LIMIT = Duration.ofDays(7);
+
+    /** A server repeats a failed copy at least once a minute. */
+    private static final Duration FAILURE_LIMIT = Duration.ofSeconds(90);
+
+    private static final String INSUFFICIENT_PRIVILEGE = "42501";
+
+    private final Output out;
+    private final Supplier<Servers> source;
+    private Servers last = Servers.UNKNOWN;
+    private String restarting;
+
+    Progress(Output out, Supplier<Servers> source) {
+        this.out = out;
+        this.source = source;
+    }
+
+    /** @param sessions opens a new session on any member; it may fail while servers restart */
+    public static Progress through(Supplier<Session> sessions, Output out) {
+        return new Progress(out, () -> {
+            try (Session session = sessions.get()) {
+                return Servers.current(session.quiet().limit(Duration.ofSeconds(2)));
+            }
+        });
+    }
+
+    /** The last answer. */
+    public Servers servers() {
+        return last;
+    }
+
+    /** Does not report that this server is unreachable. */
+    public void expectRestart(String name) {
+        restarting = name;
+    }
+
+    /**
+     * Returns false after the time limit.
+     *
+     * @throws ToolException if the state is unknown at that time
+     */
+    public boolean await(Duration limit, Predicate<Servers> condition) throws InterruptedException {
+        return Wait.until(limit, () -> {
+            last = ask();
+            if (condition.test(last)) {
+                return true;
+            }
+            last.activities(restarting).forEach(out::progress);
+            return false;
+        });
+    }
+
+    private Servers ask() {
+        try {
+            return source.get();
+        } catch (ToolException e) {
+            if (INSUFFICIENT_PRIVILEGE.equals(e.sqlState())) {
+                throw e;
+            }
+            // A server that gets a new copy can also lack the extension, or its worker can be starting.
+            throw ToolException.unknown(
+                            "the result is unknown, because no server that responds reaches the leader",
+                            "The servers may have done what was ordered. Check their states with pgraft status.")
+                    .withDetail(e.getMessage());
+        }
+    }
+
+    void awaitPrimary(String name, Duration limit, String hint) throws InterruptedException {
+        if (!await(limit, servers -> servers.isPrimary(name))) {
+            throw ToolException.unknown(name + " has not become the primary yet", hint);
+        }
+        out.say(name + " is the primary");
+    }
+
+    /** Waits until a server has copied the primary and streams. Fails early if the copy fails repeatedly. */
+    public void awaitStreaming(String name, Duration limit) throws InterruptedException {
+        final AtomicReference<Long> firstFailure = new AtomicReference<>();
+        if (!await(limit, servers -> {
+            final Servers.Server server = servers.named(name);
+            if (server.is("failed")) {
+                firstFailure.compareAndSet(null, System.nanoTime());
+                if (System.nanoTime() - firstFailure.get() >= FAILURE_LIMIT.toNanos()) {
+                    throw ToolException.failed(
+                            name + ": " + server.condition(),
+                            Objects.toString(server.hint(), "Correct the problem.")
+                                    + " The copy is repeated automatically.");
+                }
+            }
+            return server.is("streaming");
+        })) {
+            throw ToolException.unknown(
+                    name + " does not stream yet", "The copy continues. See its state in pgraft status.");
+        }
+        out.say(name + " streams from " + last.primary().orElse("the primary"));
+    }
+}

@@ -1,0 +1,41 @@
+package org.pgraft.tool.cluster;
+
+import java.io.IOException;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code pgraft resume}. */
+@Command(
+        header = "End the pause, and wait until there is a primary.",
+        description = "If the primary was lost during the pause, another server takes over now.")
+public final class ResumeCommand implements Action {
+    @Mixin
+    private Target target;
+
+    @Mixin
+    private TimeLimit limit;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        final boolean changed;
+        try (Session session = target.connect()) {
+            changed = session.is("SELECT pgraft_failover_resume()");
+        }
+        final Progress progress = Progress.through(target.sessions(), out);
+        if (!progress.await(
+                limit.or(TimeLimit.CHANGE), servers -> servers.primary().isPresent())) {
+            throw ToolException.failed(
+                    "failover is not paused, but there is no primary",
+                    "See the states in pgraft status, and docs/how-to/repair-a-server.md.");
+        }
+        final String primary = progress.servers().primary().orElseThrow();
+        out.say((changed ? "failover is resumed" : "failover was not paused") + "; the primary is " + primary);
+        out.field("changed", changed);
+        out.field("primary", primary);
+    }
+}

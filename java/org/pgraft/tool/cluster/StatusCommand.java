@@ -1,0 +1,70 @@
+package org.pgraft.tool.cluster;
+
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code pgraft status}. */
+@Command(
+        header = "Show the members, and whether the cluster can survive a failure.",
+        description = {
+            "With failover, the role is primary, standby or witness, and the lag is in bytes. Otherwise the"
+                    + " role is leader, follower or learner, and the lag is in log entries. The values are"
+                    + " those that the leader last measured. Unknown values are shown as -, in JSON as null.",
+            "If the cluster cannot survive the failure of a server, the last line says why, and what to do."
+        })
+public final class StatusCommand implements Action {
+    @Mixin
+    private Target target;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        show(target, out);
+    }
+
+    static void show(Target target, Output out) throws IOException, InterruptedException {
+        final ClusterState cluster;
+        try (Session session = target.connect()) {
+            cluster = ClusterState.read(session);
+        }
+        out.table(
+                "members",
+                cluster.members().all().stream()
+                        .map(member -> row(cluster, member, out.isJson()))
+                        .toList());
+        cluster.servers().all().stream()
+                .filter(server -> server.detail() != null)
+                .forEach(server -> out.say(server.name() + ": " + server.detail()));
+        FaultTolerance.of(cluster).report(out);
+    }
+
+    private static Map<String, Object> row(ClusterState cluster, Members.Member member, boolean complete) {
+        final Map<String, Object> raft = member.row().values();
+        final Servers.Server server = cluster.servers().named(member.name());
+        final Map<String, Object> row = new LinkedHashMap<>();
+        row.put("name", member.name());
+        row.put("address", raft.get("address"));
+        if (cluster.hasFailover()) {
+            row.put("role", server.role());
+            row.put("state", server.state());
+            row.put("lag_bytes", server.lagBytes());
+        } else {
+            row.put("role", raft.get("raft_role"));
+            row.put("state", member.health());
+            row.put("lag", raft.get("lag"));
+        }
+        if (complete) {
+            row.putAll(raft);
+            row.put("synchronous", server.synchronous());
+            row.put("detail", server.detail());
+            row.put("hint", server.hint());
+        }
+        return row;
+    }
+}

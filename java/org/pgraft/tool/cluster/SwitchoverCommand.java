@@ -1,0 +1,95 @@
+package org.pgraft.tool.cluster;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code pgraft switchover}. */
+@Command(
+        header = "Make another server the primary without losing a commit.",
+        description = "It waits until the old primary is a standby. If you interrupt it, the servers continue.")
+public final class SwitchoverCommand implements Action {
+    /** The primary cancels a switchover after 90 seconds. */
+    private static final Duration USUAL_LIMIT = Duration.ofSeconds(100);
+
+    @Mixin
+    private Target target;
+
+    @Mixin
+    private TimeLimit limit;
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "NAME",
+            description = "The new primary. Default: the standby with the highest pgraft.failover_priority.")
+    private String name;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        final String old;
+        final String successor;
+        try (Session session = target.connect()) {
+            final Members members = Members.read(session);
+            final Members.Member wanted = name == null ? null : members.named(Members.resolve(target, name));
+            old = Servers.current(session).primary().orElse(null);
+            successor = wanted != null && wanted.name().equals(old)
+                    ? old
+                    : members.named(session.text(
+                                    "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName(session)))
+                            .name();
+        }
+        out.field("primary", successor);
+        out.field("old_primary", old);
+        out.field("outage_seconds", null);
+        if (successor.equals(old)) {
+            out.say(old + " is already the primary");
+        } else if (old == null) {
+            throw ToolException.unknown(
+                    "the primary has changed while the switchover was ordered", "Check the result with pgraft status.");
+        } else {
+            follow(old, successor, out);
+        }
+    }
+
+    private void follow(String old, String successor, Output out) throws IOException, InterruptedException {
+        out.say(successor + " takes over from " + old);
+        final Progress progress = Progress.through(target.sessions(), out);
+        progress.expectRestart(old);
+        progress.awaitPrimary(
+                successor,
+                limit.or(USUAL_LIMIT),
+                "After 90 seconds, the switchover is canceled. Then the server log of " + old + " says so.");
+        if (!progress.await(
+                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is("streaming"))) {
+            throw ToolException.failed(
+                    successor + " is the primary, but " + old + " does not stream yet",
+                    "Its state is: " + progress.servers().named(old).condition()
+                            + ". See docs/how-to/repair-a-server.md.");
+        }
+        final Optional<Double> outage = outageSeconds();
+        out.say(old + " streams from " + successor
+                + outage.map(seconds -> "; there was no primary for " + seconds + " seconds")
+                        .orElse(""));
+        out.field("outage_seconds", outage.orElse(null));
+    }
+
+    private Optional<Double> outageSeconds() throws IOException, InterruptedException {
+        try (Session session = target.sessions().get()) {
+            return Optional.ofNullable(
+                            session.text("SELECT round(outage_seconds::numeric, 1) FROM pgraft_failover_history()"
+                                    + " ORDER BY epoch DESC LIMIT 1"))
+                    .map(Double::valueOf);
+        } catch (ToolException e) {
+            // The switchover has succeeded, so only this number is reported as unknown.
+            return Optional.empty();
+        }
+    }
+}

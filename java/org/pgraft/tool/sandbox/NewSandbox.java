@@ -1,0 +1,220 @@
+package org.pgraft.tool.sandbox;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import org.pgraft.disk.DurableFile;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.Installation;
+import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.Sandbox;
+import org.pgraft.tool.machine.Sandbox.Node;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options for a new sandbox, and the preparation of its directory. */
+final class NewSandbox {
+    /** Marks a directory whose content a repeated command may delete, as long as it has no configuration. */
+    private static final String INCOMPLETE = "sandbox.incomplete";
+
+    /** The path of a socket is limited to 107 bytes. */
+    private static final int SOCKET_DIRECTORY_MAX = 88;
+
+    private static final int NODES_MAX = 31;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    @Mixin
+    private SandboxOption option;
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            defaultValue = "3",
+            description = "Number of servers, 1 to 31. Default: 3.")
+    private int count;
+
+    @Option(names = "--tls", description = "Create certificates, and encrypt the connections between the members.")
+    private boolean tls;
+
+    @Option(
+            names = "--pg-config",
+            paramLabel = "FILE",
+            defaultValue = "${env:PG_CONFIG}",
+            description = "The pg_config of the PostgreSQL to use. Default: PG_CONFIG, or else an installation that"
+                    + " has pgraft.")
+    private Path pgConfig;
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            defaultValue = "5433",
+            description = "PostgreSQL uses the first free ports from this one. Default: 5433.")
+    private int port;
+
+    @Option(
+            names = "--raft-port",
+            paramLabel = "PORT",
+            defaultValue = "7001",
+            description = "The same for the peer ports. Default: 7001.")
+    private int peerPort;
+
+    @Option(
+            names = "--set",
+            paramLabel = "NAME=VALUE",
+            description = "Add a setting to each postgresql.conf. Can be repeated.")
+    private List<String> settings = new ArrayList<>();
+
+    /** Continues as the user of the servers, and creates all except the nodes. Call {@link #complete} at the end. */
+    Sandbox prepare(boolean failover, Output out) throws IOException, InterruptedException {
+        check();
+        final Installation installation = installation();
+        final Path directory = claim(option.directory());
+        final Path run = directory.resolve("run");
+        final List<String> common = new ArrayList<>();
+        // Two clusters must not have the same id.
+        final String name = directory.getFileName().toString().replaceAll("[^\\w.-]", "");
+        final String clusterId = name.substring(0, Math.min(name.length(), 56)) + "-" + randomHex(3);
+        common.add("pgraft.cluster_id=" + clusterId);
+        if (failover) {
+            // The servers reach each other over TCP, with the password of the user postgres.
+            common.add("pgraft.failover=on");
+            common.add("pgraft.replication_options=user=postgres passfile='"
+                    + directory.resolve("pgpass").toString().replaceAll("['\\\\]", "\\\\$0") + "'");
+        }
+        common.addAll(settings);
+        Sandbox sandbox = new Sandbox(
+                directory,
+                installation,
+                run.toString().getBytes(StandardCharsets.UTF_8).length > SOCKET_DIRECTORY_MAX
+                        ? Files.createTempDirectory("pgraft-run-")
+                        : run,
+                List.of(),
+                common);
+        // An interrupted restore leaves its first server running.
+        Nodes.stop(sandbox, new Node(1, port, peerPort, directory, run), Nodes.Mode.IMMEDIATE);
+        deleteAllExcept(directory.resolve(INCOMPLETE));
+
+        Files.createDirectories(sandbox.sockets());
+        final String password = randomHex(18) + "\n";
+        Nodes.write(directory.resolve("password"), password);
+        if (sandbox.hasFailover()) {
+            Nodes.write(directory.resolve("pgpass"), "*:*:*:postgres:" + password);
+        }
+        if (tls) {
+            new NodeCertificates(sandbox).addAuthority();
+        }
+        for (int id = 1; id <= count; id++) {
+            sandbox = Nodes.extended(sandbox, id, port, peerPort);
+        }
+        out.field("dir", directory.toString());
+        out.field("cluster_id", clusterId);
+        out.field("nodes", Sandbox.names(sandbox.nodes()));
+        return sandbox;
+    }
+
+    static void complete(Sandbox sandbox) throws IOException {
+        sandbox.save();
+        Files.delete(sandbox.directory().resolve(INCOMPLETE));
+    }
+
+    static void deleteAllExcept(Path kept) throws IOException {
+        for (Path entry : DurableFile.list(kept.getParent())) {
+            if (!entry.equals(kept)) {
+                DurableFile.delete(entry);
+            }
+        }
+    }
+
+    private void check() {
+        if (count < 1 || count > NODES_MAX) {
+            throw ToolException.usage("invalid number of nodes: " + count, "Specify 1 to 31 nodes.");
+        }
+        Ports.checked(port);
+        Ports.checked(peerPort);
+        for (String setting : settings) {
+            if (!setting.matches("[A-Za-z_][\\w.]*=.*")) {
+                throw ToolException.usage("invalid setting: \"" + setting + "\"", "Specify NAME=VALUE.");
+            }
+        }
+    }
+
+    private Installation installation() throws IOException, InterruptedException {
+        for (Installation candidate : pgConfig == null || pgConfig.toString().isEmpty()
+                ? Installation.all()
+                : List.of(Installation.of(pgConfig.getParent() == null ? pgConfig : pgConfig.toAbsolutePath()))) {
+            if (candidate.hasPgraft()) {
+                return candidate;
+            }
+        }
+        throw ToolException.failed(
+                "pgraft is not installed in PostgreSQL",
+                "Install its package, run make install in the pgraft sources, or specify another server with"
+                        + " --pg-config.");
+    }
+
+    /** Returns the real path of the directory, which only the user of the servers can enter. */
+    private static Path claim(Path directory) throws IOException, InterruptedException {
+        if (Sandbox.isIn(directory)) {
+            throw ToolException.usage(
+                    "there is already a sandbox in " + directory, "Destroy it, or choose another --dir.");
+        }
+        final boolean empty = DurableFile.list(directory).isEmpty();
+        if (!empty && !Files.exists(directory.resolve(INCOMPLETE))) {
+            throw ToolException.usage(directory + " is not empty", "Choose another --dir.");
+        }
+        final Account user = serverUser();
+        if (empty) {
+            // That user must be able to enter new parent directories, whatever the umask is.
+            Programs.run("sh", "-c", "umask 022 && exec mkdir -p \"$0\"", directory)
+                    .orFail("could not create " + directory, "Choose another --dir.");
+            Files.setAttribute(directory, "unix:uid", user.uid(), LinkOption.NOFOLLOW_LINKS);
+        }
+        user.become();
+        if (!Files.isExecutable(directory)) {
+            throw ToolException.failed(
+                    "the user " + user.name() + " cannot enter " + directory, "Choose another --dir.");
+        }
+        // This also fails for a directory of another user.
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+        Files.writeString(directory.resolve(INCOMPLETE), "", StandardOpenOption.CREATE, LinkOption.NOFOLLOW_LINKS);
+        return directory.toRealPath();
+    }
+
+    /** PostgreSQL refuses to run as root. */
+    private static Account serverUser() throws IOException, InterruptedException {
+        if (!Account.startedByRoot()) {
+            return Account.current();
+        }
+        final Optional<Account> existing = Account.named("postgres").or(() -> Account.named("pgraft"));
+        if (existing.isPresent()) {
+            return existing.get();
+        }
+        Programs.run(
+                        "/usr/sbin/useradd",
+                        "--system",
+                        "--user-group",
+                        "--no-create-home",
+                        "--shell=/usr/sbin/nologin",
+                        "pgraft")
+                .orFail("could not create a user for the servers", "Create one with useradd --system pgraft.");
+        return Account.named("pgraft").orElseThrow();
+    }
+
+    private static String randomHex(int length) {
+        final byte[] bytes = new byte[length];
+        RANDOM.nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+}

@@ -1,0 +1,33 @@
+package org.pgraft.tool.sandbox;
+
+import picocli.CommandLine.Command;
+
+/** {@code pgraft sandbox}. */
+@Command(
+        header = "Run a cluster on this machine, for tests and development.",
+        description = {
+            "A sandbox is one directory. It contains cluster.conf, the sockets in run, and for each node a data"
+                    + " directory (n1), a pgraft directory (n1.pgraft) and a server log (n1.log). The file"
+                    + " password is for TCP connections of the user postgres.",
+            "A NODE is a name (n2) or an id (2), or with failover the word primary. Commands such as status and"
+                    + " switchover also accept --dir."
+        },
+        subcommands = {
+            Creation.Init.class,
+            Lifecycle.Start.class,
+            Lifecycle.Stop.class,
+            Lifecycle.Restart.class,
+            Lifecycle.Kill.class,
+            Inspection.Status.class,
+            Membership.Add.class,
+            Membership.Remove.class,
+            Membership.Replace.class,
+            Creation.Restore.class,
+            Renewal.class,
+            Inspection.Psql.class,
+            Inspection.Logs.class,
+            Creation.Destroy.class
+        })
+public final class SandboxCommand {
+    private SandboxCommand() {}
+}
