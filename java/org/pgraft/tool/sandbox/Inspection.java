@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Stack;
 import java.util.stream.Stream;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
@@ -81,11 +82,13 @@ final class Inspection {
     }
 
     /** Treats all words after the node as arguments, also {@code -h} and {@code --json}. */
-    static final class StopAtNode implements CommandLine.IModelTransformer {
+    static final class StopAtNode implements CommandLine.IParameterConsumer {
         @Override
-        public CommandSpec transform(CommandSpec command) {
-            command.parser().stopAtPositional(true);
-            return command;
+        public void consumeParameters(Stack<String> words, CommandLine.Model.ArgSpec node, CommandSpec command) {
+            node.setValue(words.pop());
+            while (!words.isEmpty()) {
+                ((Wrapper) command.userObject()).arguments.add(words.pop());
+            }
         }
     }
 
@@ -97,7 +100,7 @@ final class Inspection {
         @Mixin
         private SandboxOption option;
 
-        @Parameters(index = "0", paramLabel = "NODE", description = "The node.")
+        @Parameters(index = "0", paramLabel = "NODE", description = "The node.", parameterConsumer = StopAtNode.class)
         private String name;
 
         @Parameters(index = "1..*", paramLabel = "ARGUMENT", description = "Passed to the program, except --dir.")
@@ -121,8 +124,7 @@ final class Inspection {
     @Command(
             name = "psql",
             header = "Open a session on a server.",
-            description = "The arguments and the exit status are those of psql.",
-            modelTransformer = StopAtNode.class)
+            description = "The arguments and the exit status are those of psql.")
     static final class Psql extends Wrapper {
         @Override
         List<String> program(Sandbox sandbox, Node node) {
@@ -138,8 +140,7 @@ final class Inspection {
     @Command(
             name = "logs",
             header = "Show the end of a server log.",
-            description = "The arguments and the exit status are those of tail, as in pgraft sandbox logs n2 -f.",
-            modelTransformer = StopAtNode.class)
+            description = "The arguments and the exit status are those of tail, as in pgraft sandbox logs n2 -f.")
     static final class Logs extends Wrapper {
         @Override
         List<String> program(Sandbox sandbox, Node node) {
