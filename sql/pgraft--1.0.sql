@@ -54,16 +54,31 @@ AS 'MODULE_PATHNAME', 'pgraft_replace_node'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_replace_node(integer, integer, text, integer) IS 'replace a member by a new node';
 
+CREATE FUNCTION pgraft_replace_node(old_name text, new_id integer, address text, port integer) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_replace_node_by_name'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_replace_node(text, integer, text, integer) IS 'replace the named member by a new node';
+
 CREATE FUNCTION pgraft_remove_node(node_id integer, force boolean DEFAULT false) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_remove_node'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_remove_node(integer, boolean) IS
     'remove a member from the cluster; with force, also the primary';
 
+CREATE FUNCTION pgraft_remove_node(name text, force boolean DEFAULT false) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_remove_node_by_name'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_remove_node(text, boolean) IS 'remove the named member; with force, also the primary';
+
 CREATE FUNCTION pgraft_transfer_leadership(node_id integer DEFAULT 0) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_transfer_leadership'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_transfer_leadership(integer) IS 'transfer leadership to a member, or to any other if 0';
+
+CREATE FUNCTION pgraft_transfer_leadership(name text) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_transfer_leadership_by_name'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_transfer_leadership(text) IS 'transfer leadership to the named member';
 
 CREATE FUNCTION pgraft_snapshot() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_snapshot'
@@ -210,7 +225,9 @@ CREATE FUNCTION pgraft_node_status(
     OUT metrics_state text,
     OUT metrics_message text,
     OUT jvm_heap_used bigint,
-    OUT jvm_heap_max bigint)
+    OUT jvm_heap_max bigint,
+    OUT name text,
+    OUT leader_name text)
 AS 'MODULE_PATHNAME', 'pgraft_node_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_node_status() IS 'status of this node; null means unknown';
@@ -239,7 +256,8 @@ CREATE FUNCTION pgraft_member_health() RETURNS TABLE (
     node_id integer,
     is_leader boolean,
     is_voter boolean,
-    health text)
+    health text,
+    name text)
 AS 'MODULE_PATHNAME', 'pgraft_member_health'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_member_health() IS 'health of each member, as last measured by the leader';
@@ -868,7 +886,8 @@ CREATE VIEW pgraft.cluster_health AS
 SELECT h.node_id AS member,
        h.is_leader AS isleader,
        NOT h.is_voter AS islearner,
-       h.health
+       h.health,
+       h.name
   FROM pgraft_member_health() h;
 COMMENT ON VIEW pgraft.cluster_health IS 'health of each member';
 
@@ -892,32 +911,32 @@ SELECT s.snapshot_index,
 COMMENT ON VIEW pgraft.snapshot_status IS 'the newest snapshot of this node; no row if there is none';
 
 CREATE VIEW pgraft.alarm_list AS
-SELECT 'NOSPACE' AS alarm, s.node_id AS memberid
+SELECT 'NOSPACE' AS alarm, s.node_id AS memberid, s.name
   FROM pgraft_node_status() s
  CROSS JOIN pgraft_store_usage() u
  WHERE u.is_full
 UNION ALL
-SELECT 'UNREACHABLE', m.node_id
+SELECT 'UNREACHABLE', m.node_id, m.name
   FROM pgraft_members() m
  WHERE NOT m.reachable
 UNION ALL
-SELECT 'NOLEADER', s.node_id
+SELECT 'NOLEADER', s.node_id, s.name
   FROM pgraft_node_status() s
  WHERE s.leader_id = 0
 UNION ALL
-SELECT 'WORKER', s.node_id
+SELECT 'WORKER', s.node_id, s.name
   FROM pgraft_node_status() s
  WHERE s.worker_state IN ('STOPPED', 'ERROR', 'UNKNOWN')
 UNION ALL
-SELECT 'ARCHIVE', s.node_id
+SELECT 'ARCHIVE', s.node_id, s.name
   FROM pgraft_node_status() s
  WHERE pgraft_archiving_failed()
 UNION ALL
-SELECT 'CERTIFICATE', s.node_id
+SELECT 'CERTIFICATE', s.node_id, s.name
   FROM pgraft_node_status() s
  WHERE pgraft_certificate_expiry() < clock_timestamp() + interval '720 hours'
 UNION ALL
-SELECT 'VACUUM', s.node_id
+SELECT 'VACUUM', s.node_id, s.name
   FROM pgraft_node_status() s
  WHERE pgraft_unused_slot() IS NOT NULL OR pgraft_pause_holds_back_vacuum();
 COMMENT ON VIEW pgraft.alarm_list IS 'current problems; no row if there are none';
@@ -981,8 +1000,11 @@ REVOKE ALL ON FUNCTION
     pgraft_rescue(text),
     pgraft_add_node(integer, text, integer),
     pgraft_replace_node(integer, integer, text, integer),
+    pgraft_replace_node(text, integer, text, integer),
     pgraft_remove_node(integer, boolean),
+    pgraft_remove_node(text, boolean),
     pgraft_transfer_leadership(integer),
+    pgraft_transfer_leadership(text),
     pgraft_snapshot(),
     pgraft_test(),
     pgraft_set_debug(boolean),

@@ -5,16 +5,21 @@
 #include "prelude.h"
 
 #include "libpq/pqformat.h"
+#include "utils/builtins.h"
 
 #include "shmem/request.h"
+#include "shmem/status.h"
 #include "shmem/text.h"
 #include "sql/single_value.h"
 
 PG_FUNCTION_INFO_V1(pgraft_init);
 PG_FUNCTION_INFO_V1(pgraft_add_node);
 PG_FUNCTION_INFO_V1(pgraft_replace_node);
+PG_FUNCTION_INFO_V1(pgraft_replace_node_by_name);
 PG_FUNCTION_INFO_V1(pgraft_remove_node);
+PG_FUNCTION_INFO_V1(pgraft_remove_node_by_name);
 PG_FUNCTION_INFO_V1(pgraft_transfer_leadership);
+PG_FUNCTION_INFO_V1(pgraft_transfer_leadership_by_name);
 PG_FUNCTION_INFO_V1(pgraft_snapshot);
 PG_FUNCTION_INFO_V1(pgraft_test);
 PG_FUNCTION_INFO_V1(pgraft_set_debug);
@@ -23,16 +28,57 @@ PG_FUNCTION_INFO_V1(pgraft_set_debug);
 #define HOST_MAX 255
 
 static int32
-node_argument(FunctionCallInfo fcinfo, int number, const char *name, int32 min)
+checked_id(int32 node, const char *name, int32 min)
 {
-	int32 node;
-
-	pgraft_not_null(fcinfo, number, name);
-	node = PG_GETARG_INT32(number);
 	if (node < min)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s must be at least %d", name, min),
 						errhint("pgraft_node_status() shows the id of a node.")));
 	return node;
+}
+
+static int32
+node_argument(FunctionCallInfo fcinfo, int number, const char *name, int32 min)
+{
+	pgraft_not_null(fcinfo, number, name);
+	return checked_id(PG_GETARG_INT32(number), name, min);
+}
+
+/*
+ * Returns the id of the member that the first argument names.  PostgreSQL resolves an untyped '2' to text, so a number
+ * that is not a name is an id.
+ */
+static int32
+name_argument(FunctionCallInfo fcinfo, const char *argument, int32 min)
+{
+	PgraftStatusCopy status;
+	bool known = pgraft_status_read(&status) && status.nmembers > 0;
+	int32 found = 0;
+	char *name;
+
+	pgraft_not_null(fcinfo, 0, argument);
+	name = text_to_cstring(PG_GETARG_TEXT_PP(0));
+	for (int i = 0; known && name[0] != '\0' && i < status.nmembers; i++)
+	{
+		const PgraftMember *member = &status.members[i];
+
+		if (strcmp(name, pgraft_lossy_text(member->name, sizeof(member->name))) != 0)
+			continue;
+		if (found != 0)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("several members have the name \"%s\"", name),
+					 errhint("Use the id that pgraft_members() shows.")));
+		found = member->node_id;
+	}
+	if (found != 0)
+		return found;
+	if (name[0] != '\0' && name[strspn(name, "0123456789")] == '\0')
+		return checked_id(pg_strtoint32(name), "node_id", min);
+	if (!known)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("this node does not know the members of a cluster"),
+						errhint("Use another member. pgraft_node_status() shows the state of this node.")));
+	ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("server \"%s\" is not a member of the cluster", name),
+					errhint("pgraft_members() shows the names of the members.")));
 }
 
 Datum
@@ -79,11 +125,10 @@ pgraft_add_node(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
 }
 
-Datum
-pgraft_replace_node(PG_FUNCTION_ARGS)
+static Datum
+replace_node(FunctionCallInfo fcinfo, int32 old_node)
 {
 	StringInfoData request;
-	int32 old_node = node_argument(fcinfo, 0, "old_id", 1);
 	int32 new_node = node_argument(fcinfo, 1, "new_id", 1);
 	int32 port;
 	PgraftBytes address = address_argument(fcinfo, 2, &port);
@@ -98,10 +143,21 @@ pgraft_replace_node(PG_FUNCTION_ARGS)
 }
 
 Datum
-pgraft_remove_node(PG_FUNCTION_ARGS)
+pgraft_replace_node(PG_FUNCTION_ARGS)
+{
+	return replace_node(fcinfo, node_argument(fcinfo, 0, "old_id", 1));
+}
+
+Datum
+pgraft_replace_node_by_name(PG_FUNCTION_ARGS)
+{
+	return replace_node(fcinfo, name_argument(fcinfo, "old_name", 1));
+}
+
+static Datum
+remove_node(FunctionCallInfo fcinfo, int32 node)
 {
 	StringInfoData request;
-	int32 node = node_argument(fcinfo, 0, "node_id", 1);
 
 	pgraft_not_null(fcinfo, 1, "force");
 	pgraft_prevent_write("pgraft_remove_node()");
@@ -112,15 +168,38 @@ pgraft_remove_node(PG_FUNCTION_ARGS)
 }
 
 Datum
-pgraft_transfer_leadership(PG_FUNCTION_ARGS)
+pgraft_remove_node(PG_FUNCTION_ARGS)
+{
+	return remove_node(fcinfo, node_argument(fcinfo, 0, "node_id", 1));
+}
+
+Datum
+pgraft_remove_node_by_name(PG_FUNCTION_ARGS)
+{
+	return remove_node(fcinfo, name_argument(fcinfo, "name", 1));
+}
+
+static Datum
+transfer_leadership(FunctionCallInfo fcinfo, int32 node)
 {
 	StringInfoData request;
-	int32 node = node_argument(fcinfo, 0, "node_id", 0);
 
 	pgraft_prevent_write("pgraft_transfer_leadership()");
 	pgraft_wire_begin(&request, PGRAFT_OP_TRANSFER);
 	pq_sendint32(&request, (uint32) node);
 	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
+}
+
+Datum
+pgraft_transfer_leadership(PG_FUNCTION_ARGS)
+{
+	return transfer_leadership(fcinfo, node_argument(fcinfo, 0, "node_id", 0));
+}
+
+Datum
+pgraft_transfer_leadership_by_name(PG_FUNCTION_ARGS)
+{
+	return transfer_leadership(fcinfo, name_argument(fcinfo, "name", 0));
 }
 
 Datum

@@ -101,11 +101,13 @@ pgraft_member_health(PG_FUNCTION_ARGS)
 	for (int i = 0; i < status.nmembers; i++)
 	{
 		const PgraftMember *member = &status.members[i];
+		char *name = pgraft_lossy_text(member->name, sizeof(member->name));
 
 		pgraft_row_add_int(&row, member->node_id, true);
 		pgraft_row_add(&row, BoolGetDatum(pgraft_member_leads(&status, member)), true);
 		pgraft_row_add(&row, BoolGetDatum(member->voter != 0), true);
 		pgraft_row_add_text(&row, measured_recently(&status) ? health_name(member->health) : "unknown", true);
+		pgraft_row_add_text(&row, name, name[0] != '\0');
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;

@@ -74,6 +74,20 @@ count_voters(const PgraftStatusCopy *status)
 	return count;
 }
 
+/* Adds the name of a member, or NULL. */
+static void
+add_name(PgraftRow *row, const PgraftStatusCopy *status, int64 node, bool known)
+{
+	const char *name = "";
+
+	for (int i = 0; known && i < status->nmembers; i++)
+	{
+		if (status->members[i].node_id == node)
+			name = pgraft_lossy_text(status->members[i].name, sizeof(status->members[i].name));
+	}
+	pgraft_row_add_text(row, name, name[0] != '\0');
+}
+
 Datum
 pgraft_node_status(PG_FUNCTION_ARGS)
 {
@@ -136,6 +150,8 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	pgraft_row_add_text(&row, metrics, known && metrics[0] != '\0');
 	pgraft_row_add_bigint(&row, page->jvm_heap_used, known);
 	pgraft_row_add_bigint(&row, page->jvm_heap_max, known);
+	add_name(&row, &status, page->node_id, known);
+	add_name(&row, &status, page->leader_id, known);
 	PG_RETURN_DATUM(pgraft_row_return(fcinfo, &row));
 }
 

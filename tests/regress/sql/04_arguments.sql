@@ -98,6 +98,16 @@ SELECT pgraft_replace_node(1, 2, 'h', 1);
 SELECT pgraft_remove_node(2147483647);
 SELECT pgraft_remove_node(2147483647, force => true);
 SELECT pgraft_transfer_leadership(2147483647);
+
+-- members by name; an untyped number is an id
+SELECT pgraft_replace_node('nobody', 2, 'h', 1);
+SELECT pgraft_remove_node('nobody', force => true);
+SELECT pgraft_transfer_leadership('nobody');
+SELECT pgraft_remove_node('');
+SELECT pgraft_remove_node('0');
+SELECT pgraft_remove_node('2147483647');
+SELECT pgraft_remove_node('2147483648');
+SELECT pgraft_remove_node(node_id => NULL);
 SELECT count(*) FROM pgraft_log_list(9223372036854775807, 2147483647);
 SET pgraft.command_timeout = '50ms';
 SELECT pgraft_log_apply(9223372036854775807);

@@ -59,4 +59,10 @@ RESET client_min_messages;
 \set VERBOSITY sqlstate
 SELECT pgraft_remove_node(1);
 SELECT pgraft_transfer_leadership();
+
+-- members by name
+SELECT name, leader_name FROM pgraft_node_status();
+SELECT pgraft_replace_node(name, node_id, address, port) FROM pgraft_members();
+SELECT pgraft_remove_node('first');
+SELECT pgraft_transfer_leadership('first') AS by_name, pgraft_transfer_leadership('1') AS by_id;
 SELECT pgraft_is_leader();

@@ -43,6 +43,9 @@ SELECT * FROM pgraft.applied_entries;
 SELECT pgraft_kv_put('a', 'b');
 SELECT pgraft_transfer_leadership();
 SELECT pgraft_replace_node(1, 2, 'h', 1);
+SELECT pgraft_replace_node('first', 2, 'h', 1);
+SELECT pgraft_remove_node('first');
+SELECT pgraft_transfer_leadership('first');
 RESET ROLE;
 
 SET ROLE pgraft_application;

@@ -85,8 +85,13 @@ public record Members(List<Member> all) {
 
     /** The member with this name, or else with this id. */
     public Optional<Member> find(String name) {
-        return all.stream()
-                .filter(member -> member.name().equals(name))
+        final List<Member> named =
+                all.stream().filter(member -> member.name().equals(name)).toList();
+        if (named.size() > 1) {
+            throw ToolException.usage(
+                    "several members have the name \"" + name + "\"", "Use the id that pgraft status --json shows.");
+        }
+        return named.stream()
                 .findFirst()
                 .or(() -> all.stream()
                         .filter(member -> Long.toString(member.id()).equals(name))

@@ -28,9 +28,7 @@ public final class SnapshotCommand {
     private SnapshotCommand() {}
 
     private static String ownName(Session session) {
-        return session.text(
-                "SELECT coalesce(m.name, 'n' || node_id) FROM pgraft_node_status() LEFT JOIN pgraft_members() m"
-                        + " USING (node_id)");
+        return session.text("SELECT coalesce(name, 'n' || node_id) FROM pgraft_node_status()");
     }
 
     private static void verify(Session session, Path file, String result, Output out) {
