@@ -22,7 +22,7 @@ PG_MAJOR := $(shell echo '$(PG_VERSION)' | sed -nE 's/^PostgreSQL ([0-9]+).*/\1/
 PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 
 TARGET := target/pg$(or $(PG_MAJOR),none)
-SOURCES := pom.xml scripts/generate_messages tools/pgraft $(shell find native java -type f 2>/dev/null)
+SOURCES := pom.xml scripts/generate_messages tools/pgraft $(shell find native java sql/doctor.sql -type f 2>/dev/null)
 # Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
 LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)

@@ -229,6 +229,13 @@
           <exclude>**/*.proto</exclude>
         </excludes>
       </resource>
+      <resource>
+        <directory>sql</directory>
+        <targetPath>org/pgraft/tool/doctor</targetPath>
+        <includes>
+          <include>doctor.sql</include>
+        </includes>
+      </resource>
     </resources>
     <testResources>
       <testResource>

@@ -2,7 +2,10 @@
 # the top-level directory, with PG_CONFIG and TARGET set. It compiles nothing.
 
 EXTENSION = pgraft
-DATA = $(wildcard sql/pgraft--*.sql)
+DATA = $(wildcard sql/pgraft--*--*.sql)
+# The script of CREATE EXTENSION consists of these files.
+SCRIPT_PARTS = sql/pgraft--1.0.sql sql/doctor.sql
+INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/$(notdir $(firstword $(SCRIPT_PARTS)))
 TESTS = $(sort $(wildcard tests/regress/sql/*.sql))
 REGRESS = $(patsubst tests/regress/sql/%.sql,%,$(TESTS))
 REGRESS_OPTS = --inputdir=tests/regress --outputdir=$(TARGET)/regress
@@ -18,7 +21,9 @@ installcheck: regress-directory
 
 # Old jars must not remain on the class path.
 install-engine: uninstall-engine
-	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft'
+	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft' '$(DESTDIR)$(datadir)/extension'
+	cat $(SCRIPT_PARTS) >'$(INSTALLED_SCRIPT)'
+	chmod 644 '$(INSTALLED_SCRIPT)'
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(DESTDIR)$(pkglibdir)/pgraft.so'
 	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(DESTDIR)$(pkglibdir)/pgraft/'
 	$(INSTALL_SCRIPT) tools/class_archive '$(DESTDIR)$(pkglibdir)/pgraft/'
@@ -28,6 +33,7 @@ install-engine: uninstall-engine
 	ln -sr '$(DESTDIR)$(pkglibdir)/pgraft/tool/pgraft' '$(DESTDIR)$(bindir)/pgraft'
 
 uninstall-engine:
+	rm -f '$(INSTALLED_SCRIPT)'
 	rm -rf '$(DESTDIR)$(bindir)/pgraft' '$(DESTDIR)$(pkglibdir)/pgraft/tool'
 	rm -f '$(DESTDIR)$(pkglibdir)/pgraft.so' '$(DESTDIR)$(pkglibdir)'/pgraft/*.jar \
 		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive)

@@ -27,6 +27,7 @@ import org.pgraft.tool.cluster.StatusCommand;
 import org.pgraft.tool.cluster.SwitchoverCommand;
 import org.pgraft.tool.cluster.TransferCommand;
 import org.pgraft.tool.cluster.WatchCommand;
+import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.sandbox.SandboxCommand;
 import picocli.CommandLine;
@@ -63,6 +64,7 @@ public final class Pgraft {
         commands.put("history", HistoryCommand.class);
 
         // problems
+        commands.put("doctor", DoctorCommand.class);
 
         // operation
         commands.put("switchover", SwitchoverCommand.class);

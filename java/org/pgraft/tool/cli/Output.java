@@ -44,6 +44,14 @@ public final class Output {
         }
     }
 
+    /** On a terminal, shows a line until the next call replaces it. An empty line removes it. */
+    public void transientLine(String line) {
+        if (!json && System.console() != null) {
+            // A line that wraps could not be replaced.
+            System.err.printf("\r\033[K%.79s", printable(line));
+        }
+    }
+
     /** Prints a line to the standard error, in both formats. */
     public static void warn(String line) {
         System.err.println("warning: " + printable(line));

@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.Standby;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.harness.WaitingCommit;
 
 /** A member with priority 0 and {@code recovery_min_apply_delay}. */
@@ -121,7 +121,7 @@ final class DelayedStandbyTest extends ClusterTest {
             assertEquals("1", rescue.text(ITEMS));
             assertTrue(rescue.truth("SELECT pg_is_wal_replay_paused()"));
         }
-        String shown = ClusterTool.throughEach(cluster.nodes()).run("doctor").text();
+        String shown = Tool.throughEach(cluster.nodes()).run("doctor").text();
         assertFalse(shown.lines().anyMatch(line -> line.startsWith(delayed.name())), shown);
 
         cluster.stop(delayed, "fast");

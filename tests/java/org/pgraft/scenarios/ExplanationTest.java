@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.common.Errors;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 
 /**
  * What operators see on real servers when there is no primary, or when a standby does not follow it.
@@ -35,7 +35,7 @@ final class ExplanationTest extends ClusterTest {
         refuse(primary, standby);
         Await.until(
                 "the doctor shows it",
-                () -> ClusterTool.through(standby).run("doctor").text().contains("pg_hba.conf on " + primary.name()));
+                () -> Tool.through(standby).run("doctor").text().contains("pg_hba.conf on " + primary.name()));
         Await.until(
                 "the standby shows it",
                 () -> standby.text("SHOW pgraft.problem").contains("connecting to the primary: "));
@@ -153,7 +153,7 @@ final class ExplanationTest extends ClusterTest {
         });
         Await.until(
                 "the doctor says the same",
-                () -> ClusterTool.through(last).run("doctor").text().contains(start));
+                () -> Tool.through(last).run("doctor").text().contains(start));
 
         cluster.stop(last, "immediate");
         cluster.start(last);
@@ -162,7 +162,7 @@ final class ExplanationTest extends ClusterTest {
             return problem.startsWith("the node waits for a majority of the members; no response from ")
                     && problem.contains("connection refused");
         });
-        String found = ClusterTool.through(last).run("doctor").text();
+        String found = Tool.through(last).run("doctor").text();
         assertTrue(
                 found.contains("the node waits for a majority") && found.contains("Start the servers that are down."),
                 found);
@@ -186,7 +186,7 @@ final class ExplanationTest extends ClusterTest {
                         "unreachable",
                         "does not respond: pgraft does not listen there (connection refused)",
                         "Start PostgreSQL on " + standby.name() + " if it is down. " + Errors.RUN_DOCTOR))::equals);
-        String elsewhere = ClusterTool.through(primary).run("doctor").text();
+        String elsewhere = Tool.through(primary).run("doctor").text();
         assertTrue(
                 elsewhere.contains(standby.name() + " (unreachable): does not respond: pgraft does not listen there"),
                 elsewhere);
@@ -194,7 +194,7 @@ final class ExplanationTest extends ClusterTest {
         // the worker tries again and again
         Await.until(
                 "the doctor of its machine shows the reason",
-                () -> ClusterTool.through(standby)
+                () -> Tool.through(standby)
                         .run("doctor")
                         .text()
                         .contains("203.0.113.1 is not an address of this machine. Correct pgraft.listen_address."));
@@ -221,7 +221,7 @@ final class ExplanationTest extends ClusterTest {
         cluster.awaitReplay();
         String found = Await.value(
                 "the doctor has time for all checks",
-                () -> ClusterTool.through(primary).run("doctor").text(),
+                () -> Tool.through(primary).run("doctor").text(),
                 text -> !text.contains("took longer") && text.contains("use the library only_here"));
         for (TestNode standby : cluster.standbys()) {
             assertTrue(
@@ -237,13 +237,13 @@ final class ExplanationTest extends ClusterTest {
     @Tag("long")
     void when_poolers_have_problems_then_the_doctor_names_them(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
-        ClusterTool all = ClusterTool.throughEach(cluster.nodes());
+        Tool all = Tool.throughEach(cluster.nodes());
         try (Session silent = primary.connect();
                 Session paused = primary.connect();
                 Session alone = primary.connect()) {
             silent.run("SELECT pgraft_pooler_poll(?, version => 'PgBouncer 1.21.0')", "a|b\nc");
             List<String> expected = new ArrayList<>(List.of(
-                    primary.name() + ": the agent of the pooler a?b?c has not reported for more than 5 seconds",
+                    primary.name() + ": the agent of the pooler a|b?c has not reported for more than 5 seconds",
                     "the pooler web is paused, although there is a primary",
                     "the agent of the pooler batch does not reach its PgBouncer"));
             cluster.standbys().forEach(standby -> expected.add("the pooler web is not connected to " + standby.name()));
@@ -254,14 +254,11 @@ final class ExplanationTest extends ClusterTest {
                         alone.run("SELECT pgraft_pooler_poll('batch')");
                         return all.run("--json", "doctor").text();
                     },
-                    json -> ClusterTool.jq(".findings[].what", json)
-                            .lines()
-                            .toList()
-                            .containsAll(expected));
+                    json -> Tool.jq(".findings[].what", json).lines().toList().containsAll(expected));
             assertFalse(found.contains("not connected to " + primary.name()), found);
             assertEquals(
                     "the pooler web uses PgBouncer 1.18.0. Prepared statements need 1.21 or later.",
-                    ClusterTool.jq(".notes[]", found));
+                    Tool.jq(".notes[]", found));
         }
         Await.value("the poolers have left", () -> all.run("doctor").text(), text -> !text.contains("pooler"));
     }

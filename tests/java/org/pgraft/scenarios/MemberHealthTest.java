@@ -8,9 +8,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 
 /** A member is healthy if it responds, has the expected identity, and keeps up with the log. */
 final class MemberHealthTest extends ClusterTest {
@@ -38,7 +38,7 @@ final class MemberHealthTest extends ClusterTest {
                 leader.truth("SELECT reachable FROM pgraft_members() WHERE node_id = ?", blocked.number()),
                 "the member responds");
         awaitHealth(cluster.others(leader, blocked).get(0), blocked, "lagging");
-        String findings = ClusterTool.through(leader).run("doctor").text();
+        String findings = Tool.through(leader).run("doctor").text();
         assertTrue(findings.contains("n" + blocked.number() + " is more than 10 seconds behind the leader"), findings);
 
         blocked.host().heal();

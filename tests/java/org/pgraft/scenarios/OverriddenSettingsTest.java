@@ -13,6 +13,7 @@ import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 
 /** Settings for which pgraft uses another value than the operator has set. */
 final class OverriddenSettingsTest extends ClusterTest {
@@ -117,7 +118,7 @@ final class OverriddenSettingsTest extends ClusterTest {
         restart(cluster, mistaken);
         String shown = Await.value(
                 "the doctor shows overridden settings",
-                () -> ClusterTool.through(mistaken).run("doctor").text(),
+                () -> Tool.through(mistaken).run("doctor").text(),
                 text -> text.contains(" instead of "));
         for (String line : List.of(
                 mistaken.name() + ": max_connections is 60 instead of 50, because the primary allowed no less",

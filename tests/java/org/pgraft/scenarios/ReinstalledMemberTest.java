@@ -15,6 +15,7 @@ import org.pgraft.harness.LeaseInterval;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.ServerErrorMessage;
 
@@ -146,7 +147,7 @@ final class ReinstalledMemberTest extends ClusterTest {
         awaitHealth(leader, lost, "reinstalled");
         Await.value(
                 "the doctor names the command",
-                () -> ClusterTool.throughEach(cluster.nodes()).run("doctor").text(),
+                () -> Tool.throughEach(cluster.nodes()).run("doctor").text(),
                 findings -> findings.contains("n" + lost.number() + " was reinstalled") && findings.contains(command));
 
         interrupt(leader, command);

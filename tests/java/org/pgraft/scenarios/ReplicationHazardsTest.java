@@ -12,13 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.harness.WaitingCommit;
 
 /** Situations in which PostgreSQL's replication alone would lose commits, have two primaries, or never recover. */
@@ -263,7 +263,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         Await.until("a restart is pending", () -> primary.truth("SELECT bool_or(pending_restart) FROM pg_settings"));
         String findings = Await.value(
                 "the doctor reports the error",
-                () -> ClusterTool.through(primary).run("doctor").text(),
+                () -> Tool.through(primary).run("doctor").text(),
                 text -> text.contains("would not start again"));
         assertFalse(findings.contains("Restart PostgreSQL"), findings);
 

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.Ports;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 
 /** A full store rejects writes. Views, metrics and the doctor report it, and locks and elections still work. */
 final class StoreQuotaTest extends ClusterTest {
@@ -36,7 +36,7 @@ final class StoreQuotaTest extends ClusterTest {
         // The setting of the leader is the quota of all members.
         Await.until(
                 "the quota is in force", () -> node.number("SELECT store_quota FROM pgraft_node_status()") == 16 << 20);
-        ClusterTool tool = ClusterTool.through(node);
+        Tool tool = Tool.through(node);
         assertEquals(List.of(), alarms(node));
         assertEquals("[]", tool.json(".findings", "doctor"));
 

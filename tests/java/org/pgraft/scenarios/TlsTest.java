@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Certificates;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Ports;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.harness.UnknownClient;
 import org.pgraft.tls.TestAuthority;
 
@@ -231,7 +231,7 @@ final class TlsTest extends ClusterTest {
         Certificates.enableTls(node, authority, "on");
         cluster.startAll();
         cluster.leader();
-        ClusterTool tool = ClusterTool.through(node);
+        Tool tool = Tool.through(node);
         assertEquals("[]", tool.json(".findings", "doctor"));
 
         TestAuthority.Member renewed =
@@ -253,8 +253,7 @@ final class TlsTest extends ClusterTest {
                 "logged once, although peer port and metrics use the same files");
         assertEquals(
                 "[\"n1: " + reason.replace("\"", "\\\"") + "\"]",
-                ClusterTool.jq(
-                        "[.findings[].what]", tool.run("doctor", "--json").text()));
+                Tool.jq("[.findings[].what]", tool.run("doctor", "--json").text()));
         assertTrue(metrics(node, port).contains("\npgraft_settings_refused 1.0\n"));
 
         node.write(node.data() + "/node.key", Files.readString(renewed.key()));

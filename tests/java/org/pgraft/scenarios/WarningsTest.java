@@ -12,11 +12,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Certificates;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.tls.TestAuthority;
 
 /** The alarms and the doctor warn of problems that have no effect yet. */
@@ -48,7 +48,7 @@ final class WarningsTest extends ClusterTest {
     private static void awaitFinding(TestNode asked, String cause, String remedy) throws InterruptedException {
         Await.value(
                 "the doctor reports: " + cause,
-                () -> ClusterTool.through(asked).run("doctor").text(),
+                () -> Tool.through(asked).run("doctor").text(),
                 findings -> findings.contains(cause) && findings.contains(remedy));
     }
 

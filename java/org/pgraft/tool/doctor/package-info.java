@@ -1,0 +1,5 @@
+/**
+ * The command {@code doctor}. Each server checks itself with {@code sql/doctor.sql}. {@link Doctor} finds the servers,
+ * collects their findings, and adds what only a client can see.
+ */
+package org.pgraft.tool.doctor;
