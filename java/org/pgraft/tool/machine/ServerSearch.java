@@ -19,18 +19,24 @@ import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 
 /** Finds the server of this machine that uses pgraft. If it accepts connections, no other program is started. */
-final class ServerSearch {
+record ServerSearch(String socketList, List<LocalServer> configured) {
     private static final Pattern SOCKET = Pattern.compile("/.*/\\.s\\.PGSQL\\.\\d{1,5}$", Pattern.MULTILINE);
     private static final int WRITABLE_BY_ALL = 0x2;
     private static final int STICKY = 0x200;
 
-    private ServerSearch() {}
+    static ServerSearch ofMachine() throws IOException {
+        return new ServerSearch(read(Path.of("/proc/net/unix")), LocalServer.ofDebian());
+    }
 
-    /** If root has started the tool, it continues as the user of the server that was found. */
-    static Optional<Endpoint> find() throws IOException, InterruptedException {
+    /**
+     * If root has started the tool, it continues as the user of the server that was found.
+     *
+     * @return empty if there is no server, but a sandbox in this directory
+     */
+    Optional<Endpoint> find(Path sandbox) throws IOException, InterruptedException {
         final Account user = Account.current();
         final List<Path> found = new ArrayList<>();
-        for (Path socket : trustedSockets(read(Path.of("/proc/net/unix")), List.of("root", "postgres", user.name()))) {
+        for (Path socket : trustedSockets(socketList, List.of("root", "postgres", user.name()))) {
             if (usesPgraft(socket)) {
                 found.add(socket);
             }
@@ -45,7 +51,7 @@ final class ServerSearch {
         if (!found.isEmpty()) {
             return Optional.of(login(found.get(0)));
         }
-        for (LocalServer server : LocalServer.ofDebian()) {
+        for (LocalServer server : configured) {
             if (Account.startedByRoot()) {
                 server.becomeOwner();
             }
@@ -54,7 +60,12 @@ final class ServerSearch {
             }
             user.become();
         }
-        return Optional.empty();
+        if (Sandbox.isIn(sandbox)) {
+            return Optional.empty();
+        }
+        throw ToolException.usage(
+                "no PostgreSQL server of this machine uses pgraft",
+                "Run pgraft init or pgraft join, or select another server with --dsn, --pgdata or --dir.");
     }
 
     /** Continues as the user of a server, and reports the cause if the server does not run. */

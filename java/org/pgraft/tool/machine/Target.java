@@ -65,14 +65,9 @@ public final class Target {
             return List.of(ServerSearch.running(LocalServer.at(pgdata)));
         }
         if (directory == null && Sandbox.ofEnvironment().isEmpty()) {
-            final Optional<Endpoint> local = ServerSearch.find();
+            final Optional<Endpoint> local = ServerSearch.ofMachine().find(Sandbox.defaultDirectory());
             if (local.isPresent()) {
                 return List.of(local.get());
-            }
-            if (!Sandbox.isIn(Sandbox.defaultDirectory())) {
-                throw ToolException.usage(
-                        "no PostgreSQL server of this machine uses pgraft",
-                        "Run pgraft init or pgraft join, or select another server with --dsn, --pgdata or --dir.");
             }
         }
         sandbox = Sandbox.open(directory == null ? Sandbox.defaultDirectory() : directory);

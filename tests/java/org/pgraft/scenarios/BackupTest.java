@@ -33,7 +33,7 @@ final class BackupTest extends ClusterTest {
             "SELECT key, value, create_revision, mod_revision, version FROM pgraft_kv_list() ORDER BY key";
 
     @Test
-    @Tag("long") // RestoreTest and ClusterToolTest also restore backups
+    @Tag("long") // RestoreTest and SandboxTest also restore backups
     void when_a_follower_writes_a_backup_then_a_new_cluster_can_be_created_from_it() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode follower = cluster.follower();

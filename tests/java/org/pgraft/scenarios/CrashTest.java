@@ -132,7 +132,7 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // ClusterToolTest also restarts all nodes
+    @Tag("long") // SandboxTest also restarts all nodes
     void when_all_nodes_stop_normally_then_all_data_is_there_after_the_restart() throws Exception {
         TestCluster cluster = cluster(3);
         cluster.node(1).put("key", "value");

@@ -16,6 +16,7 @@ import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.postgresql.PGConnection;
 
 /** A primary whose lease was not renewed in time serves only operators. */
@@ -167,7 +168,8 @@ final class FencingTest extends ClusterTest {
         Await.until(
                 "the log explains it",
                 () -> primary.log().contains("no primary is available: the cluster has no leader"));
-        assertEquals("3", ClusterTool.through(primary).json("length", "list"), "the command line shows the members");
+        assertEquals(
+                "3", Tool.through(primary).json(".members | length", "status"), "the command line shows the members");
         String findings = ClusterTool.through(primary).run("doctor").text();
         assertTrue(
                 findings.contains("the cluster has no leader") && !findings.contains("the server of --dsn"), findings);

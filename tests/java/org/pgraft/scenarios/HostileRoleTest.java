@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.Output;
@@ -27,6 +26,7 @@ import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
+import org.pgraft.harness.Tool;
 import org.pgraft.harness.WaitingCommit;
 import org.postgresql.PGConnection;
 
@@ -74,13 +74,13 @@ final class HostileRoleTest extends ClusterTest {
 
     @Test
     void when_an_operator_uses_the_tool_then_it_works(@TempDir Path directory) throws Exception {
-        ClusterTool tool = ClusterTool.through(cluster.primary());
-        assertEquals("[1,2,3]", tool.json("map(.id)", "list"));
+        Tool tool = Tool.through(cluster.primary());
+        assertEquals("[1,2,3]", tool.json(".members | map(.id)", "status"));
         assertFalse(tool.text("history").contains("\u001b"));
         assertEquals("true", tool.json(".changed", "pause"));
         assertEquals("true", tool.json(".changed", "resume"));
-        // Options in the connection string replace those of the tool.
-        new ClusterTool("--dsn", tool.options().get(1) + " options='-c work_mem=8MB'").text("list");
+        // Options in the connection string do not remove those of the tool.
+        new Tool("--dsn", tool.options().get(1) + " options='-c work_mem=8MB'").text("status");
 
         Path created = directory.resolve("x");
         String command = "x\n\\echo `touch " + created + "`";

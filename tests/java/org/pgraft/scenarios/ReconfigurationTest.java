@@ -111,7 +111,7 @@ final class ReconfigurationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // ClusterToolTest also removes a stopped member
+    @Tag("long") // SandboxTest also removes a stopped member
     void when_a_crashed_member_is_removed_then_the_others_form_a_cluster_of_two() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode down = cluster.follower();

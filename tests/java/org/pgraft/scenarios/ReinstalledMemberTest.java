@@ -155,7 +155,7 @@ final class ReinstalledMemberTest extends ClusterTest {
         TestCluster.awaitLocal(lost, "key", "value");
         awaitHealth(leader, lost, "healthy");
         String id = Integer.toString(lost.number());
-        String repeated = ClusterTool.through(leader)
+        String repeated = Tool.through(leader)
                 .text(
                         "replace",
                         id,

@@ -51,7 +51,7 @@ final class Cluster implements AutoCloseable {
                 primary,
                 "CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT shop TO fauxdb; GRANT CREATE ON DATABASE fauxdb TO"
                         + " shop");
-        control("psql", primary, "-d", "fauxdb", "-XAtqc", "SELECT fauxdb.enable_change_streams()");
+        control("sandbox", "psql", primary, "-d", "fauxdb", "-XAtqc", "SELECT fauxdb.enable_change_streams()");
         NODES.forEach(this::startInstance);
         awaitStandbys();
     }
@@ -72,15 +72,16 @@ final class Cluster implements AutoCloseable {
         return "mongodb://shop:secret@" + address(node) + "/shop?directConnection=true";
     }
 
-    /** Runs pgraft_cluster. */
+    /** Runs the program pgraft. */
     String control(String... arguments) {
         return Programs.run(Stream.concat(
-                        Stream.of("../tools/pgraft_cluster", "--dir", directory + "/cluster"), Stream.of(arguments))
+                        Stream.of("env", "PGRAFT_SANDBOX=" + directory + "/cluster", directory + "/pgraft"),
+                        Stream.of(arguments))
                 .toList());
     }
 
     String sql(String node, String statement) {
-        return control("psql", node, "-XAtqc", statement);
+        return control("sandbox", "psql", node, "-XAtqc", statement);
     }
 
     String primary() {
@@ -156,7 +157,7 @@ final class Cluster implements AutoCloseable {
     public void close() {
         instances.values().forEach(TestFauxdb::close);
         if (Files.exists(directory.resolve("cluster/cluster.conf"))) {
-            control("stop", "--mode", "immediate");
+            control("sandbox", "stop", "--mode", "immediate");
             Programs.run(List.of(
                     "bash",
                     "-c",

@@ -97,7 +97,7 @@ final class FailoverTest {
             String primary = cluster.primary();
             String standby = cluster.standby();
             CompletableFuture<?> write;
-            cluster.control("stop", standby);
+            cluster.control("sandbox", "stop", standby);
             try {
                 assertEquals(
                         64,
@@ -129,7 +129,7 @@ final class FailoverTest {
                         () -> cluster.waitingWrites(next) == 1 && cluster.waitingWrites(primary) == 0);
                 assertFalse(write.isDone());
             } finally {
-                cluster.control("start", standby);
+                cluster.control("sandbox", "start", standby);
             }
             Programs.await("the write is acknowledged", write::isDone);
             write.join();
@@ -239,7 +239,7 @@ final class FailoverTest {
                     return load.awaitProgress();
                 } finally {
                     load.slowDown();
-                    cluster.control("start", node);
+                    cluster.control("sandbox", "start", node);
                     if (fault == Fault.KILL_BOTH) {
                         cluster.startInstance(node);
                     }

@@ -1,0 +1,62 @@
+package org.pgraft.tool.cluster;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.pgraft.tool.cli.ExitStatus;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+
+/** What a command shows and concludes while it waits for servers. */
+final class ProgressTest {
+    private static Servers.Server server(String name, String state, String detail) {
+        return new Servers.Server(name, null, state, null, null, true, detail, null);
+    }
+
+    private static Servers inStates(String... states) {
+        return new Servers(
+                Stream.of(states).map(state -> server("n", state, null)).toList());
+    }
+
+    @Test
+    void when_a_state_is_unknown_or_expected_then_the_progress_does_not_show_it() {
+        Servers servers = new Servers(List.of(
+                server("n1", null, null),
+                server("n2", "starting", "replaying its WAL"),
+                server("n3", "streaming", null),
+                server("n4", "unreachable", null),
+                server("n5", "copying", "copied 47 %")));
+        assertEquals(List.of("n2: replaying its WAL", "n5: copied 40 %"), servers.activities("n4"));
+    }
+
+    /** Before, {@code pgraft_failover()} would be refused. */
+    @Test
+    void when_there_is_no_primary_then_an_operator_waits_until_the_leader_says_so() {
+        assertFalse(inStates(null, "waiting", null).oldLeaseHasExpired(), "there is no leader");
+        assertFalse(inStates("unreachable", "connecting", "connecting").oldLeaseHasExpired());
+        assertTrue(inStates("unreachable", "waiting", "waiting").oldLeaseHasExpired());
+    }
+
+    /** The primary may have changed meanwhile. */
+    @Test
+    void when_no_server_reaches_the_leader_then_a_switchover_does_not_claim_a_result() {
+        assertEquals("the result is unknown, because no server that responds reaches the leader", failure(() -> {
+            throw Members.noLeader();
+        }));
+        assertEquals("n2 has not become the primary yet", failure(() -> inStates("running")));
+    }
+
+    private static String failure(Supplier<Servers> source) {
+        Progress progress = new Progress(new Output(true), source);
+        ToolException error = assertThrows(ToolException.class, () -> progress.awaitPrimary("n2", Duration.ZERO, null));
+        assertEquals(ExitStatus.UNKNOWN, error.status());
+        return error.getMessage();
+    }
+}
