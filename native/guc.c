@@ -39,6 +39,7 @@ char *pgraft_jvm_options;
 char *pgraft_notify_database;
 char *pgraft_notify_keys;
 char *pgraft_replication_options;
+char *pgraft_credentials_dir;
 char *pgraft_tablespace_mapping;
 
 static char *data_dir;
@@ -226,6 +227,9 @@ define_tls(void)
 				NULL, "", PGC_SIGHUP, 0, NULL);
 	define_text("pgraft.tls_allowed_names", "Names that a member's certificate may have, separated by commas.",
 				"If empty, any name is allowed.", NULL, "", PGC_SIGHUP, 0, NULL);
+	define_text("pgraft.credentials_dir", "Directory with the credentials that pgraft renews and replaces.",
+				"The commands pgraft init and pgraft join create it.", &pgraft_credentials_dir, "", PGC_POSTMASTER,
+				GUC_SUPERUSER_ONLY, NULL);
 	define_switch("pgraft.allow_insecure", "Allow connections between machines without TLS.", NULL, NULL, false,
 				  PGC_POSTMASTER, NULL);
 }

@@ -33,6 +33,7 @@ extern char *pgraft_jvm_options;
 extern char *pgraft_notify_database;
 extern char *pgraft_notify_keys;
 extern char *pgraft_replication_options;
+extern char *pgraft_credentials_dir;
 extern char *pgraft_tablespace_mapping;
 
 extern void pgraft_define_settings(void);

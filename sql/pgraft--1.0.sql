@@ -47,7 +47,19 @@ COMMENT ON FUNCTION pgraft_init() IS 'create a cluster with this node as its fir
 CREATE FUNCTION pgraft_add_node(node_id integer, address text, port integer) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_add_node'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_add_node(integer, text, integer) IS 'add a member to the cluster';
+COMMENT ON FUNCTION pgraft_add_node(integer, text, integer) IS 'add a member to the cluster, or let a learner vote';
+
+CREATE FUNCTION pgraft_add_learner(node_id integer, address text, port integer) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_add_learner'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_add_learner(integer, text, integer) IS
+    'add a member that receives all data, but neither votes nor becomes the primary';
+
+CREATE FUNCTION pgraft_send_credentials() RETURNS TABLE (member text, fingerprint text, error text)
+AS 'MODULE_PATHNAME', 'pgraft_send_credentials'
+LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 5;
+COMMENT ON FUNCTION pgraft_send_credentials() IS
+    'send the credentials in pgraft.credentials_dir to all members, and show which ones each member uses';
 
 CREATE FUNCTION pgraft_replace_node(old_id integer, new_id integer, address text, port integer) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_replace_node'
@@ -999,6 +1011,8 @@ REVOKE ALL ON FUNCTION
     pgraft_backup_verify(text),
     pgraft_rescue(text),
     pgraft_add_node(integer, text, integer),
+    pgraft_add_learner(integer, text, integer),
+    pgraft_send_credentials(),
     pgraft_replace_node(integer, integer, text, integer),
     pgraft_replace_node(text, integer, text, integer),
     pgraft_remove_node(integer, boolean),

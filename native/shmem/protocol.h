@@ -71,7 +71,9 @@
 	OP(BACKUP, "backup", 52) \
 	OP(BACKUP_VERIFY, "backup_verify", 53) \
 	OP(RESTORE, "restore", 54) \
-	OP(REPLACE_NODE, "replace_node", 55)
+	OP(REPLACE_NODE, "replace_node", 55) \
+	OP(ADD_LEARNER, "add_learner", 56) \
+	OP(SEND_CREDENTIALS, "send_credentials", 57)
 
 typedef enum PgraftOp
 {

@@ -152,6 +152,7 @@ pgraft_outcome_hint(PgraftOp op)
 			return "SELECT pgraft_primary() shows which server is the primary, and pgraft.failover_status what the "
 				   "servers do.";
 		case PGRAFT_OP_ADD_NODE:
+		case PGRAFT_OP_ADD_LEARNER:
 		case PGRAFT_OP_REMOVE_NODE:
 		case PGRAFT_OP_REPLACE_NODE:
 			return "Run the same call again; this is safe. SELECT * FROM pgraft_get_nodes() shows the current members.";

@@ -10,10 +10,13 @@
 #include "shmem/request.h"
 #include "shmem/status.h"
 #include "shmem/text.h"
+#include "sql/named_rows.h"
 #include "sql/single_value.h"
 
 PG_FUNCTION_INFO_V1(pgraft_init);
 PG_FUNCTION_INFO_V1(pgraft_add_node);
+PG_FUNCTION_INFO_V1(pgraft_add_learner);
+PG_FUNCTION_INFO_V1(pgraft_send_credentials);
 PG_FUNCTION_INFO_V1(pgraft_replace_node);
 PG_FUNCTION_INFO_V1(pgraft_replace_node_by_name);
 PG_FUNCTION_INFO_V1(pgraft_remove_node);
@@ -109,20 +112,43 @@ address_argument(FunctionCallInfo fcinfo, int number, int32 *port)
 	return address;
 }
 
-Datum
-pgraft_add_node(PG_FUNCTION_ARGS)
+static Datum
+add_member(FunctionCallInfo fcinfo, const char *function, int opcode)
 {
 	StringInfoData request;
 	int32 node = node_argument(fcinfo, 0, "node_id", 1);
 	int32 port;
 	PgraftBytes address = address_argument(fcinfo, 1, &port);
 
-	pgraft_prevent_write("pgraft_add_node()");
-	pgraft_wire_begin(&request, PGRAFT_OP_ADD_NODE);
+	pgraft_prevent_write(function);
+	pgraft_wire_begin(&request, opcode);
 	pq_sendint32(&request, (uint32) node);
 	pgraft_wire_put_bytes(&request, address);
 	pq_sendint32(&request, (uint32) port);
 	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
+}
+
+Datum
+pgraft_add_node(PG_FUNCTION_ARGS)
+{
+	return add_member(fcinfo, "pgraft_add_node()", PGRAFT_OP_ADD_NODE);
+}
+
+Datum
+pgraft_add_learner(PG_FUNCTION_ARGS)
+{
+	return add_member(fcinfo, "pgraft_add_learner()", PGRAFT_OP_ADD_LEARNER);
+}
+
+Datum
+pgraft_send_credentials(PG_FUNCTION_ARGS)
+{
+	StringInfoData request;
+
+	InitMaterializedSRF(fcinfo, 0);
+	pgraft_wire_begin(&request, PGRAFT_OP_SEND_CREDENTIALS);
+	pgraft_named_rows_emit(fcinfo, pgraft_call_rows(&request, PGRAFT_CALL_LARGE, false));
+	return (Datum) 0;
 }
 
 static Datum

@@ -13,6 +13,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "funcapi.h"
+#include "storage/fd.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
@@ -317,6 +318,24 @@ try_connection(const PgraftOtherServer *server, bool logical)
 	return NULL;
 }
 
+/* The role changes with each rotation of the credentials; see CredentialsDirectory.java. */
+static char *
+role_parameter(void)
+{
+	char role[NAMEDATALEN];
+	char *path;
+	FILE *file;
+
+	if (pgraft_credentials_dir[0] == '\0')
+		return "";
+	path = psprintf("%s/role", pgraft_credentials_dir);
+	file = AllocateFile(path, "r");
+	if (file == NULL || fgets(role, sizeof(role), file) == NULL)
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not read file \"%s\": %m", path)));
+	FreeFile(file);
+	return psprintf("user=%s", role);
+}
+
 /* Returns the connection string for a member.  An IPv6 address is in brackets. */
 static char *
 connection_string(const char *address)
@@ -333,8 +352,8 @@ connection_string(const char *address)
 		host++;
 		host[strlen(host) - 1] = '\0';
 	}
-	return psprintf("%s %s host=%s port=%s", database != NULL ? database : "dbname=template1",
-					pgraft_replication_options, host, port);
+	return psprintf("%s %s %s host=%s port=%s", database != NULL ? database : "dbname=template1",
+					pgraft_replication_options, role_parameter(), host, port);
 }
 
 List *

@@ -88,12 +88,12 @@ add_node(PgraftRow *row, const SlotCopy *copy)
 {
 	/* The id follows the version and the opcode, and in REPLACE_NODE the old id. */
 	int at = copy->opcode == PGRAFT_OP_REPLACE_NODE ? 6 : 2;
-	bool has_node =
-		copy->head_len >= at + 4 && (copy->opcode == PGRAFT_OP_ADD_NODE || copy->opcode == PGRAFT_OP_REPLACE_NODE ||
-									 copy->opcode == PGRAFT_OP_REMOVE_NODE || copy->opcode == PGRAFT_OP_TRANSFER);
+	bool adds = copy->opcode == PGRAFT_OP_ADD_NODE || copy->opcode == PGRAFT_OP_ADD_LEARNER ||
+				copy->opcode == PGRAFT_OP_REPLACE_NODE;
+	bool has_node = copy->head_len >= at + 4 &&
+					(adds || copy->opcode == PGRAFT_OP_REMOVE_NODE || copy->opcode == PGRAFT_OP_TRANSFER);
 	PgraftBytes address;
-	bool has_address = (copy->opcode == PGRAFT_OP_ADD_NODE || copy->opcode == PGRAFT_OP_REPLACE_NODE) &&
-					   head_bytes(copy, at + 4, &address);
+	bool has_address = adds && head_bytes(copy, at + 4, &address);
 
 	pgraft_row_add_int(row, (int32) head_u32(copy, at), has_node);
 	if (has_address)

@@ -64,6 +64,11 @@ public final class PeerMessageDecoder implements PeerService.Handler {
 
         /** Called when a node reports that its disk is slow. Only a node that participates needs to know. */
         default void slowDisk(int from) {}
+
+        /** Receives the shared credentials of another node. */
+        default Answer credentials(int from, ByteBuffer body) {
+            return Answer.refused("it is starting");
+        }
     }
 
     private final UUID cluster;
@@ -122,6 +127,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
             case FORWARD -> receiver.forwarded(message.from(), body);
             case EXECUTE -> receiver.execute(message.from(), body);
             case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
+            case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
             case SLOW_DISK -> {
                 receiver.slowDisk(message.from());
                 yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));

@@ -14,6 +14,12 @@ public sealed interface AdminRequest extends Request {
     /** Adds a member. Body: node (4), host, port (4). */
     record AddNode(int node, String host, int port) implements AdminRequest {}
 
+    /** Adds a member without a vote. */
+    record AddLearner(int node, String host, int port) implements AdminRequest {}
+
+    /** Sends the shared credentials of this node to the other members. */
+    record SendCredentials() implements AdminRequest {}
+
     /** Replaces a member. Body: old node (4), new node (4), host, port (4). */
     record ReplaceNode(int old, int node, String host, int port) implements AdminRequest {}
 

@@ -90,6 +90,8 @@ public sealed interface Op {
      * ({@code org.pgraft.engine.LeaderRequestHandler}).
      */
     enum Membership implements Op {
+        ADD_LEARNER(
+                56, AdminRequest.AddLearner.class, in -> new AdminRequest.AddLearner(in.i32(), in.text(), in.i32())),
         ADD_NODE(42, AdminRequest.AddNode.class, in -> new AdminRequest.AddNode(in.i32(), in.text(), in.i32())),
         REMOVE_NODE(43, AdminRequest.RemoveNode.class, in -> new AdminRequest.RemoveNode(in.i32(), in.flag())),
         FAILOVER_ORDER(36, FailoverRequest.Order.class, FailoverRequest.Order::read),
@@ -116,6 +118,7 @@ public sealed interface Op {
         INIT(41, AdminRequest.Init.class, in -> new AdminRequest.Init()),
         LOG_WAIT(44, AdminRequest.LogWait.class, in -> new AdminRequest.LogWait(in.flag(), in.i64())),
         LOG_LIST(46, AdminRequest.LogList.class, in -> new AdminRequest.LogList(in.i64(), in.i32())),
+        SEND_CREDENTIALS(57, AdminRequest.SendCredentials.class, in -> new AdminRequest.SendCredentials()),
         TEST(47, AdminRequest.Test.class, in -> new AdminRequest.Test()),
         SET_DEBUG(48, AdminRequest.SetDebug.class, in -> new AdminRequest.SetDebug(in.flag())),
         SNAPSHOT(50, AdminRequest.Snapshot.class, in -> new AdminRequest.Snapshot()),

@@ -3,6 +3,7 @@ package org.pgraft.config;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The settings of one node. {@code native/guc.c} defines them with their defaults and ranges;
@@ -223,6 +224,13 @@ public final class Settings {
      */
     public String restoreCommand() {
         return raw.text("restore_command");
+    }
+
+    /** The directory with the credentials that pgraft manages; empty if the operator manages them. */
+    public Optional<Path> credentialsDir() {
+        return Optional.of(raw.text("credentials_dir"))
+                .filter(text -> !text.isEmpty())
+                .map(pgdata()::resolve);
     }
 
     /** TLS between members. */

@@ -55,7 +55,7 @@ public final class Certificates {
             final KeyPair key = newKey();
             final X500Name name = name("pgraft authority " + HexFormat.of().toHexDigits(RANDOM.nextInt()));
             return sign(
-                    builder(name, name, key.getPublic(), validity)
+                    builder(name, name, key.getPublic(), Date.from(Instant.now().minus(BACKDATING)), validity)
                             .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
                             .addExtension(
                                     Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign)),
@@ -79,8 +79,9 @@ public final class Certificates {
                 .toArray(GeneralName[]::new);
         try {
             final KeyPair key = newKey();
+            // It is valid since the creation of the authority, also if the clock of this machine is far ahead.
             return sign(
-                    builder(issuer.getSubject(), name(name), key.getPublic(), validity)
+                    builder(issuer.getSubject(), name(name), key.getPublic(), issuer.getNotBefore(), validity)
                             .addExtension(
                                     Extension.authorityKeyIdentifier,
                                     false,
@@ -109,14 +110,15 @@ public final class Certificates {
         return new X500NameBuilder().addRDN(BCStyle.CN, commonName).build();
     }
 
-    private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key, Duration validity)
+    private static X509v3CertificateBuilder builder(
+            X500Name issuer, X500Name subject, PublicKey key, Date start, Duration validity)
             throws IOException, GeneralSecurityException {
-        final Instant now = Instant.now();
+
         return new JcaX509v3CertificateBuilder(
                         issuer,
                         new BigInteger(127, RANDOM),
-                        Date.from(now.minus(BACKDATING)),
-                        Date.from(now.plus(validity)),
+                        start,
+                        Date.from(Instant.now().plus(validity)),
                         subject,
                         key)
                 .addExtension(

@@ -40,6 +40,7 @@ import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.identity.IdentityFiles;
+import org.pgraft.membership.CredentialKeeper;
 import org.pgraft.metrics.Latencies;
 import org.pgraft.peer.ConnectionLimiter;
 import org.pgraft.peer.PeerClients;
@@ -118,6 +119,7 @@ public final class Engine {
         this.files = new DataDirectory(settings.dataDir());
         this.network = new Network(
                 credentials,
+                new CredentialKeeper(settings, credentials),
                 new PeerServerLimits(new ConnectionLimiter(
                         ConnectionLimiter.Limits.ofThisProcess(), host.clock(), new TlsAcceptor(credentials)::addTo)),
                 new PeerClients(
@@ -151,6 +153,7 @@ public final class Engine {
      */
     public void start() throws EngineException {
         files.create();
+        threads.routing().scheduleWithFixedDelay(network.keeper()::check, 1, 1, TimeUnit.HOURS);
         final IdentityFiles identity =
                 IdentityFiles.claim(files.root(), settings.pgdata(), settings.clusterId(), self, sync);
         final GroupStorage storage = new GroupFiles(files, cluster, identity, sync);
@@ -445,6 +448,7 @@ public final class Engine {
         if (current != null) {
             current.reload(changed);
         }
+        network.keeper().reload(changed);
         reloadCredentials(changed);
     }
 

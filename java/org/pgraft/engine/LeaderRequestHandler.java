@@ -106,7 +106,11 @@ final class LeaderRequestHandler implements LeaderClient.Here {
         return switch (op) {
             case ADD_NODE -> {
                 final AdminRequest.AddNode add = (AdminRequest.AddNode) request;
-                yield membership.add(add.node(), add.host(), add.port(), timeoutNanos);
+                yield membership.add(add.node(), add.host(), add.port(), true, timeoutNanos);
+            }
+            case ADD_LEARNER -> {
+                final AdminRequest.AddLearner add = (AdminRequest.AddLearner) request;
+                yield membership.add(add.node(), add.host(), add.port(), false, timeoutNanos);
             }
             case REMOVE_NODE -> {
                 final AdminRequest.RemoveNode remove = (AdminRequest.RemoveNode) request;

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.pgraft.command.Request;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.config.HostPort;
@@ -20,6 +21,7 @@ import org.pgraft.failover.service.ClusterAccess;
 import org.pgraft.failover.service.FailoverService;
 import org.pgraft.failover.service.NodeNames;
 import org.pgraft.failover.service.RestoreWatch;
+import org.pgraft.membership.CredentialKeeper;
 import org.pgraft.peer.ConnectionFailure;
 import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.SlowDisks;
@@ -76,7 +78,14 @@ record LocalFailover(
                 restores,
                 store,
                 access.lease(),
-                new Group(raft, access, knownPeers, slowDisks, members, leader),
+                new Group(
+                        raft,
+                        access,
+                        knownPeers,
+                        slowDisks,
+                        members,
+                        leader,
+                        parts.network().keeper()),
                 transferLeadership,
                 parts.host().clock(),
                 settings.leaseMillis(),
@@ -91,7 +100,8 @@ record LocalFailover(
             KnownPeers knownPeers,
             SlowDisks disks,
             MemberView memberView,
-            Leader leaderNode)
+            Leader leaderNode,
+            CredentialKeeper keeper)
             implements ClusterAccess {
         @Override
         public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
@@ -115,6 +125,23 @@ record LocalFailover(
         @Override
         public Set<Integer> members() {
             return raft.members().keySet();
+        }
+
+        @Override
+        public Set<Integer> voters() {
+            return raft.learners().isEmpty()
+                    ? members()
+                    : members().stream().filter(node -> !isLearner(node)).collect(Collectors.toSet());
+        }
+
+        @Override
+        public boolean isLearner(int node) {
+            return raft.learners().contains(node);
+        }
+
+        @Override
+        public String replicationRole() {
+            return keeper.role();
         }
 
         @Override

@@ -1,6 +1,7 @@
 package org.pgraft.engine;
 
 import org.pgraft.bootstrap.ExistingCluster;
+import org.pgraft.membership.CredentialKeeper;
 import org.pgraft.peer.PeerClients;
 import org.pgraft.peer.PeerServerLimits;
 import org.pgraft.tls.Credentials;
@@ -12,4 +13,9 @@ import org.pgraft.tls.Credentials;
  * @param clients connections to the other nodes
  * @param existing the cluster to which other nodes belong
  */
-record Network(Credentials credentials, PeerServerLimits port, PeerClients clients, ExistingCluster existing) {}
+record Network(
+        Credentials credentials,
+        CredentialKeeper keeper,
+        PeerServerLimits port,
+        PeerClients clients,
+        ExistingCluster existing) {}

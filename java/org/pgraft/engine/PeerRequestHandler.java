@@ -5,12 +5,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Deadline;
 import org.pgraft.bootstrap.ExistingCluster;
@@ -24,6 +22,7 @@ import org.pgraft.identity.IdentityFiles;
 import org.pgraft.identity.KnownDirectory;
 import org.pgraft.identity.PresentedDirectory;
 import org.pgraft.lease.RaftLeaseQuorum;
+import org.pgraft.membership.CredentialExchange;
 import org.pgraft.membership.MemberRegistration;
 import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.PeerMessage.Answer;
@@ -58,6 +57,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private final LeaderAccess access;
     private final LeaderRequestHandler leaderRequests;
     private final MemberRegistration memberRegistration;
+    private final CredentialExchange credentials;
 
     /** The response to the last join request that started this node's Raft group, which takes a moment. */
     private CompletableFuture<Answer> joining = CompletableFuture.completedFuture(null);
@@ -70,7 +70,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             SlowDisks slowDisks,
             LeaderAccess access,
             LeaderRequestHandler leaderRequests,
-            MemberRegistration memberRegistration) {
+            MemberRegistration memberRegistration,
+            CredentialExchange credentials) {
         this.self = parts.settings().nodeId();
         this.clusterId = parts.settings().clusterId();
         this.clock = parts.host().clock();
@@ -84,6 +85,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         this.access = access;
         this.leaderRequests = leaderRequests;
         this.memberRegistration = memberRegistration;
+        this.credentials = credentials;
     }
 
     @Override
@@ -96,13 +98,12 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         if (participates) {
             knownPeers.starting(from);
         }
-        final Set<Integer> voters =
-                raft.configurations().stream().flatMap(Set::stream).collect(Collectors.toUnmodifiableSet());
+
         return handshakeServer.answer(
                 from,
                 shown,
                 participates,
-                voters,
+                raft.members().keySet(),
                 store.complete().flatMap(open -> open.member(from)).map(PeerRequestHandler::known));
     }
 
@@ -211,9 +212,14 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         slowDisks.reported(from);
     }
 
+    @Override
+    public Answer credentials(int from, ByteBuffer body) {
+        return isMember(from) ? credentials.receive(body) : Answer.refused("the sender is not a member");
+    }
+
     /** Rejects removed nodes, which may not know yet that they were removed. */
     private boolean isMember(int node) {
-        return raft.configurations().stream().anyMatch(voters -> voters.contains(node));
+        return raft.members().containsKey(node);
     }
 
     private static CompletableFuture<Answer> answered(Answer answer) {

@@ -25,6 +25,7 @@ import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.lease.LeaderEvents;
 import org.pgraft.lease.LeadershipTransfer;
+import org.pgraft.membership.CredentialExchange;
 import org.pgraft.membership.JoinRequest;
 import org.pgraft.membership.MemberRegistration;
 import org.pgraft.membership.Membership;
@@ -207,10 +208,22 @@ final class Replica {
         leaderClient = new LeaderClient(access.log(), access.lease(), clock, threads.routing(), leaderRequests);
         final ConditionWaiter waiter = new ConditionWaiter(clock, threads.routing());
         barrier = new ReadBarrier(leaderClient, applied, store, waiter);
+        final CredentialExchange credentials =
+                new CredentialExchange(self, cluster, parts.network().keeper(), raft, clients, failover.names());
         requestRouter = RequestRouter.create(
-                parts, raft, store, applied, access, leaderClient, operators, memberRegistration, waiter, barrier);
+                parts,
+                raft,
+                store,
+                applied,
+                access,
+                leaderClient,
+                operators,
+                memberRegistration,
+                credentials,
+                waiter,
+                barrier);
         peerRequests = new PeerRequestHandler(
-                parts, raft, store, knownPeers, slowDisks, access, leaderRequests, memberRegistration);
+                parts, raft, store, knownPeers, slowDisks, access, leaderRequests, memberRegistration, credentials);
         leaders = new LeaderEvents(host.eventSink());
         reporter = new StatusReporter(
                 self,

@@ -14,6 +14,7 @@ import org.pgraft.command.Responses;
 import org.pgraft.common.AppliedIndex;
 import org.pgraft.common.Errors;
 import org.pgraft.common.RequestCounters;
+import org.pgraft.membership.CredentialExchange;
 import org.pgraft.membership.MemberRegistration;
 import org.pgraft.proposal.LeaderClient;
 import org.pgraft.proposal.PendingProposal;
@@ -39,6 +40,7 @@ final class RequestRouter {
     private final BackupRequestHandler backups;
     private final LocalReads reads;
     private final SelfTest selfTest;
+    private final CredentialExchange credentials;
     private final RequestCounters counters;
 
     /** Creates the handlers of the requests that this node carries out itself. */
@@ -51,6 +53,7 @@ final class RequestRouter {
             LeaderClient leader,
             OperatorRequestHandler operators,
             MemberRegistration memberRegistration,
+            CredentialExchange credentials,
             ConditionWaiter waiter,
             ReadBarrier barrier) {
         final Executor slow = parts.threads().slow();
@@ -73,6 +76,7 @@ final class RequestRouter {
                         parts.backups(), raft, store, barrier, parts.host().clock(), clusterInit::notMember),
                 new LocalReads(raft, applied, store, waiter, slow, clusterInit::notMember),
                 new SelfTest(parts.settings().dataDir(), store::get, leader, slow),
+                credentials,
                 access.requestCounters());
     }
 
@@ -86,6 +90,7 @@ final class RequestRouter {
             BackupRequestHandler backups,
             LocalReads reads,
             SelfTest selfTest,
+            CredentialExchange credentials,
             RequestCounters counters) {
         this.raft = raft;
         this.proposals = proposals;
@@ -96,6 +101,7 @@ final class RequestRouter {
         this.backups = backups;
         this.reads = reads;
         this.selfTest = selfTest;
+        this.credentials = credentials;
         this.counters = counters;
     }
 
@@ -154,7 +160,7 @@ final class RequestRouter {
     /** How to send a change of the membership or of the leader, or an order about failover. */
     static LeaderClient.Policy policy(Request request) {
         return switch ((Op.Membership) request.op()) {
-            case ADD_NODE, REMOVE_NODE, REPLACE_NODE -> LeaderClient.Policy.change(true);
+            case ADD_NODE, ADD_LEARNER, REMOVE_NODE, REPLACE_NODE -> LeaderClient.Policy.change(true);
             // If a transfer to any member were repeated, the leader could change twice.
             case TRANSFER -> LeaderClient.Policy.change(((AdminRequest.Transfer) request).node() != 0);
             case FAILOVER_ORDER -> LeaderClient.Policy.failoverOrder();
@@ -171,6 +177,7 @@ final class RequestRouter {
             case SNAPSHOT -> backups.snapshot();
             case BACKUP -> backups.backup((AdminRequest.Backup) request, deadlineNanos);
             case BACKUP_VERIFY -> backups.verify((AdminRequest.BackupVerify) request, deadlineNanos);
+            case SEND_CREDENTIALS -> credentials.send();
             case TEST -> selfTest.run(deadlineNanos);
             // The worker carries it out: only the worker knows the server log.
             case SET_DEBUG ->

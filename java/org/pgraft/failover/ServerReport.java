@@ -119,6 +119,11 @@ public record ServerReport(
         public Member withLowestPriority() {
             return new Member(node, address, Math.min(priority, 1));
         }
+
+        /** The same for a member without a vote, which must not become the primary. */
+        public Member asLearner() {
+            return new Member(node, address, Math.min(priority, 0));
+        }
     }
 
     /**

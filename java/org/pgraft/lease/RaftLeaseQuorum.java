@@ -2,7 +2,9 @@ package org.pgraft.lease;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -132,8 +134,7 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
                 }
                 // The node can have missed changes of the members, and would ask only former ones whether it may
                 // participate.
-                clients.callOnStream(
-                        address, KnownPeers.announcement(cluster, self, raft.members()), ANNOUNCEMENT_NANOS);
+                clients.callOnStream(address, KnownPeers.announcement(cluster, self, voters()), ANNOUNCEMENT_NANOS);
                 return LeaseAck.NONE;
             }
             final LeaseAckProto in = Messages.decode(answer.body(), LeaseAckProto.parser(), "lease confirmation");
@@ -200,5 +201,11 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
     @Override
     public boolean logIsStalled() {
         return raft.log().map(log -> stall.stalled(raft, log, clock.nanos())).orElse(true);
+    }
+
+    private Map<Integer, InetSocketAddress> voters() {
+        final Map<Integer, InetSocketAddress> voters = new HashMap<>(raft.members());
+        voters.keySet().removeAll(raft.learners());
+        return voters;
     }
 }

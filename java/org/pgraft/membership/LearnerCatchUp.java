@@ -47,17 +47,18 @@ final class LearnerCatchUp {
     }
 
     /**
-     * Lets a new node catch up, and then makes it a voter.
+     * Lets a new node catch up, and then adds it to the configuration.
      *
-     * @param append see {@link RaftGroup#addVoter}
+     * @param append see {@link RaftGroup#add}
      * @return the result of {@link Learner#awaitCompletion}; empty if another node is catching up, and nothing was done
      */
-    Optional<CompletableFuture<Answer>> begin(Member peer, List<Member> voters, long timeoutNanos, Runnable append) {
-        final Learner learner = new Learner(peer);
+    Optional<CompletableFuture<Answer>> begin(
+            Member peer, boolean votes, List<Member> voters, long timeoutNanos, Runnable append) {
+        final Learner learner = new Learner(peer, votes);
         if (!current.compareAndSet(null, learner)) {
             return Optional.empty();
         }
-        raft.addVoter(voters, peer, append).whenComplete((nothing, failure) -> {
+        raft.add(voters, peer, votes, append).whenComplete((nothing, failure) -> {
             current.set(null);
             if (failure == null) {
                 learner.change.complete(null);
@@ -71,11 +72,13 @@ final class LearnerCatchUp {
     /** A node that is catching up, or has caught up. */
     final class Learner {
         private final Member peer;
+        private final boolean votes;
 
         /** Completes when the new configuration is committed, or when this leader has given up. */
         private final CompletableFuture<Void> change = new CompletableFuture<>();
 
-        private Learner(Member peer) {
+        private Learner(Member peer, boolean votes) {
+            this.votes = votes;
             this.peer = peer;
         }
 
@@ -83,9 +86,9 @@ final class LearnerCatchUp {
             return peer.node();
         }
 
-        /** Whether it is the given node with the given address. */
-        boolean is(Member asked) {
-            return peer.equals(asked);
+        /** Whether it is the given node with the given address and role. */
+        boolean is(Member asked, boolean asVoter) {
+            return peer.equals(asked) && votes == asVoter;
         }
 
         /** Waits for the catch-up. If the caller is about to time out, responds that it continues. */

@@ -1,6 +1,7 @@
 package org.pgraft.membership;
 
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +17,7 @@ import org.pgraft.command.Limits;
 import org.pgraft.command.Request;
 import org.pgraft.command.Responses;
 import org.pgraft.common.BootClock;
+import org.pgraft.common.EngineStatus.Health;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.config.HostPort;
 import org.pgraft.lease.ChangeResult;
@@ -35,9 +37,10 @@ import org.slf4j.LoggerFactory;
  * leaves a quorum, and that the lease is released before a leadership transfer.
  *
  * <p>Each change adds or removes one voter. Only then do majorities before and after the change overlap, even if the
- * leader fails during the change ({@link RaftGroup#addVoter}).
+ * leader fails during the change ({@link RaftGroup#add}).
  *
- * <p>A new node first catches up without a vote ({@link LearnerCatchUp}). Other changes wait until it has done so.
+ * <p>A new node first catches up without a vote ({@link LearnerCatchUp}). Other changes wait until it has done so. It
+ * can also remain a learner, until it is added again.
  *
  * <p>A node id permanently belongs to one address. The Ratis server of each member keeps using the first address of an
  * id until it restarts, even if the node has been removed.
@@ -92,10 +95,12 @@ public final class Membership {
      * Adds a member. Asks the node to join, registers it and its directory in the member table, lets it catch up, and
      * only then changes the configuration. So the cluster can identify the node by its directory, even if the addition
      * fails.
+     *
+     * @param votes false to add a learner
      */
-    public CompletableFuture<PeerMessage.Answer> add(int id, String host, int port, long timeoutNanos) {
+    public CompletableFuture<PeerMessage.Answer> add(int id, String host, int port, boolean votes, long timeoutNanos) {
         return newNode(id, host, port)
-                .map(newNode -> add(newNode, timeoutNanos))
+                .map(newNode -> add(newNode, votes, timeoutNanos))
                 .orElseGet(() -> failed(MembershipErrors.invalidHost(host)));
     }
 
@@ -120,18 +125,18 @@ public final class Membership {
             return replaceIdentity(newNode, timeoutNanos);
         }
         if (learnerCatchUp.learner().isPresent()) {
-            return ChangeResult.whenDone(add(newNode, timeoutNanos), Membership::incomplete);
+            return ChangeResult.whenDone(add(newNode, true, timeoutNanos), Membership::incomplete);
         }
         final int id = newNode.node();
         final List<Member> voters = raft.voters();
         if (find(voters, id).isPresent()) {
-            return ChangeResult.whenDone(add(newNode, timeoutNanos), () -> removeReplaced(old, id, timeoutNanos));
+            return ChangeResult.whenDone(add(newNode, true, timeoutNanos), () -> removeReplaced(old, id, timeoutNanos));
         }
         if (find(voters, old).isEmpty()) {
             // The old node was removed first, by this or an earlier call.
             return ChangeResult.whenDone(
                     remove(old, timeoutNanos),
-                    () -> ChangeResult.whenDone(add(newNode, timeoutNanos), Membership::incomplete));
+                    () -> ChangeResult.whenDone(add(newNode, true, timeoutNanos), Membership::incomplete));
         }
         final Optional<Failure> conflict = join.conflict(newNode, voters);
         if (conflict.isPresent()) {
@@ -139,7 +144,7 @@ public final class Membership {
         }
         final MemberReplacement memberReplacement = new MemberReplacement(ids(voters), old, id);
         return switch (memberReplacement.first(self, members.get())) {
-            case ADD -> ChangeResult.whenDone(add(newNode, timeoutNanos), Membership::incomplete);
+            case ADD -> ChangeResult.whenDone(add(newNode, true, timeoutNanos), Membership::incomplete);
             case REMOVE -> removeFor(newNode, old, timeoutNanos);
             case WAIT -> retry();
             case NONE ->
@@ -156,7 +161,7 @@ public final class Membership {
     private CompletableFuture<PeerMessage.Answer> replaceIdentity(Member member, long timeoutNanos) {
         final Optional<Failure> conflict = join.addressConflict(member);
         if (learnerCatchUp.learner().isPresent() || conflict.isPresent()) {
-            return conflict.map(Membership::failed).orElseGet(() -> add(member, timeoutNanos));
+            return conflict.map(Membership::failed).orElseGet(() -> add(member, true, timeoutNanos));
         }
         final long deadline = clock.nanos() + timeoutNanos;
         return join.identify(
@@ -167,7 +172,7 @@ public final class Membership {
                     final boolean voter = find(raft.voters(), id).isPresent();
                     final long left = deadline - clock.nanos();
                     if (known) {
-                        return voter ? done() : add(member, left);
+                        return voter ? done() : add(member, true, left);
                     }
                     if (voter && handshake.member()) {
                         return failed(MembershipErrors.memberOfOtherCluster(id, member.address()));
@@ -177,7 +182,7 @@ public final class Membership {
                                             .filter(entry -> !entry.removed())
                                             .isPresent()
                             ? ChangeResult.whenDone(remove(id, left), Membership::incomplete)
-                            : add(member, left);
+                            : add(member, true, left);
                 },
                 failure -> failed(MembershipErrors.couldNotConnect(
                         member.node(), member.address(), ConnectionFailure.of(failure))));
@@ -227,10 +232,10 @@ public final class Membership {
                 .orElse(null);
     }
 
-    private CompletableFuture<PeerMessage.Answer> add(Member newNode, long timeoutNanos) {
+    private CompletableFuture<PeerMessage.Answer> add(Member newNode, boolean votes, long timeoutNanos) {
         final Optional<LearnerCatchUp.Learner> other = learnerCatchUp.learner();
         if (other.isPresent()) {
-            return other.get().is(newNode)
+            return other.get().is(newNode, votes)
                     ? other.get().awaitCompletion(timeoutNanos)
                     : other.get().retryAfterwards(timeoutNanos);
         }
@@ -240,24 +245,26 @@ public final class Membership {
         }
         final int id = newNode.node();
         final List<Member> voters = raft.voters();
-        final Optional<Member> voter = find(voters, id);
-        if (voter.isPresent()) {
-            return voter.get().address().equals(newNode.address())
-                    ? checkExistingMember(newNode, timeoutNanos)
-                    : refused("node " + id + " is already a member, at "
-                            + voter.get().address()
+        final boolean promotion = votes && raft.learners().contains(id);
+        final Optional<Member> existing = find(all(), id);
+        if (existing.isPresent() && !existing.get().equals(newNode)) {
+            return refused(
+                    "node " + id + " is already a member, at " + existing.get().address()
                             + ": to move it, replace it by a node with another id at the new address");
         }
-        final Optional<Failure> conflict = join.conflict(newNode, voters);
+        if (existing.isPresent()) {
+            return promotion ? promote(newNode, voters, timeoutNanos) : checkExistingMember(newNode, timeoutNanos);
+        }
+        final Optional<Failure> conflict = join.conflict(newNode, all());
         if (conflict.isPresent()) {
             return failed(conflict.get());
         }
-        if (voters.size() >= Limits.MEMBERS_MAX) {
+        if (all().size() >= Limits.MEMBERS_MAX) {
             return refused("a cluster has at most " + Limits.MEMBERS_MAX + " members");
         }
         final ReachableVoters quorum = ReachableVoters.afterAdding(id, ids(voters), self, members.get());
-        if (!quorum.hasMajority()) {
-            return quorum.mayHaveMajority() ? retry() : failed(MembershipErrors.noQuorum("adding node " + id, quorum));
+        if (votes && !quorum.hasMajority()) {
+            return withoutQuorum("adding node " + id, quorum);
         }
         final long deadline = clock.nanos() + timeoutNanos;
         return join.request(
@@ -265,8 +272,48 @@ public final class Membership {
                 deadline,
                 // If another node starts to catch up first, this one stays registered in the member table.
                 entry -> learnerCatchUp
-                        .begin(newNode, voters, deadline - clock.nanos(), () -> log.append(entry, APPEND_NANOS))
+                        .begin(newNode, votes, voters, deadline - clock.nanos(), () -> log.append(entry, APPEND_NANOS))
                         .orElseGet(Membership::incomplete));
+    }
+
+    /** Lets a learner vote. It must be healthy, because a majority can need it from now on. */
+    private CompletableFuture<PeerMessage.Answer> promote(Member learner, List<Member> voters, long timeoutNanos) {
+        final int id = learner.node();
+        final List<MemberStatus> status = members.get();
+        final Health health = status.stream()
+                .filter(member -> member.nodeId() == id)
+                .map(MemberStatus::health)
+                .findAny()
+                .orElse(Health.UNKNOWN);
+        if (health != Health.HEALTHY) {
+            return health == Health.UNKNOWN
+                    ? retry()
+                    : refused("node " + id + " cannot get a vote, because it is unreachable or far behind");
+        }
+        final ReachableVoters quorum = ReachableVoters.afterAdding(id, ids(voters), self, status);
+        return quorum.hasMajority()
+                ? result(raft.add(voters, learner, true, () -> {}), timeoutNanos)
+                : withoutQuorum("adding node " + id, quorum);
+    }
+
+    /** A new leader may not have contacted all members yet. Then the sender retries. */
+    private static CompletableFuture<PeerMessage.Answer> withoutQuorum(String change, ReachableVoters quorum) {
+        return quorum.mayHaveMajority() ? retry() : failed(MembershipErrors.noQuorum(change, quorum));
+    }
+
+    private static CompletableFuture<PeerMessage.Answer> result(CompletableFuture<Void> change, long timeoutNanos) {
+        return change.orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
+                .handle((nothing, failure) -> ChangeResult.ofVoters(failure));
+    }
+
+    /** The voters and the learners. */
+    private List<Member> all() {
+        final List<Member> all = new ArrayList<>(raft.voters());
+        for (int id : raft.learners()) {
+            raft.addressOf(id)
+                    .ifPresent(at -> all.add(new Member(id, HostPort.format(at.getHostString(), at.getPort()))));
+        }
+        return all;
     }
 
     /**
@@ -293,31 +340,27 @@ public final class Membership {
                     : other.get().retryAfterwards(timeoutNanos);
         }
         final List<Member> voters = raft.voters();
-        final Optional<Member> leaving = find(voters, id);
+        final Optional<Member> leaving = find(all(), id);
         if (leaving.isEmpty()) {
             return removeNonMember(id, timeoutNanos);
         }
-        if (voters.size() == 1) {
-            return refused("node " + id + " is the only member: a cluster needs at least one member");
+        if (voters.equals(List.of(leaving.get()))) {
+            return refused(
+                    raft.learners().isEmpty()
+                            ? "node " + id + " is the only member: a cluster needs at least one member"
+                            : "node " + id + " is the only member with a vote: remove the others first");
         }
         final ReachableVoters quorum = ReachableVoters.afterRemoving(id, ids(voters), self, members.get());
         if (!quorum.hasMajority()) {
-            // A new leader may not have contacted all members yet. Then the sender retries.
-            return quorum.mayHaveMajority()
-                    ? retry()
-                    : failed(MembershipErrors.noQuorum("removing node " + id, quorum));
+            return withoutQuorum("removing node " + id, quorum);
         }
         if (id == self) {
             return stepDownFirst(ChangeResult.retry(), timeoutNanos);
         }
         final InetSocketAddress address = HostPort.parse(leaving.get().address());
         final Request.NodeRemoved entry = new Request.NodeRemoved(id, address.getHostString(), address.getPort());
-        final Supplier<CompletableFuture<PeerMessage.Answer>> change = () -> markRemoved(
-                entry,
-                timeoutNanos,
-                raft.removeVoter(voters, leaving.get())
-                        .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
-                        .handle((nothing, failure) -> ChangeResult.ofVoters(failure)));
+        final Supplier<CompletableFuture<PeerMessage.Answer>> change =
+                () -> markRemoved(entry, timeoutNanos, result(raft.remove(voters, leaving.get()), timeoutNanos));
         // A node that never registered gets an entry first. Otherwise nothing would record its membership if this
         // leader fails.
         return table.apply(id).isPresent()

@@ -119,13 +119,11 @@ public final class CertificateWatch {
 
     private static Obstacle describe(Expiry expiry, Instant now) {
         final String tense = expiry.time().isAfter(now) ? "expires" : "has expired";
-        final String setup = expiry.setting().equals("pgraft.tls_cert_file")
-                ? " If pgraft_cluster setup has created it, repeat that."
-                : "";
+
         return new Obstacle(
                 "the " + expiry.kind() + " in " + expiry.setting() + " " + tense + " at "
                         + expiry.time().truncatedTo(ChronoUnit.SECONDS),
-                "On {server}, renew \"" + expiry.file() + "\", and run SELECT pg_reload_conf()." + setup
+                "On {server}, renew \"" + expiry.file() + "\", and run SELECT pg_reload_conf()."
                         + " If this warning stays, check the server log. New connections fail with an expired "
                         + expiry.kind() + ".");
     }

@@ -42,7 +42,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
          */
         MEMBERS(6),
         /** Reports that the disk of the sender is slow. */
-        SLOW_DISK(7);
+        SLOW_DISK(7),
+        /** Offers the shared credentials of the sender. */
+        CREDENTIALS(8);
 
         private final byte code;
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.pgraft.common.EngineStatus.Health;
@@ -38,9 +39,10 @@ public final class PeerStatusTable {
             final Map<Integer, MemberStatus> current = new LinkedHashMap<>();
             configured.forEach(member -> current.put(member.nodeId(), member));
             for (MemberStatus member : members) {
-                if (member.voter()) {
-                    current.replace(member.nodeId(), member);
-                } else {
+                final MemberStatus known = current.get(member.nodeId());
+                if (known != null && known.voter() == member.voter()) {
+                    current.put(member.nodeId(), member);
+                } else if (!member.voter()) {
                     current.putIfAbsent(member.nodeId(), member);
                 }
             }
@@ -104,6 +106,9 @@ public final class PeerStatusTable {
             RaftGroup group, MemberStatus self, Map<Integer, String> names, long nowNanos, long reachableNanos) {
         final Map<Integer, InetSocketAddress> configured = group.members();
         final List<Follower> followers = group.followers();
+        final Set<Integer> learners = group.learners();
+        // They receive no lease requests.
+        learners.forEach(id -> asked(id, nowNanos));
         group.log().ifPresent(log -> progress.committed(log.committedIndex(), nowNanos));
         final List<MemberStatus> members = new ArrayList<>();
         configured.forEach((id, address) -> members.add(
@@ -112,6 +117,7 @@ public final class PeerStatusTable {
                         : member(
                                 id,
                                 address,
+                                !learners.contains(id),
                                 find(followers, id),
                                 names.getOrDefault(id, ""),
                                 nowNanos,
@@ -135,7 +141,13 @@ public final class PeerStatusTable {
 
     /** @param follower null if the leader does not send its log to this member yet */
     private MemberStatus member(
-            int id, InetSocketAddress address, Follower follower, String name, long nowNanos, long reachableNanos) {
+            int id,
+            InetSocketAddress address,
+            boolean voter,
+            Follower follower,
+            String name,
+            long nowNanos,
+            long reachableNanos) {
         final Report report = reports.get(id);
         final long silentMillis = report == null ? UNKNOWN : silentMillis(report, follower, nowNanos);
         final Boolean reachable = reachable(id, report, silentMillis, nowNanos, reachableNanos);
@@ -146,7 +158,7 @@ public final class PeerStatusTable {
                 name,
                 address.getHostString(),
                 address.getPort(),
-                true,
+                voter,
                 reachable,
                 matchIndex,
                 follower == null ? UNKNOWN : follower.nextIndex(),
@@ -239,7 +251,7 @@ public final class PeerStatusTable {
                         names.getOrDefault(id, ""),
                         address.getHostString(),
                         address.getPort(),
-                        true,
+                        !group.learners().contains(id),
                         null,
                         UNKNOWN,
                         UNKNOWN,

@@ -59,10 +59,16 @@ public interface RaftGroup {
     /** The voters of the current configuration, without those that leave during a change. */
     List<Member> voters();
 
+    /** The ids of the members that receive the log, but do not vote. */
+    Set<Integer> learners();
+
     /** The ids of the voters of each current configuration: two sets during a membership change, otherwise one. */
     List<Set<Integer>> configurations();
 
-    /** The addresses of the members of all current configurations, by node id, in the order of the configuration. */
+    /**
+     * The addresses of the voters and learners of all current configurations, by node id, in the order of the
+     * configuration.
+     */
     Map<Integer, InetSocketAddress> members();
 
     /** The address of this node, or of a member in the current configuration. */
@@ -93,16 +99,17 @@ public interface RaftGroup {
     CompletableFuture<Void> create(List<Member> members);
 
     /**
-     * Adds a voter to exactly these, if this node is the leader. The new member catches up before the new configuration
-     * is appended. The future completes when the change is committed. It fails with a {@link MemberChangeException} if
-     * another change came first, if the new member stops responding, or if this node is no longer the leader.
+     * Adds a member, or lets a learner vote, if this node is the leader of exactly these voters. The new member catches
+     * up before the new configuration is appended. The future completes when the change is committed. It fails with a
+     * {@link MemberChangeException} if another change came first, if the new member stops responding, or if this node
+     * is no longer the leader.
      *
      * @param append appends any entry to the log, without waiting. Called if the new member makes no progress
      */
-    CompletableFuture<Void> addVoter(List<Member> voters, Member added, Runnable append);
+    CompletableFuture<Void> add(List<Member> voters, Member added, boolean votes, Runnable append);
 
-    /** Removes a voter from exactly these. Otherwise like {@link #addVoter}. */
-    CompletableFuture<Void> removeVoter(List<Member> voters, Member removed);
+    /** Removes a voter or a learner. Otherwise like {@link #add}. */
+    CompletableFuture<Void> remove(List<Member> voters, Member removed);
 
     /** Transfers leadership to {@code target}, if this node is the leader. */
     CompletableFuture<Void> transferLeadership(int target, long timeoutNanos);

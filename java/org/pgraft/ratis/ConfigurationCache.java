@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 import org.pgraft.config.HostPort;
@@ -18,9 +19,12 @@ import org.pgraft.config.HostPort;
  */
 final class ConfigurationCache {
     private record Known(
-            RaftConfiguration configuration, Map<Integer, InetSocketAddress> addresses, List<Set<Integer>> voters) {}
+            RaftConfiguration configuration,
+            Map<Integer, InetSocketAddress> addresses,
+            List<Set<Integer>> voters,
+            Set<Integer> learners) {}
 
-    private volatile Known last = new Known(null, Map.of(), List.of());
+    private volatile Known last = new Known(null, Map.of(), List.of(), Set.of());
 
     /**
      * The addresses by node id, in the order of the configuration. During a membership change, this includes the
@@ -35,6 +39,10 @@ final class ConfigurationCache {
         return known(configuration).voters();
     }
 
+    Set<Integer> learners(RaftConfiguration configuration) {
+        return known(configuration).learners();
+    }
+
     private Known known(RaftConfiguration configuration) {
         Known known = last;
         // Configurations are immutable.
@@ -44,7 +52,8 @@ final class ConfigurationCache {
             known = new Known(
                     configuration,
                     parse(configuration),
-                    previous.isEmpty() ? List.of(current) : List.of(current, previous));
+                    previous.isEmpty() ? List.of(current) : List.of(current, previous),
+                    RatisPeers.nodes(configuration.getCurrentPeers(RaftPeerRole.LISTENER)));
             last = known;
         }
         return known;
@@ -52,8 +61,10 @@ final class ConfigurationCache {
 
     private static Map<Integer, InetSocketAddress> parse(RaftConfiguration configuration) {
         final Map<Integer, InetSocketAddress> addresses = new LinkedHashMap<>();
-        for (RaftPeer peer : configuration.getAllPeers()) {
-            addresses.put(RatisPeers.node(peer.getId()), HostPort.parse(peer.getAddress()));
+        for (RaftPeerRole role : List.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)) {
+            for (RaftPeer peer : configuration.getAllPeers(role)) {
+                addresses.put(RatisPeers.node(peer.getId()), HostPort.parse(peer.getAddress()));
+            }
         }
         return Collections.unmodifiableMap(addresses);
     }

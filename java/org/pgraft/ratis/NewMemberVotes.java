@@ -58,6 +58,7 @@ final class NewMemberVotes implements ServerInterceptor {
 
     /** Called when a configuration was applied. */
     void configured() {
+        group.get().ifPresent(LearnerRole::update);
         if (group.get()
                 .map(member -> member.getRaftConf().getPeer(member.getId()))
                 .isPresent()) {
@@ -77,6 +78,10 @@ final class NewMemberVotes implements ServerInterceptor {
             @Override
             public void onMessage(Q message) {
                 if (message instanceof RequestVoteRequestProto request) {
+                    group.get().filter(member -> member.getInfo().isListener()).ifPresent(member -> {
+                        votedAsNonMember = true;
+                        LearnerRole.allowVote(member);
+                    });
                     group.get()
                             .filter(NewMemberVotes::isNew)
                             .ifPresent(member -> prepare(member, request.getServerRequest()));

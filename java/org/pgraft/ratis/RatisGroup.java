@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.NotLeaderException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
@@ -98,9 +98,7 @@ final class RatisGroup implements RaftGroup {
 
     @Override
     public boolean isMember() {
-        return server.division()
-                .map(open -> open.getRaftConf().getPeer(RatisPeers.id(node)))
-                .isPresent();
+        return members().containsKey(node);
     }
 
     /** The role is null between the opening of the log and the start of the group. */
@@ -145,6 +143,7 @@ final class RatisGroup implements RaftGroup {
     @Override
     public int leader() {
         return server.division()
+                .filter(open -> !LearnerRole.hasLostLeader(open))
                 .map(open -> open.getInfo().getLeaderId())
                 .map(RatisPeers::node)
                 .orElse(0);
@@ -168,8 +167,10 @@ final class RatisGroup implements RaftGroup {
     @Override
     public Optional<InetSocketAddress> addressOf(int member) {
         return server.division()
-                .map(open ->
-                        member == node ? open.getPeer() : open.getRaftConf().getPeer(RatisPeers.id(member)))
+                .map(open -> member == node
+                        ? open.getPeer()
+                        : open.getRaftConf()
+                                .getPeer(RatisPeers.id(member), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER))
                 .map(peer -> HostPort.parse(peer.getAddress()));
     }
 
@@ -180,6 +181,11 @@ final class RatisGroup implements RaftGroup {
                         .map(RatisPeers::member)
                         .toList())
                 .orElse(List.of());
+    }
+
+    @Override
+    public Set<Integer> learners() {
+        return server.division().map(open -> cache.learners(open.getRaftConf())).orElse(Set.of());
     }
 
     @Override
@@ -302,22 +308,20 @@ final class RatisGroup implements RaftGroup {
     }
 
     @Override
-    public CompletableFuture<Void> addVoter(List<Member> voters, Member added, Runnable append) {
-        final CompletableFuture<Void> change = changeVoters(
-                voters, Stream.concat(voters.stream(), Stream.of(added)).toList());
+    public CompletableFuture<Void> add(List<Member> voters, Member added, boolean votes, Runnable append) {
+        final CompletableFuture<Void> change =
+                change(voters, added, votes ? RaftPeerRole.FOLLOWER : RaftPeerRole.LISTENER);
         appendWhenStalled(change, added.node(), matchIndex(added.node()), append);
         return change;
     }
 
     @Override
-    public CompletableFuture<Void> removeVoter(List<Member> voters, Member removed) {
-        return changeVoters(
-                voters,
-                voters.stream().filter(voter -> voter.node() != removed.node()).toList());
+    public CompletableFuture<Void> remove(List<Member> voters, Member removed) {
+        return change(voters, removed, null);
     }
 
     /**
-     * Changes one voter.
+     * Gives one member a role, or removes it if the role is null.
      *
      * <p>With joint consensus, any number of voters could change at once (Raft paper, section 6). But a leader that is
      * elected during a change commits the new configuration in Ratis 3.3.0 without a majority of the old one. This is
@@ -325,10 +329,14 @@ final class RatisGroup implements RaftGroup {
      * changes. Observed in the source of {@code LeaderStateImpl.StartupLogEntry}. Remove the restriction when that
      * entry contains the previous voters.
      */
-    private CompletableFuture<Void> changeVoters(List<Member> from, List<Member> to) {
+    private CompletableFuture<Void> change(List<Member> voters, Member member, RaftPeerRole role) {
+        final List<RaftPeer> learners = server.division()
+                .map(open -> List.copyOf(open.getRaftConf().getCurrentPeers(RaftPeerRole.LISTENER)))
+                .orElse(List.of());
         try {
             return server.ratis()
-                    .setConfigurationAsync(requests.changeVoters(RatisPeers.peers(from), RatisPeers.peers(to)))
+                    .setConfigurationAsync(requests.changeMember(
+                            RatisPeers.peers(voters), learners, RatisPeers.peer(member.node(), member.address()), role))
                     .thenAccept(RatisRequests::requireSuccess)
                     .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                             changeFailure(JavaUtils.unwrapCompletionException(failure))));

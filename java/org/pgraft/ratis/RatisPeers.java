@@ -5,11 +5,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.pgraft.raft.Follower;
 import org.pgraft.raft.Member;
 
@@ -37,6 +40,14 @@ public final class RatisPeers {
 
     static Member member(RaftPeer peer) {
         return new Member(node(peer.getId()), peer.getAddress());
+    }
+
+    /** The current voters and learners. */
+    static Set<Integer> members(RaftConfiguration configuration) {
+        return nodes(Stream.concat(
+                        configuration.getCurrentPeers().stream(),
+                        configuration.getCurrentPeers(RaftPeerRole.LISTENER).stream())
+                .toList());
     }
 
     static Set<Integer> nodes(Collection<RaftPeer> peers) {

@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.Message;
@@ -48,7 +50,9 @@ final class RatisRequests {
                 .build();
     }
 
-    SetConfigurationRequest changeVoters(List<RaftPeer> from, List<RaftPeer> to) {
+    /** @param role the new role of the member; null to remove it */
+    SetConfigurationRequest changeMember(
+            List<RaftPeer> voters, List<RaftPeer> learners, RaftPeer member, RaftPeerRole role) {
         return new SetConfigurationRequest(
                 client,
                 server,
@@ -56,9 +60,18 @@ final class RatisRequests {
                 callIds.incrementAndGet(),
                 SetConfigurationRequest.Arguments.newBuilder()
                         .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                        .setServersInCurrentConf(from)
-                        .setServersInNewConf(to)
+                        .setServersInCurrentConf(voters)
+                        .setListenersInCurrentConf(learners)
+                        .setServersInNewConf(changed(voters, member, role == RaftPeerRole.FOLLOWER))
+                        .setListenersInNewConf(changed(learners, member, role == RaftPeerRole.LISTENER))
                         .build());
+    }
+
+    private static List<RaftPeer> changed(List<RaftPeer> peers, RaftPeer member, boolean included) {
+        return Stream.concat(
+                        peers.stream().filter(peer -> !peer.getId().equals(member.getId())),
+                        included ? Stream.of(member) : Stream.empty())
+                .toList();
     }
 
     /** @param successor the next leader, or null if any member may be elected */

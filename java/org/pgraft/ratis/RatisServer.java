@@ -374,7 +374,7 @@ public final class RatisServer implements AutoCloseable {
         return division().isPresent()
                 ? Optional.empty()
                 : find().filter(known -> !known.getInfo().isAlive())
-                        .map(known -> RatisPeers.nodes(known.getRaftConf().getCurrentPeers()));
+                        .map(known -> RatisPeers.members(known.getRaftConf()));
     }
 
     /**

@@ -25,8 +25,8 @@ import org.pgraft.config.TlsSettings;
  * Both sides of a connection present a certificate (mutual TLS). The client also checks that the server's certificate
  * matches the address (RFC 2818).
  *
- * <p>{@link #reload} replaces the certificates for new connections; existing connections continue. If one file is
- * invalid, nothing is replaced.
+ * <p>{@link #reload} replaces the certificates for new connections; existing connections continue, unless their
+ * authority was removed. If one file is invalid, nothing is replaced.
  *
  * <p>Thread-safe. The monitor serializes reloads.
  */
@@ -37,6 +37,7 @@ public final class Credentials {
     private static final int SESSION_SECONDS = 1;
 
     private final TlsMode mode;
+    private final AcceptedConnections accepted = new AcceptedConnections();
     private final AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
     private final AdvancedTlsX509TrustManager trustManager;
     private final SslContext clientContext;
@@ -105,6 +106,7 @@ public final class Credentials {
                     .protocols(PROTOCOLS)
                     .sessionTimeout(SESSION_SECONDS)
                     .build();
+            accepted.trust(List.of(authorities));
         } catch (GeneralSecurityException | IOException e) {
             throw unusable(e);
         }
@@ -114,6 +116,10 @@ public final class Credentials {
         return new ConfigException(
                 "could not use the certificates for TLS between members: " + cause.getMessage(),
                 "Check pgraft.tls_cert_file, pgraft.tls_key_file and pgraft.tls_ca_file.");
+    }
+
+    AcceptedConnections accepted() {
+        return accepted;
     }
 
     public TlsMode mode() {

@@ -3,6 +3,7 @@ package org.pgraft.tls;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -38,8 +39,7 @@ record KeyAndChain(List<X509Certificate> chain, PrivateKey key) {
         } catch (GeneralSecurityException e) {
             throw new ConfigException(
                     "the certificate in \"" + certificate + "\" cannot be used: " + e.getMessage(),
-                    "Renew the certificate, for example with pgraft_cluster setup. If it is valid, correct the clock"
-                            + " of this machine.");
+                    "Renew the certificate. If it is valid, correct the clock" + " of this machine.");
         }
         return read;
     }
@@ -48,7 +48,10 @@ record KeyAndChain(List<X509Certificate> chain, PrivateKey key) {
     static List<X509Certificate> certificates(Path file) throws ConfigException {
         final byte[] text;
         try {
-            text = Files.readAllBytes(file);
+            // The key can be in the same file.
+            text = Files.readString(file, StandardCharsets.ISO_8859_1)
+                    .replaceAll("(?s)-----BEGIN PRIVATE KEY-----.*?-----END PRIVATE KEY-----\\s*", "")
+                    .getBytes(StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             throw FileErrors.unreadable("file", file, e);
         }

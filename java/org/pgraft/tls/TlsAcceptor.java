@@ -62,9 +62,10 @@ public final class TlsAcceptor {
             return;
         }
         if (credentials.mode().acceptsPlaintext()) {
-            accepted.pipeline().addLast(new OptionalTls(credentials.serverContext()), new FailureLogger());
+            accepted.pipeline().addLast(new OptionalTls(credentials.serverContext()), new HandshakeListener());
         } else {
-            accepted.pipeline().addLast(handler(credentials.serverContext(), accepted.alloc()), new FailureLogger());
+            accepted.pipeline()
+                    .addLast(handler(credentials.serverContext(), accepted.alloc()), new HandshakeListener());
         }
     }
 
@@ -84,13 +85,16 @@ public final class TlsAcceptor {
         }
     }
 
-    /** Logs failed handshakes, at a limited rate. */
-    private final class FailureLogger extends ChannelInboundHandlerAdapter {
+    /** Records successful handshakes, and logs failed ones at a limited rate. */
+    private final class HandshakeListener extends ChannelInboundHandlerAdapter {
         @Override
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
                 HandshakeFailure.describe(handshake.cause())
                         .ifPresent(reason -> warn(context.channel().remoteAddress(), reason));
+            }
+            if (SslHandshakeCompletionEvent.SUCCESS.equals(event)) {
+                credentials.accepted().add(context.channel());
             }
             context.fireUserEventTriggered(event);
         }

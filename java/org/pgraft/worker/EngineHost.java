@@ -32,6 +32,7 @@ import org.pgraft.config.Settings;
 import org.pgraft.engine.Engine;
 import org.pgraft.engine.Host;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.membership.CredentialKeeper;
 import org.pgraft.monitoring.CertificateWatch;
 import org.pgraft.monitoring.HttpPages;
 import org.pgraft.shmem.FailoverPage;
@@ -127,6 +128,7 @@ final class EngineHost {
             settings = Settings.parse(lines);
             page.heartbeatLimit(settings.heartbeatLimitMillis());
             roles = new RoleWatch(settings, failover);
+            CredentialKeeper.prepare(settings);
             credentials = Credentials.load(settings.tls(), settings.advertisedHost());
         } catch (ConfigException e) {
             rejectSettings(e.getMessage(), e.hint());

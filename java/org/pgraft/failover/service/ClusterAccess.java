@@ -25,6 +25,15 @@ public interface ClusterAccess {
     /** Node ids of the members. */
     Set<Integer> members();
 
+    /** The members without the learners. */
+    Set<Integer> voters();
+
+    /** Whether this member has no vote. */
+    boolean isLearner(int node);
+
+    /** The role for connections to the other servers; empty if {@code pgraft.replication_options} names it. */
+    String replicationRole();
+
     /** Whether this node was removed from the cluster. */
     boolean isRemoved();
 

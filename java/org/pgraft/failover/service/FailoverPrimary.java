@@ -140,7 +140,8 @@ final class FailoverPrimary {
      * @param silent the members that do not respond
      */
     void checkConnection(FailoverState state, Set<Integer> members, Set<Integer> silent) {
-        if (silent.size() > members.size() / 2 && !state.orders().paused()) {
+        if (silent.stream().filter(members::contains).count() > members.size() / 2
+                && !state.orders().paused()) {
             server.giveUpLease(clock.nanos());
         }
     }

@@ -150,7 +150,8 @@ public final class FailoverService {
                 PrimaryLease.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
         reports = new ReportSender(
                 group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
-        primaryHost = new PrimaryHost(settings, ownSlot, HostNames.KNOWN, rounds::request, clock);
+        primaryHost =
+                new PrimaryHost(settings, group::replicationRole, ownSlot, HostNames.KNOWN, rounds::request, clock);
         explainer = new Explainer(self, server, rebuild, primaryHost, group, names, clock);
         reporter = new FailoverReporter(events, names);
         primary = new FailoverPrimary(settings, server, rules, names, clock);
@@ -171,7 +172,7 @@ public final class FailoverService {
                 handOver,
                 reporter,
                 new ServerDecision(rules),
-                () -> view.mayRestart(),
+                () -> view.mayRestart() || group.isLearner(self.node()),
                 this::isBehind,
                 this::propose,
                 clock);
@@ -242,8 +243,9 @@ public final class FailoverService {
                 rounds.changed();
             }
             final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
+            final ServerReport.Member member = group.isLearner(self.node()) ? self.asLearner() : self;
             final Optional<ServerReport> own =
-                    server.report(usable ? self : self.withLowestPriority()).map(found -> found.withFault(fault));
+                    server.report(usable ? member : member.withLowestPriority()).map(found -> found.withFault(fault));
             if (own.isPresent()) {
                 round(own.get());
                 final boolean leads = lease.isHeld() && !server.isStopping();
@@ -323,13 +325,11 @@ public final class FailoverService {
         server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
         control.apply(own, state, current, seen);
         if (control.desired().action() == Desired.Action.PROMOTE) {
-            primary.prepare(current, self.node(), group.members());
+            primary.prepare(current, self.node(), group.voters());
         }
         if (own.leads(current.epoch()) && current.primary() == self.node()) {
-            primary.checkConnection(current, group.members(), group.silent());
-            primary.next(state, own, seen, group.members())
-                    .filter(this::propose)
-                    .ifPresent(primary::proposed);
+            primary.checkConnection(current, group.voters(), group.silent());
+            primary.next(state, own, seen, group.voters()).filter(this::propose).ifPresent(primary::proposed);
         }
     }
 
@@ -344,7 +344,7 @@ public final class FailoverService {
     }
 
     private boolean othersSuffice() {
-        final Set<Integer> members = group.members();
+        final Set<Integer> members = group.voters();
         final long responding = members.stream()
                 .filter(node -> node != self.node() && view.servers().containsKey(node))
                 .count();

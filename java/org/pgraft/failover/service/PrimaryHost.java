@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.HostNames;
 import org.pgraft.config.FailoverSettings;
@@ -31,15 +32,26 @@ final class PrimaryHost {
     }
 
     private final FailoverSettings settings;
+    private final Supplier<String> role;
     private final String ownSlot;
     private final HostNames names;
     private final Runnable resolved;
     private final BootClock clock;
     private final Map<String, Addresses> hosts = new HashMap<>();
 
-    /** @param resolved called on any thread when a host name was resolved */
-    PrimaryHost(FailoverSettings settings, String ownSlot, HostNames names, Runnable resolved, BootClock clock) {
+    /**
+     * @param role see {@link ClusterAccess#replicationRole}
+     * @param resolved called on any thread when a host name was resolved
+     */
+    PrimaryHost(
+            FailoverSettings settings,
+            Supplier<String> role,
+            String ownSlot,
+            HostNames names,
+            Runnable resolved,
+            BootClock clock) {
         this.settings = settings;
+        this.role = role;
         this.ownSlot = ownSlot;
         this.names = names;
         this.resolved = resolved;
@@ -57,7 +69,7 @@ final class PrimaryHost {
     String connection(String address, boolean connected) {
         final String host = address.isEmpty() ? "" : HostPort.parse(address).getHostString();
         if (host.isEmpty() || HostPort.isAddress(host)) {
-            return settings.connection(address, ownSlot);
+            return withRole(settings.connection(address, ownSlot));
         }
         final Addresses addresses = hosts.computeIfAbsent(host, none -> new Addresses());
         final long now = clock.nanos();
@@ -66,7 +78,13 @@ final class PrimaryHost {
             addresses.dueNanos = now + INTERVAL_NANOS;
             names.resolve(host).whenComplete((found, failure) -> remember(addresses, found));
         }
-        return addresses.known.isEmpty() ? "" : settings.connection(address, addresses.known, ownSlot);
+        return addresses.known.isEmpty() ? "" : withRole(settings.connection(address, addresses.known, ownSlot));
+    }
+
+    /** Completes a connection string, unless it is empty. The role changes with each rotation of the credentials. */
+    String withRole(String connection) {
+        final String name = role.get();
+        return connection.isEmpty() || name.isEmpty() ? connection : connection + " user=" + name;
     }
 
     /** Whether the host name of the primary could not be resolved. */

@@ -162,7 +162,7 @@ final class ServerControl {
     }
 
     private Action action(Desired next, FailoverState state, FailoverState current, ServerReport own) {
-        final String source = settings.connection(current.address(), COPY_NAME);
+        final String source = primaryHost.withRole(settings.connection(current.address(), COPY_NAME));
         return switch (next.action()) {
             // Clients that look for this cluster must not find other data.
             case NONE -> {

@@ -90,7 +90,7 @@ final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesR
             // Ratis would log an error.
             throw new IOException("this node is stopping");
         }
-        if (!member.isFollower()) {
+        if (!member.isFollower() && !member.isListener()) {
             follow(request);
         }
         return transport.deliver(request);

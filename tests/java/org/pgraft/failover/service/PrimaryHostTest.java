@@ -20,6 +20,7 @@ final class PrimaryHostTest {
     private long now = TimeUnit.HOURS.toNanos(1);
     private final PrimaryHost host = new PrimaryHost(
             new FailoverSettings(true, 5432, "", "user=postgres", false, FailoverSettings.NO_LOSS, 0, 0, 100, true, ""),
+            () -> "",
             "n2",
             new HostNames(this::resolve),
             () -> {},
