@@ -4,6 +4,8 @@
  */
 #include "prelude.h"
 
+#include "funcapi.h"
+
 #include "libpq/pqformat.h"
 #include "utils/builtins.h"
 

@@ -35,8 +35,23 @@ public record SharedCredentials(String clusterId, long step, List<Generation> ac
         return accepted.get(0);
     }
 
+    /** The last step within its rotation: 1, 2, or 3 if the rotation is complete. */
+    public int stage() {
+        return Math.floorMod(step - 1, STEPS) + 1;
+    }
+
     public boolean isRotating() {
-        return step % STEPS != 0;
+        return stage() != STEPS;
+    }
+
+    /**
+     * Cancels the rotation if a member with this fingerprint has begun another one. Neither can have continued, because
+     * a member takes each step only once.
+     */
+    public Optional<SharedCredentials> cancelIfRival(String other) {
+        return stage() == 1 && other.startsWith(step + ":") && !other.equals(fingerprint())
+                ? Optional.of(new SharedCredentials(clusterId, step + 2, List.of(used())))
+                : Optional.empty();
     }
 
     /** Takes a step. Only the first step of a rotation uses {@code fresh}. */
@@ -56,10 +71,9 @@ public record SharedCredentials(String clusterId, long step, List<Generation> ac
         return step + ":" + accepted.stream().map(Generation::role).collect(Collectors.joining(","));
     }
 
-    /** Whether a member replaces the others by these. If two rotations have begun, all members choose the same. */
+    /** Whether a member replaces the others by these. */
     public boolean replaces(SharedCredentials others) {
-        return clusterId.equals(others.clusterId)
-                && (step == others.step ? fingerprint().compareTo(others.fingerprint()) > 0 : step > others.step);
+        return clusterId.equals(others.clusterId) && step > others.step;
     }
 
     /** The format of files and messages: that of {@link Properties}. */

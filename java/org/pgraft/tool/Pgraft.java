@@ -30,6 +30,12 @@ import org.pgraft.tool.cluster.WatchCommand;
 import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.sandbox.SandboxCommand;
+import org.pgraft.tool.setup.InitCommand;
+import org.pgraft.tool.setup.JoinCommand;
+import org.pgraft.tool.setup.LeaveCommand;
+import org.pgraft.tool.setup.RecoverCommand;
+import org.pgraft.tool.setup.RotateCommand;
+import org.pgraft.tool.setup.TokenCommand;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -56,6 +62,12 @@ public final class Pgraft {
     private static Map<String, Class<?>> commands() {
         final Map<String, Class<?>> commands = new LinkedHashMap<>();
         // membership
+        commands.put("init", InitCommand.class);
+        commands.put("join", JoinCommand.class);
+        commands.put("token", TokenCommand.class);
+        commands.put("leave", LeaveCommand.class);
+        commands.put("rotate", RotateCommand.class);
+        commands.put("recover", RecoverCommand.class);
         commands.put("remove", RemoveCommand.class);
 
         // state

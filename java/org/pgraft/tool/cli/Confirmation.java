@@ -13,6 +13,10 @@ public final class Confirmation {
             description = "Do not ask before making the changes.")
     private boolean yes;
 
+    public boolean isDryRun() {
+        return dryRun;
+    }
+
     /**
      * Shows the changes, and asks whether to make them.
      *

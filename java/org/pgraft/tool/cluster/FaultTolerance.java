@@ -35,7 +35,9 @@ public record FaultTolerance(Boolean survives, String message) {
                             + switch (all.size()) {
                                 case 1 -> "it has only one member. Add two more with " + command;
                                 case 2 -> "it has only two members. Add one more with " + command;
-                                default -> "fewer than three members vote. Wait until the new ones have caught up.";
+                                default ->
+                                    "fewer than three members vote. Start all members, and repeat pgraft join"
+                                            + " on the last one.";
                             });
         }
         final List<Members.Member> missing = voters.stream()

@@ -1,12 +1,16 @@
 package org.pgraft.tool.machine;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.pgraft.credentials.CredentialsDirectory;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
@@ -91,6 +95,13 @@ public final class Target {
                                         "Start the servers with pgraft sandbox start."))
                                 .endpoint());
         try {
+            if (!isRemote()
+                    && sandbox == null
+                    && session.unfenced().is("SELECT current_setting('pgraft.witness', true) = 'on'")) {
+                try (session) {
+                    return behindWitness(session);
+                }
+            }
             if (!session.unfenced().is("SELECT true FROM pg_extension WHERE extname = 'pgraft'")) {
                 throw ToolException.failed(
                         "the extension pgraft is not installed in this database",
@@ -102,6 +113,18 @@ public final class Target {
             session.close();
             throw e;
         }
+    }
+
+    /** A witness has no extension. So commands use the other members, which probably have the same port. */
+    private Session behindWitness(Session witness) throws IOException, InterruptedException {
+        final LocalServer server = LocalServer.at(Path.of(witness.text("SHOW data_directory")));
+        final String hosts = new NodeFiles(server.data(), server.pgraftDirectory())
+                .otherVoters().stream().map(InetSocketAddress::getHostString).collect(Collectors.joining(","));
+        if (hosts.isEmpty()) {
+            throw ToolException.notAccepted("this witness knows no other member", "Run pgraft doctor.");
+        }
+        endpoints = List.of(memberLogin(witness).at(hosts, Integer.parseInt(witness.text("SHOW port"))));
+        return Session.open(endpoints.get(0)).unfenced();
     }
 
     /**
@@ -128,9 +151,23 @@ public final class Target {
 
     /** The login for the other members; complete it with {@link Endpoint#at}. */
     public Endpoint memberLogin(Session session) {
-        return isRemote()
-                ? session.endpoint()
-                : Endpoint.parse(session.text("SHOW pgraft.replication_options"))
-                        .with("dbname", "postgres");
+        if (isRemote()) {
+            return session.endpoint();
+        }
+        final Endpoint login =
+                Endpoint.parse(session.text("SHOW pgraft.replication_options")).with("dbname", "postgres");
+        final String directory = session.text("SHOW pgraft.credentials_dir");
+        try {
+            return directory.isEmpty()
+                    ? login
+                    : login.with(
+                            "user",
+                            new CredentialsDirectory(Path.of(directory))
+                                    .read()
+                                    .used()
+                                    .role());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -118,9 +118,11 @@ final class Samples {
         all.put(new AdminRequest.Init(), op(41).done());
         all.put(
                 new AdminRequest.AddNode(4, "10.0.0.4", 7004),
-                new AdminRequest.AddLearner(4, "10.0.0.4", 7004),
-                new AdminRequest.SendCredentials(),
                 op(42).i32(4).text("10.0.0.4").i32(7004).done());
+        all.put(
+                new AdminRequest.AddLearner(4, "10.0.0.4", 7004),
+                op(56).i32(4).text("10.0.0.4").i32(7004).done());
+        all.put(new AdminRequest.SendCredentials(), op(57).done());
         all.put(new AdminRequest.RemoveNode(4, false), op(43).i32(4).u8(0).done());
         all.put(new AdminRequest.RemoveNode(4, true), op(43).i32(4).u8(1).done());
         all.put(

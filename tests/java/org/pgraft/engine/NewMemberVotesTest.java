@@ -82,7 +82,7 @@ final class NewMemberVotesTest extends EngineFixture {
     }
 
     /** Requests a vote from node 2 in the name of node 1. The response is empty if there is none. */
-    private static RequestVoteReplyProto requestVote(int port) {
+    static RequestVoteReplyProto requestVote(int port) {
         final ManagedChannel channel =
                 NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
         try {

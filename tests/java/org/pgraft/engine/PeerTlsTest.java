@@ -141,17 +141,23 @@ final class PeerTlsTest {
     }
 
     @Test
-    void when_the_servers_certificate_is_reloaded_then_only_new_connections_use_it() throws Exception {
+    void when_the_server_reloads_another_authority_then_connections_of_the_old_one_end() throws Exception {
         final Credentials listening = credentials(TlsMode.ON, member);
         final int port = listen(listening);
         final PeerClients standing = clients(credentials(TlsMode.ON, other), "127.0.0.1");
         assertArrayEquals(ANSWER, ask(standing, port));
 
+        // A new connection would fail, because this certificate is for another address.
+        listening.reload(authority.settings(TlsMode.ON, other), "10.0.0.2");
+        assertArrayEquals(ANSWER, ask(standing, port), "a new certificate ends no connection");
+
         // The client trusts both authorities, so only the server can reject the connection.
         final TestAuthority next = new TestAuthority(root.resolve("next"));
         final TestAuthority.Member renewed = next.sign("n2", "IP:127.0.0.1");
         listening.reload(next.settings(TlsMode.ON, next.sign("n1", "IP:127.0.0.1")), "127.0.0.1");
-        assertArrayEquals(ANSWER, ask(standing, port), "the existing connection");
+        TestEngine.await(
+                "the end of the connection",
+                () -> !standing.connected(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
         assertFalse(isServed(port, other, authority, next), "the old certificate");
         assertTrue(isServed(port, renewed, authority, next), "the new certificate");
     }

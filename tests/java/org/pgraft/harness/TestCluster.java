@@ -136,6 +136,25 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
+    /** A cluster without nodes. */
+    static TestCluster empty() throws Exception {
+        return new TestCluster(Backend.open(Build.plain()));
+    }
+
+    /** Adds and starts a node as after the installation of the packages. */
+    TestNode addPlainNode() throws Exception {
+        TestNode node = createNodes(1, created -> created.init(List.of())).get(0);
+        startPlain(node);
+        return node;
+    }
+
+    static void startPlain(TestNode node) throws InterruptedException {
+        node.unset("shared_preload_libraries");
+        node.unset("pgraft.allow_insecure");
+        node.set("unix_socket_directories", node.host().directory());
+        node.startServer();
+    }
+
     /** Starts a server without pgraft in the same network. It is not one of {@link #nodes}. */
     public TestNode addServer(String name, Map<String, String> settings) throws Exception {
         TestNode server = new TestNode(0, backend.host(name));

@@ -22,6 +22,21 @@ final class ReportSenderTest {
     private final ReportSender reports = new ReportSender(
             new ClusterAccess() {
                 @Override
+                public Set<Integer> voters() {
+                    return members();
+                }
+
+                @Override
+                public boolean isLearner(int node) {
+                    return false;
+                }
+
+                @Override
+                public String replicationRole() {
+                    return "";
+                }
+
+                @Override
                 public long heardNanos(long nowNanos) {
                     return nowNanos;
                 }

@@ -1,0 +1,88 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.cluster.FaultTolerance;
+import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.sql.Session;
+
+/** Adds a configured server to its cluster: as a learner first, and as a voter when it has the data. */
+record Admission(Machine machine, Service service, Node node, Primary primary, Output out) {
+    void run() throws IOException, InterruptedException {
+        awaitPeerPort();
+        service.reload();
+        primary.run(this::add);
+        await(Member::isReady);
+        primary.run(session -> {
+            for (Member learner : Member.toPromote(Member.all(session))) {
+                session.rows("SELECT pgraft_add_node($1, $2, $3)", learner.id(), learner.host(), learner.port());
+                out.progress(learner.name() + " has a vote");
+            }
+        });
+        final boolean neverCounts =
+                machine.server().setting("pgraft.failover_priority").equals("0");
+        final Member own = await(member -> member.isReady() && (!member.votes() || member.counts() || neverCounts));
+        out.say(node.name()
+                + (node.witness() ? " is a witness" : " streams from the primary")
+                + (own.votes() ? "" : "; it gets its vote when three members are ready"));
+        out.field("member", node.name());
+        out.field("votes", own.votes());
+        primary.ask(FaultTolerance::of).report(out);
+    }
+
+    private void awaitPeerPort() throws IOException, InterruptedException {
+        if (!Wait.until(Primary.PATIENCE, () -> Ports.responds(node.host(), node.port()) || !service.isRunning())
+                || !service.isRunning()) {
+            throw ToolException.failed(
+                    "pgraft has not started on this server",
+                    "Find the reason in " + service.logName() + ", and repeat the command.");
+        }
+    }
+
+    private void add(Session session) {
+        final List<Member> members = Member.all(session);
+        if (members.stream().anyMatch(member -> member.name().equals(node.name()) && member.id() != node.id())) {
+            throw ToolException.failed(
+                    "another server has joined as " + node.name() + " meanwhile",
+                    "Repeat the command with another --name.");
+        }
+        session.rows("SELECT pgraft_add_learner($1, $2, $3)", node.id(), node.host(), node.port());
+    }
+
+    /** A copy can take days. So there is a time limit only while the server is unreachable, or needs an operator. */
+    private Member await(Predicate<Member> wanted) throws InterruptedException {
+        long worked = System.nanoTime();
+        while (true) {
+            final Member own = primary.ask(Member::all).stream()
+                    .filter(member -> member.id() == node.id())
+                    .findAny()
+                    .orElse(null);
+            if (own != null && wanted.test(own)) {
+                return own;
+            }
+            if (own != null
+                    && own.healthy()
+                    && own.detail() != null
+                    && !own.state().equals("unreachable")) {
+                // Of percentages, only the tens.
+                out.progress(node.name() + ": " + own.detail().replaceFirst("\\d %$", "0 %"));
+            }
+            if (own != null && own.healthy() && own.hint() == null) {
+                worked = System.nanoTime();
+            }
+            if (System.nanoTime() - worked > Primary.PATIENCE.toNanos() || !service.isRunning()) {
+                throw ToolException.unknown(
+                                node.name() + (service.isRunning() ? " is not ready yet" : " has stopped"),
+                                (own == null || own.hint() == null ? "See " + service.logName() + "." : own.hint())
+                                        + " Then repeat the command, or undo it with pgraft leave.")
+                        .withDetail(own == null ? null : own.detail());
+            }
+            TimeUnit.MILLISECONDS.sleep(500);
+        }
+    }
+}

@@ -1,0 +1,266 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.pgraft.disk.DurableFile;
+import org.pgraft.tool.cli.Plan;
+import org.pgraft.tool.cli.ToolException;
+
+/**
+ * Prepares changes of the configuration files of a server. The settings of pgraft are in {@code pgraft.conf}. In other
+ * files, added lines end with {@code # pgraft}, and replaced ones begin with {@code #pgraft#}. So each change can be
+ * undone.
+ */
+final class ConfigFiles {
+    private static final String ADDED = "  # pgraft";
+    private static final String REPLACED = "#pgraft# ";
+    private static final String OWN_FILE = "pgraft.conf";
+    private static final Pattern INCLUDE =
+            Pattern.compile("(?i)\\s*include(_if_exists|_dir)?[\\s=]*(?:'([^']+)'|([^\\s#']+)).*", Pattern.DOTALL);
+
+    /** Keeps the bytes of the lines, whatever their encoding. */
+    private static final Charset BYTES = StandardCharsets.ISO_8859_1;
+
+    private record Place(Path file, int line) {}
+
+    private final Path main;
+    private final Path auto;
+    private final Path access;
+    private final Map<Path, List<String>> drafts = new LinkedHashMap<>();
+
+    /** The arguments are {@code postgresql.conf}, {@code postgresql.auto.conf} and {@code pg_hba.conf}. */
+    ConfigFiles(Path main, Path auto, Path access) {
+        this.main = main;
+        this.auto = auto;
+        this.access = access;
+    }
+
+    /** Sets a parameter in {@code pgraft.conf}, or removes it if the value is empty, and disables it in other files. */
+    void setOwn(String name, String value) throws IOException {
+        final Path own = ownFile();
+        for (Place place : find(name)) {
+            if (!place.file().equals(own)) {
+                disable(place);
+            }
+        }
+        final List<String> lines = draft(own);
+        final List<String> wanted = value.isEmpty() ? List.of() : List.of(line(name, value));
+        if (!lines.stream().filter(line -> sets(line, name)).toList().equals(wanted)) {
+            lines.removeIf(line -> sets(line, name));
+            lines.addAll(wanted);
+        }
+    }
+
+    /**
+     * Sets a parameter of PostgreSQL where operators look for it: at the line that counts, or below the commented
+     * default. It does not stay in {@code postgresql.auto.conf}, which a new data directory would lack.
+     */
+    void set(String name, String value) throws IOException {
+        put(name, line(name, value) + ADDED, true);
+    }
+
+    /** Like {@link #set}, but {@link #undo} keeps the value. */
+    void setForGood(String name, String value) throws IOException {
+        put(name, line(name, value), false);
+    }
+
+    private void put(String name, String line, boolean keepOld) throws IOException {
+        Place last = null;
+        for (Place place : find(name)) {
+            if (place.file().equals(auto)) {
+                disable(place);
+            } else {
+                last = place;
+            }
+        }
+        if (last == null) {
+            final List<String> lines = draft(main);
+            lines.add(
+                    1
+                            + IntStream.range(0, lines.size())
+                                    .filter(i -> sets(lines.get(i).replaceFirst("^#", ""), name))
+                                    .max()
+                                    .orElse(lines.size() - 1),
+                    line);
+        } else if (!keepOld || text(last).endsWith(ADDED)) {
+            draft(last.file()).set(last.line(), line);
+        } else {
+            disable(last);
+            draft(last.file()).add(last.line() + 1, line);
+        }
+    }
+
+    /** Whether {@link #set} with this value would repeat the line that counts. */
+    boolean has(String name, String value) throws IOException {
+        final List<Place> places = find(name);
+        return places.isEmpty()
+                ? value.isEmpty()
+                : text(places.get(places.size() - 1)).contains("'" + value + "'");
+    }
+
+    /** The first matching line of {@code pg_hba.conf} counts, so this one is at the top. */
+    void admit(String rule) throws IOException {
+        if (!draft(access).contains(rule + ADDED)) {
+            draft(access).add(0, rule + ADDED);
+        }
+    }
+
+    /** Removes all changes, and the settings of pgraft in {@code pgraft.conf}. */
+    void undo() throws IOException {
+        final Path own = ownFile();
+        draft(own).removeIf(line -> line.matches("\\s*(pgraft\\..*)?"));
+        draft(access);
+        for (List<String> lines : drafts.values()) {
+            // Other settings of the operator can remain in that file.
+            final boolean included = !drafts.get(own).isEmpty();
+            lines.removeIf(line ->
+                    line.endsWith(ADDED) && !(included && INCLUDE.matcher(line).matches()));
+            lines.replaceAll(line -> line.startsWith(REPLACED) ? line.substring(REPLACED.length()) : line);
+        }
+    }
+
+    /** Adds the changed files to a plan, and returns whether any of them has settings. */
+    boolean addTo(Plan plan) throws IOException {
+        boolean settings = false;
+        final List<Path> files = new ArrayList<>(drafts.keySet());
+        // After an interruption, the server must not start with pgraft but without its settings.
+        files.sort(Comparator.comparing(
+                file -> !file.endsWith(OWN_FILE) ? 0 : drafts.get(file).isEmpty() ? 1 : -1));
+        for (Path file : files) {
+            final List<String> before = read(file);
+            final List<String> after = drafts.get(file);
+            if (before.equals(after)) {
+                continue;
+            }
+            final Path real = Files.exists(file) ? file.toRealPath() : file;
+            if (!Files.isWritable(real.getParent())) {
+                throw new AccessDeniedException(real.getParent().toString());
+            }
+            plan.add("change " + file, () -> write(real, before, after));
+            before.stream()
+                    .filter(line -> !after.contains(line) && !line.startsWith(REPLACED))
+                    .forEach(line -> plan.note("  - " + line));
+            after.stream()
+                    .filter(line -> !before.contains(line) && !line.startsWith(REPLACED))
+                    .forEach(line -> plan.note("  + " + line));
+            settings |= !file.equals(access);
+        }
+        return settings;
+    }
+
+    private void write(Path file, List<String> before, List<String> after) throws IOException {
+        if (!read(file).equals(before)) {
+            throw ToolException.failed(file + " has changed meanwhile", "Repeat the command.");
+        }
+        if (after.isEmpty() && file.endsWith(OWN_FILE)) {
+            Files.delete(file);
+            return;
+        }
+        DurableFile.replace(
+                file,
+                (String.join("\n", after) + "\n").getBytes(BYTES),
+                PosixFilePermissions.toString(Files.getPosixFilePermissions(Files.exists(file) ? file : main)));
+    }
+
+    /** A new file is in the last directory that {@code postgresql.conf} includes, or else next to that. */
+    private Path ownFile() throws IOException {
+        places();
+        final Optional<Path> known =
+                drafts.keySet().stream().filter(file -> file.endsWith(OWN_FILE)).findFirst();
+        if (known.isPresent()) {
+            return known.get();
+        }
+        final Optional<Path> directory = draft(main).stream()
+                .flatMap(line -> included(main, line).stream())
+                .filter(Files::isDirectory)
+                .reduce((earlier, later) -> later);
+        if (directory.isEmpty()) {
+            draft(main).add(line("include_if_exists", OWN_FILE) + ADDED);
+        }
+        return directory.orElse(main.getParent()).resolve(OWN_FILE);
+    }
+
+    private List<Place> find(String name) throws IOException {
+        return places().stream().filter(place -> sets(text(place), name)).toList();
+    }
+
+    /** All lines, in the order in which PostgreSQL reads them. It has accepted the files, so there is no cycle. */
+    private List<Place> places() throws IOException {
+        final List<Place> places = new ArrayList<>();
+        collect(main, places);
+        collect(auto, places);
+        return places;
+    }
+
+    private void collect(Path file, List<Place> places) throws IOException {
+        if (Files.isDirectory(file)) {
+            for (Path each : DurableFile.list(file).stream().sorted().toList()) {
+                if (each.getFileName().toString().matches("[^.].*\\.conf") && !Files.isDirectory(each)) {
+                    collect(each, places);
+                }
+            }
+            return;
+        }
+        final List<String> lines = draft(file);
+        for (int i = 0; i < lines.size(); i++) {
+            places.add(new Place(file, i));
+            final Optional<Path> included = included(file, lines.get(i));
+            if (included.isPresent()) {
+                collect(included.get(), places);
+            }
+        }
+    }
+
+    private static Optional<Path> included(Path file, String line) {
+        return Optional.of(INCLUDE.matcher(new String(line.getBytes(BYTES), StandardCharsets.UTF_8)))
+                .filter(Matcher::matches)
+                .map(found -> file.resolveSibling(found.group(found.group(2) == null ? 3 : 2))
+                        .normalize());
+    }
+
+    private String text(Place place) {
+        return drafts.get(place.file()).get(place.line());
+    }
+
+    private void disable(Place place) {
+        drafts.get(place.file()).set(place.line(), REPLACED + text(place));
+    }
+
+    private List<String> draft(Path file) throws IOException {
+        if (!drafts.containsKey(file)) {
+            drafts.put(file, new ArrayList<>(read(file)));
+        }
+        return drafts.get(file);
+    }
+
+    private static List<String> read(Path file) throws IOException {
+        return Files.exists(file) ? Files.readAllLines(file, BYTES) : List.of();
+    }
+
+    private static boolean sets(String line, String name) {
+        final String text = line.stripLeading();
+        return text.length() > name.length()
+                && text.regionMatches(true, 0, name, 0, name.length())
+                && " \t='".indexOf(text.charAt(name.length())) >= 0;
+    }
+
+    private static String line(String name, String value) {
+        return new String(
+                (name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'").getBytes(StandardCharsets.UTF_8),
+                BYTES);
+    }
+}

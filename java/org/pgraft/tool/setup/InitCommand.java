@@ -1,0 +1,108 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Plan;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Makes the server of this machine the first member. */
+@Command(
+        name = "init",
+        header = "Make the server of this machine a new cluster, and print a token.",
+        description = "The server can be empty, or have a database. The command shows its changes, asks, and restarts"
+                + " the server once. The cluster survives a failure when two more servers have joined."
+                + " Run it as root.")
+public final class InitCommand implements Action {
+    /** An address for documentation (RFC 5737), to which the default route leads. */
+    private static final String FAR_AWAY = "203.0.113.1";
+
+    @Mixin
+    private NodeOptions options;
+
+    @Mixin
+    private ServerOption server;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        final Machine machine = server.machine().settled();
+        machine.refuseOwnSettings();
+        final Service service = Service.of(machine.server());
+        final boolean isNew = !machine.files().hasMemberData() || machine.node().isEmpty();
+        if (machine.node().isEmpty() && !machine.ensureRunning(service, out, confirmation)) {
+            return;
+        }
+        final Node node = isNew ? newNode(machine) : machine.member();
+        options.requireSame(node);
+        final SharedCredentials shared = isNew && !machine.node().equals(Optional.of(node))
+                ? SharedCredentials.of(node.clusterId(), Generation.create())
+                : machine.credentials().read();
+
+        final Plan plan = new Plan();
+        final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
+        setup.addTo(plan, machine.configFiles(), out);
+        if (isNew) {
+            plan.note("create the extension in the database postgres, and superuser roles for members and tokens");
+        }
+        if (machine.node().isEmpty()) {
+            inspect(machine, plan);
+        }
+        if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
+            if (!isNew) {
+                service.reload();
+            }
+            setup.open(out);
+        }
+    }
+
+    private Node newNode(Machine machine) throws IOException {
+        final Optional<Node> earlier = machine.node();
+        for (InetSocketAddress other : machine.files().otherVoters()) {
+            if (Ports.responds(other.getHostString(), other.getPort())) {
+                throw ToolException.failed(
+                        "this machine was a member of a cluster that still runs on " + other.getHostString(),
+                        "To return to it, use pgraft join --replace. To start over, first stop or delete all"
+                                + " its servers.");
+            }
+        }
+        if (earlier.isPresent() && !earlier.get().first() && !machine.files().isMember()) {
+            throw ToolException.failed(
+                    "this server has begun to join a cluster", "Repeat pgraft join, or undo it with pgraft leave.");
+        }
+        final String host = options.host(earlier, FAR_AWAY);
+        // If the pgraft directory is that of a member, the data of its cluster is gone.
+        final String cluster = earlier.isPresent() && !machine.files().isMember()
+                ? earlier.get().clusterId()
+                : Node.newClusterId();
+        return new Node(
+                cluster, 1, options.name(earlier.map(Node::name)), host, options.port(earlier, host), false, true);
+    }
+
+    private static void inspect(Machine machine, Plan plan) throws IOException, InterruptedException {
+        try (Session session = machine.connect()) {
+            if (session.is("SELECT pg_is_in_recovery()")) {
+                throw ToolException.failed(
+                        "this server is a standby", "Run pgraft init on its primary, and pgraft join here.");
+            }
+            if (session.is("SELECT source = 'command line' FROM pg_settings WHERE name = 'shared_preload_libraries'")) {
+                throw ToolException.failed(
+                        "the command line of the server sets shared_preload_libraries",
+                        "Move the setting to postgresql.conf, and restart the server.");
+            }
+            new MemberRoles(session).checkGroup();
+            Databases.warnOfUnloggedTables(session, plan);
+        }
+    }
+}

@@ -1,0 +1,266 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.pgraft.config.HostPort;
+import org.pgraft.credentials.CredentialsDirectory;
+import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Plan;
+import org.pgraft.tool.cli.Terminal;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Checks that the server of this machine can join, and configures it. {@link Admission} then adds it. */
+@Command(
+        name = "join",
+        header = "Add the server of this machine to a cluster.",
+        description = {
+            "The server must be empty, or a standby of the primary. The command asks for a token, shows its"
+                    + " changes, and returns when the server streams and counts. The second member gets its"
+                    + " vote together with the third. Run it as root.",
+            "On a member that was off during pgraft rotate, it fetches the new credentials."
+        })
+public final class JoinCommand implements Action {
+    static final int PORT = 5432;
+
+    /** Certificates are valid since one day before their authority was created. */
+    private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofHours(23);
+
+    private static final String SYSTEM = "SELECT system_identifier FROM pg_control_system()";
+    private static final String VERSION = "SELECT current_setting('server_version_num')::integer / 10000";
+
+    @Parameters(paramLabel = "HOST[:PORT]", description = "PostgreSQL server of any member, except a witness.")
+    private String address;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description = "Read the token from this file; - is the standard input.")
+    private Path tokenFile;
+
+    @Option(names = "--witness", description = "This member only votes, and has no copy of the data.")
+    private boolean witness;
+
+    @Option(
+            names = "--replace",
+            paramLabel = "NAME",
+            description = "Take the place and the name of a member whose machine is lost or reinstalled.")
+    private String replace;
+
+    @Mixin
+    private NodeOptions options;
+
+    @Mixin
+    private ServerOption server;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        final InetSocketAddress contact = contact();
+        // Only root may be able to read the file.
+        final Token token = Token.parse(readToken());
+        final Machine machine = server.machine().settled();
+        machine.refuseOwnSettings();
+        final Service service = Service.of(machine.server());
+        final SharedCredentials shared = fetchCredentials(token, contact, machine);
+        // The token can expire during a long copy.
+        final Endpoint login =
+                MemberRoles.login(shared.used().role(), shared.used().password());
+        final Primary primary = new Primary(List.of(login.at(contact.getHostString(), contact.getPort())), login);
+
+        final Optional<Node> earlier =
+                machine.node().filter(node -> node.clusterId().equals(shared.clusterId()));
+        if (earlier.isEmpty()) {
+            if (!machine.ensureRunning(service, out, confirmation)) {
+                return;
+            }
+            checkData(machine, primary);
+        }
+        final List<Member> members = primary.ask(Member::all);
+        final Plan plan = new Plan();
+        final Node node;
+        if (earlier.isPresent() && continues(earlier.get(), machine, members)) {
+            node = earlier.get();
+            options.requireSame(node);
+            if (witness && !node.witness()) {
+                throw ToolException.usage(node.name() + " has joined without --witness", "Run pgraft leave first.");
+            }
+        } else {
+            node = newNode(machine.node(), shared.clusterId(), members, contact.getHostString(), primary);
+            planReplacement(plan, members, primary);
+        }
+        final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
+        setup.addTo(plan, machine.configFiles(), out);
+        if (!earlier.equals(Optional.of(node))) {
+            plan.note("add " + node.name() + " to the cluster, as a "
+                    + (node.witness() ? "witness" : "standby with a copy of the primary"));
+        }
+        if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
+            new Admission(machine, service, node, primary, out).run();
+            setup.showStatusPage(out);
+        }
+    }
+
+    private InetSocketAddress contact() {
+        final Matcher withPort = Pattern.compile("(\\[.*]|[^:]*):(\\d{1,6})").matcher(address);
+        final String host = HostPort.withoutBrackets(withPort.matches() ? withPort.group(1) : address);
+        if (!HostPort.isHost(host)) {
+            throw ToolException.usage(
+                    "invalid address: \"" + address + "\"", "Specify the address of one member, for example 10.0.0.1.");
+        }
+        return InetSocketAddress.createUnresolved(
+                host, withPort.matches() ? Ports.checked(Integer.parseInt(withPort.group(2))) : PORT);
+    }
+
+    private String readToken() throws IOException {
+        if (tokenFile == null) {
+            return Terminal.secret("Token", "--token-file");
+        }
+        try (InputStream in = tokenFile.toString().equals("-") ? System.in : Files.newInputStream(tokenFile)) {
+            return new String(in.readNBytes(1000), StandardCharsets.US_ASCII);
+        }
+    }
+
+    private static SharedCredentials fetchCredentials(Token token, InetSocketAddress contact, Machine machine)
+            throws IOException, InterruptedException {
+        try (Session session = Wait.value(
+                        Duration.ofSeconds(3),
+                        () -> Optional.of(token.logIn(contact.getHostString(), contact.getPort())))
+                .orElseThrow()) {
+            final String version = session.unfenced().text(VERSION);
+            if (!version.equals(machine.server().installation().version())) {
+                throw ToolException.failed(
+                        "the cluster uses PostgreSQL " + version + ", but this server does not",
+                        "Install the same major version.");
+            }
+            final Instant now = new MemberRoles(session).now();
+            if (Duration.between(now, Instant.now()).abs().compareTo(CLOCK_DIFFERENCE_MAX) > 0) {
+                throw ToolException.failed(
+                        "the clock of this machine differs from that of " + contact.getHostString() + ", which shows "
+                                + now,
+                        "Correct the wrong clock. Otherwise certificates are not valid.");
+            }
+            final Path file = new CredentialsDirectory(Path.of(session.text("SHOW pgraft.credentials_dir"))).shared();
+            return SharedCredentials.decode(
+                    session.text("SELECT pg_read_file($1)", file).getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    private void checkData(Machine machine, Primary primary) throws IOException, InterruptedException {
+        if (machine.node().isPresent() && machine.files().hasMemberData()) {
+            throw ToolException.failed(
+                    "this server is the member " + machine.member().name() + " of another cluster",
+                    "Run pgraft leave first, or replace the server by an empty one.");
+        }
+        try (Session session = machine.connect()) {
+            // Any other copy can have commits that the primary lacks.
+            final boolean follows = !witness
+                    && session.is("SELECT status = 'streaming' FROM pg_stat_wal_receiver")
+                    && session.text(SYSTEM).equals(primary.ask(other -> other.text(SYSTEM)));
+            final Optional<String> object = follows ? Optional.empty() : Databases.userObject(session);
+            if (object.isPresent()) {
+                throw ToolException.failed(
+                                "this server has data of its own",
+                                "If you do not need the data, replace the server by an empty one"
+                                        + machine.server()
+                                                .debianName()
+                                                .map(name -> name.replaceFirst("-", " "))
+                                                .map(name -> ": pg_dropcluster --stop " + name
+                                                        + " && pg_createcluster --start " + name)
+                                                .orElse(", with initdb."))
+                        .withDetail("It has the " + object.get() + ".");
+            }
+        }
+    }
+
+    /** Whether the server is still the member that its settings describe. Otherwise it joins with a new id. */
+    private boolean continues(Node node, Machine machine, List<Member> members) throws IOException {
+        return node.owns(machine.files())
+                && machine.files().isMember()
+                && members.stream()
+                        .anyMatch(member -> member.id() == node.id()
+                                && (member.healthy() || !member.name().equals(replace)));
+    }
+
+    private Node newNode(Optional<Node> earlier, String cluster, List<Member> members, String contact, Primary primary)
+            throws IOException, InterruptedException {
+        final String name = options.name(Optional.ofNullable(replace).or(() -> earlier.map(Node::name)));
+        final String host = options.host(earlier, contact);
+        final int port = options.port(earlier, host);
+        for (Member member : members) {
+            if (!member.name().equals(replace)
+                    && (member.name().equals(name) || (member.host().equals(host) && member.port() == port))) {
+                throw ToolException.failed(
+                        "the cluster already has a member " + member.name() + " at "
+                                + HostPort.format(member.host(), member.port()),
+                        "If its machine is lost or reinstalled, add --replace " + member.name()
+                                + ". Otherwise, choose another --name.");
+            }
+        }
+        final int id = confirmation.isDryRun()
+                ? members.get(members.size() - 1).id() + 1
+                : primary.ask(session -> new MemberRoles(session).nextNodeId());
+        return new Node(
+                cluster,
+                id,
+                name,
+                host,
+                port,
+                witness || earlier.filter(Node::witness).isPresent(),
+                false);
+    }
+
+    private void planReplacement(Plan plan, List<Member> members, Primary primary) {
+        if (replace == null) {
+            return;
+        }
+        final Optional<Member> old =
+                members.stream().filter(member -> member.name().equals(replace)).findAny();
+        if (old.isEmpty()) {
+            // An interrupted command can have removed it. But if another member is down, the name is probably wrong.
+            if ((members.stream().allMatch(Member::healthy) && members.size() % 2 == 0) || members.size() == 1) {
+                plan.note(replace + " is no longer a member, so nothing is removed");
+                return;
+            }
+            throw ToolException.usage(
+                    "there is no member " + replace,
+                    members.stream()
+                            .map(Member::name)
+                            .collect(Collectors.joining(
+                                    ", ",
+                                    "The members are ",
+                                    ". If it is removed already, use --name instead of --replace.")));
+        }
+        if (old.get().healthy()) {
+            throw ToolException.failed(
+                    replace + " is running", "Join without --replace, and then run pgraft leave on " + replace + ".");
+        }
+        plan.add(
+                "remove the member " + replace + " at " + old.get().host() + " from the cluster",
+                () -> primary.run(session -> session.rows(
+                        "SELECT pgraft_remove_node($1::integer)", old.get().id())));
+    }
+}

@@ -1,0 +1,158 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.pgraft.credentials.CredentialsDirectory;
+import org.pgraft.credentials.Generation;
+import org.pgraft.disk.DurableFile;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Plan;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.LocalServer;
+import org.pgraft.tool.machine.NodeFiles;
+import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Session;
+
+/**
+ * The server of this machine, with its files of pgraft.
+ *
+ * @param node its settings at the start of the command; empty unless this tool has configured it
+ */
+record Machine(LocalServer server, Optional<Node> node, NodeFiles files, CredentialsDirectory credentials) {
+    /** Exists while {@code leave} has not finished. */
+    Path leaving() {
+        return credentials.path().resolve("leaving");
+    }
+
+    /** Exists while {@code recover} has not finished. */
+    Path recovering() {
+        return credentials.path().resolve("recovering");
+    }
+
+    /** Fails while another command must be completed first. */
+    Machine settled() {
+        if (Files.exists(leaving()) || Files.exists(recovering())) {
+            final String command = Files.exists(leaving()) ? "pgraft leave" : "pgraft recover";
+            throw ToolException.failed(command + " was interrupted on this machine", "Repeat " + command + " first.");
+        }
+        return this;
+    }
+
+    Node member() {
+        return node.orElseThrow(() -> ToolException.failed(
+                "neither pgraft init nor pgraft join has set up this server",
+                "Run this command on a machine where one of them has."));
+    }
+
+    /** Fails if an operator has configured pgraft on this server. */
+    void refuseOwnSettings() throws IOException {
+        if (node.isEmpty() && files.hasMemberData() && files.isMember()) {
+            throw ToolException.failed(
+                    "this server is a member of a cluster that was set up by settings",
+                    "Add servers to it with pgraft add, or first remove pgraft as the guide \"Uninstall\" describes.");
+        }
+    }
+
+    /** A session of a superuser on the running server. Waits while that starts. */
+    Session connect() throws IOException, InterruptedException {
+        final Endpoint endpoint = server.endpoint();
+        final Session session = Wait.value(Primary.PATIENCE, () -> {
+                    try {
+                        return Optional.of(Session.open(endpoint));
+                    } catch (ToolException e) {
+                        if (server.postmaster().isPresent()
+                                && !e.getMessage().matches("(?s).*(authentication|password|pg_hba|does not exist).*")) {
+                            throw e;
+                        }
+                        throw ToolException.failed(
+                                e.getMessage(),
+                                "The server must run, and admit a superuser to the database postgres through"
+                                        + " its Unix socket. Set PGUSER and PGPASSWORD if necessary.");
+                    }
+                })
+                .orElseThrow();
+        if (!session.isSuperuser()) {
+            session.close();
+            throw ToolException.failed("this command needs a superuser", "Set PGUSER to the name of one.");
+        }
+        return session.unfenced();
+    }
+
+    /** Starts a stopped server, so that the command can look at it. Returns false if a dry run ends here. */
+    boolean ensureRunning(Service service, Output out, Confirmation confirmation)
+            throws IOException, InterruptedException {
+        final Plan plan = new Plan();
+        plan.add("start PostgreSQL", service::start);
+        return service.isRunning() || plan.carryOut(out, confirmation, "The server does not run. Start it?");
+    }
+
+    /** The login on the other members. */
+    Endpoint login() throws IOException {
+        final Generation used = credentials.read().used();
+        return MemberRoles.login(used.role(), used.password());
+    }
+
+    /** A witness or a stopped server cannot name the others. They probably use the same port. */
+    Primary primary() throws IOException, InterruptedException {
+        final List<Endpoint> servers = new ArrayList<>(List.of(server.endpoint()));
+        final int port = port();
+        for (InetSocketAddress other : files.otherVoters()) {
+            servers.add(login().at(other.getHostString(), port));
+        }
+        return new Primary(servers, login());
+    }
+
+    int port() throws IOException, InterruptedException {
+        return Integer.parseInt(server.endpoint().parameters().get("port"));
+    }
+
+    ConfigFiles configFiles() throws IOException, InterruptedException {
+        return new ConfigFiles(
+                server.config().resolve("postgresql.conf"),
+                server.data().resolve("postgresql.auto.conf"),
+                Path.of(server.setting("hba_file")));
+    }
+
+    /** Creates the directories next to the data directory. Its parent can belong to root. */
+    void createDirectories() throws IOException, InterruptedException {
+        for (Path directory : List.of(credentials.path(), files.directory())) {
+            if (Files.isDirectory(directory)) {
+                continue;
+            }
+            if (Files.isWritable(directory.getParent())
+                    || !directory
+                            .toString()
+                            .matches(Pattern.quote(server.data().toString()) + "\\.(credentials|pgraft)")) {
+                DurableFile.createDirectory(directory);
+                DurableFile.sync(directory.getParent());
+            } else {
+                createAsRoot(directory);
+            }
+        }
+    }
+
+    /** Only in a place that no other user can redirect. */
+    private static void createAsRoot(Path directory) throws IOException, InterruptedException {
+        for (int depth = 1; depth < directory.getNameCount(); depth++) {
+            final Path parent = directory.getRoot().resolve(directory.subpath(0, depth));
+            if (Files.isSymbolicLink(parent) || Account.ownerOf(parent).uid() != 0 || Files.isWritable(parent)) {
+                throw new AccessDeniedException(directory.getParent().toString());
+            }
+        }
+        final Account owner = Account.current();
+        Account.asRoot(() ->
+                        Programs.run("install", "-d", "-m", "700", "-o", owner.uid(), "-g", owner.gid(), directory))
+                .orFail("could not create " + directory, "Run this command as root.");
+    }
+}

@@ -1,0 +1,142 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.Inet4Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import org.pgraft.config.HostPort;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Ports;
+import picocli.CommandLine.Option;
+
+/** The options of init and join for the new member. Without them, a repetition keeps the earlier values. */
+final class NodeOptions {
+    private static final int PEER_PORT = 7001;
+
+    @Option(names = "--name", paramLabel = "NAME", description = "Name of this member. Default: the host name.")
+    private String name;
+
+    @Option(
+            names = "--address",
+            paramLabel = "HOST",
+            description = "IP address or host name at which the other members reach this machine. Default: detected.")
+    private String host;
+
+    @Option(names = "--peer-port", paramLabel = "PORT", description = "Port for the other members. Default: 7001.")
+    private Integer port;
+
+    @Option(
+            names = "--status-page",
+            description = "Enable the status page, metrics and health checks, with TLS and a password.")
+    private boolean statusPage;
+
+    boolean statusPage() {
+        return statusPage;
+    }
+
+    String name(Optional<String> earlier) throws IOException {
+        final String chosen = name != null
+                ? name
+                : earlier.orElse(Files.readString(Path.of("/proc/sys/kernel/hostname"))
+                        .strip()
+                        .replaceFirst("\\..*", ""));
+        // A number would be taken for the id of a node.
+        if (!chosen.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}") || chosen.matches("\\d+")) {
+            throw ToolException.usage(
+                    "invalid name: \"" + chosen + "\"",
+                    "Use --name with at most 63 letters, digits, periods, hyphens and underscores, and not only"
+                            + " digits.");
+        }
+        return chosen;
+    }
+
+    /** @param other a host that this machine reaches from the wanted address */
+    String host(Optional<Node> earlier, String other) throws IOException {
+        if (host == null) {
+            return earlier.isPresent() && isLocal(resolve(earlier.get().host()))
+                    ? earlier.get().host()
+                    : detect(other);
+        }
+        final String bare = HostPort.withoutBrackets(host);
+        final InetAddress address = resolve(bare);
+        // Debian's /etc/hosts has the name of the machine as 127.0.1.1.
+        if (address.isAnyLocalAddress() || (address.isLoopbackAddress() && !HostPort.isAddress(bare))) {
+            throw ToolException.usage(
+                    host + " is " + address.getHostAddress()
+                            + " on this machine, to which the other members cannot connect",
+                    "Use the IP address of this machine, or correct /etc/hosts.");
+        }
+        if (!isLocal(address)) {
+            throw ToolException.usage(
+                    host + " is not an address of this machine", "Correct --address, or leave it out.");
+        }
+        return bare;
+    }
+
+    int port(Optional<Node> earlier, String address) {
+        final int chosen =
+                port != null ? Ports.checked(port) : earlier.map(Node::port).orElse(PEER_PORT);
+        if (earlier.filter(node -> node.port() == chosen).isEmpty() && Ports.responds(address, chosen)) {
+            throw ToolException.usage(
+                    "another program uses port " + chosen + " of this machine",
+                    "Stop it, or choose another port with --peer-port.");
+        }
+        return chosen;
+    }
+
+    /** A member keeps its name and its address. */
+    void requireSame(Node member) {
+        if ((name != null && !name.equals(member.name()))
+                || (host != null && !HostPort.withoutBrackets(host).equals(member.host()))
+                || (port != null && port != member.port())) {
+            throw ToolException.usage(
+                    "this server is already the member " + member.name() + " at "
+                            + HostPort.format(member.host(), member.port()),
+                    "To change its name or address, run pgraft leave first.");
+        }
+    }
+
+    private static InetAddress resolve(String host) {
+        final ToolException unknown = ToolException.usage(
+                "there is no address " + host, "Specify an IP address of this machine with --address.");
+        try {
+            final InetAddress address = InetAddress.getByName(host);
+            // For Java, 10.1 is a short form of 10.0.0.1, but not for certificates.
+            if (!HostPort.isHost(host) || (host.matches("[0-9.]+") && !host.equals(address.getHostAddress()))) {
+                throw unknown;
+            }
+            return address;
+        } catch (UnknownHostException e) {
+            throw unknown.withDetail(e.getMessage());
+        }
+    }
+
+    private static boolean isLocal(InetAddress address) throws IOException {
+        return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    }
+
+    /** Asks the kernel for the route; nothing is sent. Without a route, the machine must have only one address. */
+    private static String detect(String other) throws IOException {
+        try (DatagramSocket socket = new DatagramSocket()) {
+            socket.connect(new InetSocketAddress(other, PEER_PORT));
+            return socket.getLocalAddress().getHostAddress();
+        } catch (IOException noRoute) {
+            final List<String> addresses = NetworkInterface.networkInterfaces()
+                    .flatMap(NetworkInterface::inetAddresses)
+                    .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
+                    .map(InetAddress::getHostAddress)
+                    .toList();
+            if (addresses.size() != 1) {
+                throw ToolException.usage("could not detect the address of this machine", "Specify it with --address.");
+            }
+            return addresses.get(0);
+        }
+    }
+}

@@ -1,0 +1,174 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Plan;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Row;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** Takes the steps of {@link SharedCredentials}, each after all running members have taken the last one. */
+@Command(
+        name = "rotate",
+        header = "Replace all credentials of the cluster, without an outage.",
+        description = "These are the certificate authority, the keys and certificates of the members, their role and"
+                + " password, and the password of the status page. All tokens are revoked. A member"
+                + " that is off returns with pgraft join and a new token. Run this command on a member"
+                + " that is not a witness, as root or as the user of its server.")
+public final class RotateCommand implements Action {
+    /** A member that is just restarting must not be left out. */
+    private static final Duration START = Duration.ofSeconds(15);
+
+    @Mixin
+    private ServerOption server;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    private Machine machine;
+    private Endpoint local;
+
+    /** The last result of {@code pgraft_send_credentials()}. */
+    private List<Row> answers = List.of();
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        machine = server.machine().settled();
+        if (machine.member().witness()) {
+            throw ToolException.usage(
+                    "a witness cannot replace the credentials", "Run this command on another member.");
+        }
+        machine.connect().close();
+        local = machine.server().endpoint();
+        final List<Member> members = machine.primary().ask(Member::all);
+        Wait.until(START, () -> send().stream().allMatch(row -> row.text("fingerprint") != null));
+        final List<String> off = answers.stream()
+                .filter(row -> row.text("fingerprint") == null)
+                .map(row -> row.text("member"))
+                .toList();
+        checkMajority(members, off);
+
+        final Plan plan = new Plan();
+        plan.add(
+                "revoke all tokens",
+                () -> machine.primary()
+                        .run(session -> new MemberRoles(session).dropIf(role -> role.startsWith(Token.ROLE_PREFIX))));
+        plan.add(
+                "replace the authority, the keys, the role of the members and the password of the status page",
+                () -> rotate(off, out));
+        off.forEach(name -> plan.note(
+                "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
+        if (plan.carryOut(out, confirmation, "Replace the credentials?")) {
+            out.say("the members refuse the old credentials");
+            out.field("left_out", off);
+        }
+    }
+
+    private static void checkMajority(List<Member> members, List<String> off) {
+        final List<Member> voters = members.stream().filter(Member::votes).toList();
+        final List<Member> missing =
+                voters.stream().filter(member -> off.contains(member.name())).toList();
+        if (2 * missing.size() >= voters.size() || missing.stream().anyMatch(Member::healthy)) {
+            throw ToolException.notAccepted(
+                    "the cluster needs " + String.join(", ", off)
+                            + ", which cannot receive credentials from this member",
+                    "Find the reason with SELECT * FROM pgraft_send_credentials().");
+        }
+    }
+
+    private void rotate(List<String> off, Output out) throws IOException, InterruptedException {
+        SharedCredentials shared = awaitAgreement(0, off);
+        // An interrupted rotation is completed first. Its credentials can be old by now.
+        final List<Generation> old = shared.accepted();
+        while (shared.isRotating() || old.contains(shared.used())) {
+            final SharedCredentials next = shared.next(Generation.create());
+            if (!next.used().equals(shared.used())) {
+                admit(next.used());
+            }
+            machine.credentials().propose(next);
+            shared = awaitAgreement(next.step(), off);
+            out.say("step " + shared.stage() + " of 3 is complete");
+        }
+        final Set<String> current =
+                shared.accepted().stream().map(Generation::role).collect(Collectors.toSet());
+        machine.primary().run(session -> new MemberRoles(session).dropIf(role -> !current.contains(role)));
+    }
+
+    /** After a failover, the standbys need the role on the new primary. Commits may not wait for all of them. */
+    private void admit(Generation generation) throws IOException, InterruptedException {
+        final Primary primary = machine.primary();
+        final String end = primary.ask(session -> {
+            new MemberRoles(session).admit(generation);
+            return session.text("SELECT pg_current_wal_flush_lsn()");
+        });
+        primary.run(session -> {
+            if (!session.is("SELECT true FROM pg_roles WHERE rolname = $1", generation.role())) {
+                throw ToolException.failed("a failover has lost the new role", "Repeat the command.");
+            }
+            if (session.is(
+                    "SELECT true FROM pg_stat_replication WHERE usename ~ '^pgraft_member_' AND"
+                            + " application_name ~ '^pgraft_' AND flush_lsn < $1",
+                    end)) {
+                throw ToolException.unknown(
+                        "a standby has not received the new role yet",
+                        "Repeat the command when all standbys have caught up.");
+            }
+        });
+    }
+
+    /** Waits until all members that take part use the credentials of this member, which have at least this step. */
+    private SharedCredentials awaitAgreement(long step, List<String> off) throws InterruptedException {
+        return Wait.value(Primary.PATIENCE, () -> {
+                    send();
+                    try {
+                        final SharedCredentials own = machine.credentials().read();
+                        answers = answers.stream()
+                                .filter(row -> !off.contains(row.text("member"))
+                                        && (own.step() < step
+                                                || !own.fingerprint().equals(row.text("fingerprint"))))
+                                .toList();
+                        final Optional<SharedCredentials> canceled = answers.stream()
+                                .flatMap(row ->
+                                        own.cancelIfRival(Objects.toString(row.text("fingerprint"), "")).stream())
+                                .findAny();
+                        if (canceled.isPresent()) {
+                            machine.credentials().propose(canceled.get());
+                        }
+                        return Optional.of(own).filter(agreed -> answers.isEmpty());
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                })
+                .orElseThrow(() -> ToolException.unknown(
+                                "not all members have taken the next step",
+                                "The cluster continues to work. Remove the cause, and repeat the command.")
+                        .withDetail(answers.stream()
+                                .map(row -> row.text("member") + ": " + Objects.toString(row.text("error"), "it waits"))
+                                .collect(Collectors.joining("; "))));
+    }
+
+    private List<Row> send() {
+        try (Session session = Session.open(local)) {
+            answers = session.rows("SELECT * FROM pgraft_send_credentials()");
+        }
+        if (answers.isEmpty()) {
+            throw ToolException.notAccepted("this server does not know the members", "Run pgraft doctor.");
+        }
+        return answers;
+    }
+}

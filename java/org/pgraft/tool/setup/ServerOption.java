@@ -1,0 +1,29 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.pgraft.credentials.CredentialsDirectory;
+import org.pgraft.tool.machine.LocalServer;
+import org.pgraft.tool.machine.NodeFiles;
+import picocli.CommandLine.Option;
+
+/** The option that selects the server of this machine. */
+final class ServerOption {
+    @Option(
+            names = "--pgdata",
+            paramLabel = "DIR",
+            description = "Data directory of the server. Default on Debian and Ubuntu: that of the only server.")
+    private Path pgdata;
+
+    /** Finds the server, and continues as its user. */
+    Machine machine() throws IOException, InterruptedException {
+        final LocalServer server = LocalServer.find(pgdata);
+        final String credentials = server.setting("pgraft.credentials_dir");
+        return new Machine(
+                server,
+                Node.of(server),
+                new NodeFiles(server.data(), server.pgraftDirectory()),
+                new CredentialsDirectory(
+                        server.data().resolve(credentials.isEmpty() ? server.data() + ".credentials" : credentials)));
+    }
+}

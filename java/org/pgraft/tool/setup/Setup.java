@@ -1,0 +1,203 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.config.HostPort;
+import org.pgraft.credentials.CredentialsDirectory;
+import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Plan;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.FaultTolerance;
+import org.pgraft.tool.machine.LocalServer;
+import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.sql.Session;
+
+/** Plans what init, join and recover have in common: the credentials, the settings, and the restart. */
+record Setup(Machine machine, Service service, Node node, SharedCredentials shared, boolean statusPage) {
+    private static final String METRICS_PORT = "9100";
+
+    /**
+     * Adds what is missing to a plan.
+     *
+     * @param config can contain further changes
+     */
+    void addTo(Plan plan, ConfigFiles config, Output out) throws IOException, InterruptedException {
+        final CredentialsDirectory credentials = machine.credentials();
+        final boolean otherNode = machine.files().exist() && !node.owns(machine.files());
+        final boolean otherCredentials = !machine.node().equals(Optional.of(node)) || !hasCredentials();
+        // A worker could use the files. Otherwise the database stays available until the restart.
+        if (otherNode || (otherCredentials && machine.node().isPresent())) {
+            plan.add("stop PostgreSQL", service::stop);
+        }
+        if (otherCredentials) {
+            plan.add(
+                    "write the credentials of the cluster, and a new key for " + node.name() + ", to "
+                            + credentials.path(),
+                    () -> {
+                        machine.createDirectories();
+                        credentials.write(shared);
+                        credentials.derive(shared);
+                        credentials.certify(node.name(), node.host());
+                    });
+        }
+        service.planSettings(plan);
+        configure(config);
+        final boolean changed = config.addTo(plan);
+        // After the settings: with the old ones and an empty directory, a first member would form its cluster again.
+        if (otherNode) {
+            machine.files().planRetirement(plan);
+        }
+        if (changed || otherNode || otherCredentials || !runsWithSettings()) {
+            plan.add("restart PostgreSQL", () -> {
+                out.say("restarting PostgreSQL");
+                service.restart();
+            });
+        }
+    }
+
+    private boolean hasCredentials() {
+        try {
+            final SharedCredentials present = machine.credentials().read();
+            return (present.equals(shared) || present.replaces(shared))
+                    && Files.exists(machine.credentials().certificate());
+        } catch (IOException missingOrCorrupted) {
+            return false;
+        }
+    }
+
+    private boolean runsWithSettings() throws IOException, InterruptedException {
+        if (!service.isRunning()) {
+            return false;
+        }
+        try (Session session = Session.open(machine.server().endpoint())) {
+            return session.unfenced().is("""
+    SELECT count(*) = 2 FROM pg_settings
+     WHERE (name, setting) IN (('pgraft.cluster_id', $1), ('pgraft.node_id', $2))
+    """, node.clusterId(), node.id())
+                    && (!statusPage
+                            || session.text("SHOW pgraft.metrics_enabled").equals("on"));
+        } catch (ToolException e) {
+            // For example, it replays a new copy.
+            if (e.isTemporary()) {
+                return node.owns(machine.files());
+            }
+            throw e;
+        }
+    }
+
+    private void configure(ConfigFiles config) throws IOException, InterruptedException {
+        final LocalServer server = machine.server();
+        final CredentialsDirectory credentials = machine.credentials();
+        final String certificate = credentials.certificate().toString();
+        final Map<String, String> settings = node.settings();
+        settings.put("pgraft.credentials_dir", credentials.path().toString());
+        settings.put("pgraft.tls_enabled", "on");
+        settings.put("pgraft.tls_cert_file", certificate);
+        settings.put("pgraft.tls_key_file", certificate);
+        settings.put("pgraft.tls_ca_file", credentials.authorities().toString());
+        if (machine.node().isEmpty()) {
+            settings.put("pgraft.tls_allowed_names", "");
+            settings.put(
+                    "pgraft.replication_options",
+                    "passfile=" + credentials.passwords().toString().replaceAll("[\\s\\\\']", "\\\\$0") + " "
+                            + MemberRoles.SECURITY);
+        }
+        if (statusPage) {
+            settings.putAll(statusPageSettings());
+        }
+        for (Map.Entry<String, String> setting : settings.entrySet()) {
+            config.setOwn(setting.getKey(), setting.getValue());
+        }
+
+        if (Stream.of(server.setting("listen_addresses").split(","))
+                .map(String::strip)
+                .noneMatch(List.of("*", node.host().contains(":") ? "::" : "0.0.0.0", node.host())::contains)) {
+            config.set("listen_addresses", "*");
+        }
+        if (server.setting("ssl").equals("off")) {
+            config.set("ssl", "on");
+            config.set("ssl_cert_file", certificate);
+            config.set("ssl_key_file", certificate);
+        }
+        if (machine.node().isEmpty()
+                || !server.setting("shared_preload_libraries").contains("pgraft")) {
+            final String others = RecoverySettings.otherLibraries(server);
+            config.set("shared_preload_libraries", others.isEmpty() ? "pgraft" : others + ", pgraft");
+        }
+        config.admit(MemberRoles.ACCESS);
+    }
+
+    private Map<String, String> statusPageSettings() throws IOException, InterruptedException {
+        final Map<String, String> settings = new TreeMap<>(Map.of(
+                "pgraft.metrics_token_file", machine.credentials().statusToken().toString()));
+        // Load balancers may already use this port without TLS.
+        if (!machine.server().setting("pgraft.metrics_enabled").equals("on")) {
+            if (Ports.responds(node.host(), metricsPort())) {
+                throw ToolException.usage(
+                        "another program uses port " + metricsPort() + " of this machine",
+                        "Set pgraft.metrics_port to another port, and repeat the command.");
+            }
+            final String certificate = machine.credentials().certificate().toString();
+            settings.putAll(Map.of(
+                    "pgraft.metrics_enabled",
+                    "on",
+                    "pgraft.metrics_address",
+                    node.host(),
+                    "pgraft.metrics_tls_cert_file",
+                    certificate,
+                    "pgraft.metrics_tls_key_file",
+                    certificate));
+        }
+        return settings;
+    }
+
+    private int metricsPort() throws IOException, InterruptedException {
+        final String port = machine.server().setting("pgraft.metrics_port");
+        return Integer.parseInt(port.isEmpty() ? METRICS_PORT : port);
+    }
+
+    /** Prints the address of the status page, if it was requested. */
+    void showStatusPage(Output out) throws IOException, InterruptedException {
+        if (statusPage) {
+            final String scheme =
+                    machine.server().setting("pgraft.metrics_tls_cert_file").isEmpty() ? "http" : "https";
+            out.say("The status page, for any user with the password in "
+                    + machine.credentials().statusToken() + ":");
+            out.say("  " + scheme + "://" + HostPort.format(node.host(), metricsPort()) + "/status");
+        }
+    }
+
+    /** Waits for the primary, creates the extension and the role of the members, and prints a token. */
+    void open(Output out) throws IOException, InterruptedException {
+        out.say("waiting for the primary");
+        final Set<String> current =
+                shared.accepted().stream().map(Generation::role).collect(Collectors.toSet());
+        final Primary primary = machine.primary();
+        primary.run(session -> {
+            session.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");
+            final MemberRoles roles = new MemberRoles(session);
+            // The database can come from a backup, or from an earlier cluster.
+            if (!session.is(
+                    "SELECT true FROM pg_roles WHERE rolname = $1",
+                    shared.used().role())) {
+                roles.dropIf(role -> !current.contains(role));
+            }
+            roles.admit(shared.used());
+        });
+        out.say(primary.ask(session -> session.text("SELECT coalesce(pgraft_primary(), $1)", node.name()))
+                + " is the primary");
+        out.field("member", node.name());
+        showStatusPage(out);
+        primary.ask(FaultTolerance::of).report(out);
+        TokenCommand.create(primary, Token.DEFAULT_VALIDITY, out);
+    }
+}

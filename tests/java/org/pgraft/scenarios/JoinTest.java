@@ -1,0 +1,189 @@
+package org.pgraft.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.harness.Machines.assertRefused;
+import static org.pgraft.harness.Machines.configuration;
+import static org.pgraft.harness.Machines.join;
+import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.token;
+
+import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Machines;
+import org.pgraft.harness.TableLoad;
+import org.pgraft.harness.TestNode;
+
+/** The life of a cluster with {@code pgraft init}, {@code join}, {@code leave} and {@code recover}. */
+final class JoinTest extends MachinesFixture {
+    @Test
+    @Tag("core")
+    void when_two_servers_join_a_database_then_it_survives_the_replacement_of_a_machine() throws Exception {
+        n1.rows("CREATE TABLE earlier AS SELECT 1 AS id");
+        String output = pgraft(n1, "init", "--yes");
+        assertContains(output, "n1 is the primary", "cannot yet survive");
+        String before = configuration(n1);
+        TestNode n2 = joined(token(output));
+        assertEquals("n1", voters(n1));
+        TestNode n3 = machines.add();
+        assertContains(pgraft(n3, join(n3, n2, token(output))), "n2 has a vote", "n3 has a vote");
+
+        assertEquals(before, configuration(n1), "nothing changes on the other machines");
+        assertEquals(1, n3.number("TABLE earlier"));
+        assertEquals(2, n1.number("SELECT count(*) FROM pg_stat_replication WHERE usename ~ '^pgraft_member_'"));
+        assertNull(n1.text("SELECT rolpassword FROM pg_authid WHERE rolname = 'postgres'"));
+
+        FailoverCluster database = machines.database();
+        database.awaitRecordedQuorum();
+        TableLoad.during(database, 2, 20, load -> {
+                    load.awaitMore(20);
+                    Machines.reinstall(n1);
+                    load.awaitMore(20);
+                    assertRefused("add --replace n1", n1, join(n1, n2, token(output)));
+                    pgraft(n1, join(n1, n2, token(output), "--replace", "n1"));
+                    load.awaitMore(20);
+                })
+                .assertKept();
+        assertEquals("n1 n2 n3", voters(database.primary()));
+        database.assertSameData();
+        assertContains(pgraft(n2, "doctor"), "no problems found");
+    }
+
+    @Test
+    void when_there_are_two_members_then_the_first_needs_no_other_and_the_second_needs_a_recovery() throws Exception {
+        TestNode n2 = joined(init());
+        assertContains(pgraft(n2, "status"), "only two members");
+        assertRefused("majority of the members responds", n2, "recover", "--yes");
+        assertRefused("only member with a vote", n1, "leave", "--yes");
+        assertThrows(SQLException.class, () -> n1.rows("SELECT pgraft_switchover('n2')"));
+
+        n2.kill();
+        n1.stop("fast");
+        n1.startServer();
+        awaitWrite(n1);
+        n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
+        n1.put("key", "kept");
+        n2.startServer();
+        Await.until("n2 has caught up", () -> n2.number("TABLE kept") == 1 && "kept".equals(n2.localGet("key")));
+
+        n1.kill();
+        Await.until("n2 knows no leader", () -> n2.number("SELECT pgraft_get_leader()") == 0);
+        assertTrue(n2.truth("SELECT pg_is_in_recovery()"));
+        assertContains(
+                pgraft(n2, "recover", "--yes"), "later commits and changes of keys are lost", "n2 is the primary");
+        awaitWrite(n2);
+        assertEquals(1, n2.number("TABLE kept"));
+        assertEquals("kept", n2.get("key"));
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_majority_is_lost_then_a_survivor_continues_and_keeps_the_others_out() throws Exception {
+        String token = init();
+        TestNode n2 = joined(token);
+        TestNode n3 = joined(token);
+        n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
+        machines.database().awaitReplay();
+        n2.kill();
+        assertRefused("majority of the members responds", n3, "recover", "--yes");
+        n3.kill();
+        n1.kill();
+
+        String next = token(pgraft(n3, "recover", "--yes"));
+        assertEquals(1, n3.number("TABLE kept"));
+        n1.startServer();
+        awaitRejection(n1);
+        assertEquals("n3", voters(n3));
+        assertRefused("token", n1, join(n1, n3, token));
+        assertRefused("of another cluster", n1, join(n1, n3, next));
+
+        Machines.reinstall(n1);
+        pgraft(n1, join(n1, n3, next));
+        assertEquals(1, n1.number("TABLE kept"));
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_members_leave_then_the_last_one_keeps_the_database() throws Exception {
+        String token = init();
+        TestNode witness = joined(token, "--witness");
+        TestNode n3 = joined(token);
+        assertEquals("n1 n2 n3", voters(n1));
+        n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
+        if (witness.host().serverPort() == n1.host().serverPort()) {
+            assertContains(pgraft(witness, "status"), "streaming");
+        }
+
+        assertContains(pgraft(n1, "leave", "--yes"), "n3 takes over", "is stopped");
+        n1.startServer();
+        assertTrue(n1.truth("SELECT pg_is_in_recovery() FROM kept"), "a copy never becomes a second primary");
+        pgraft(n3, "remove", "n2");
+        assertContains(pgraft(witness, "leave", "--yes", "--force"), "continues without pgraft");
+        assertContains(pgraft(n3, "leave", "--yes"), "continues without pgraft");
+        n3.rows("INSERT INTO kept VALUES (2)");
+        assertEquals(0, n3.number("SELECT count(*) FROM pg_replication_slots"));
+    }
+
+    @Test
+    void when_init_is_repeated_or_undone_then_the_server_keeps_its_settings() throws Exception {
+        n1.rows("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
+        n1.rows("CREATE UNLOGGED TABLE cache ()");
+        String before = configuration(n1);
+        assertContains(
+                pgraft(n1, "init", "--dry-run"), "+ pgraft.failover = 'on'", "public.cache", "restart PostgreSQL");
+        assertEquals(before, configuration(n1));
+        assertRefused("--yes", n1, "init");
+        assertRefused("not an address of this machine", n1, "init", "--yes", "--address=192.0.2.77");
+        assertRefused("other members cannot connect", n1, "init", "--yes", "--address=localhost");
+        assertRefused("invalid name", n1, "init", "--yes", "--name=a'b");
+        assertRefused(
+                "another program uses port",
+                n1,
+                "init",
+                "--yes",
+                "--peer-port=" + n1.host().serverPort());
+        n1.rows("CREATE ROLE pgraft_members");
+        assertRefused("pgraft has not created", n1, "init", "--yes");
+        n1.rows("DROP ROLE pgraft_members");
+
+        init();
+        assertEquals("pg_stat_statements, pgraft", n1.text("SHOW shared_preload_libraries"));
+        String state = configuration(n1) + n1.text("SELECT pg_postmaster_start_time()");
+        init();
+        assertEquals(state, configuration(n1) + n1.text("SELECT pg_postmaster_start_time()"));
+        assertRefused("already the member n1", n1, "init", "--yes", "--name=other");
+
+        pgraft(n1, "leave", "--yes");
+        assertEquals(before, configuration(n1));
+        assertEquals("pg_stat_statements", n1.text("SHOW shared_preload_libraries"));
+        assertEquals(0, n1.number("SELECT count(*) FROM pg_roles WHERE rolname ~ '^pgraft'"));
+        n1.rows("INSERT INTO cache DEFAULT VALUES");
+    }
+
+    @Test
+    void when_a_token_is_not_valid_or_a_server_has_data_then_join_changes_nothing() throws Exception {
+        String token = init();
+        String expired = token(pgraft(n1, "token", "--valid=1s"));
+        String revoked = token(pgraft(n1, "token"));
+        pgraft(n1, "token", "--revoke", revoked.substring(0, 8));
+        TestNode n2 = machines.add();
+        Await.until(
+                "one token is left",
+                () -> pgraft(n1, "token", "--list").strip().lines().count() == 2);
+
+        assertRefused("mistyped", n2, join(n2, n1, token.substring(1)));
+        assertRefused("has expired", n2, join(n2, n1, expired));
+        assertRefused("revoked", n2, join(n2, n1, revoked));
+        assertRefused("has not proved", n2, join(n2, n2, token));
+        assertRefused("already has a member n1", n2, join(n2, n1, token, "--name=n1"));
+        assertRefused("n1 is running", n2, join(n2, n1, token, "--replace=n1"));
+        n2.rows("CREATE TABLE own ()");
+        assertRefused("table public.own", n2, join(n2, n1, token));
+        assertEquals(1, n1.number("SELECT count(*) FROM pgraft_members()"));
+    }
+}
