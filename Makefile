@@ -30,6 +30,7 @@ MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never \
 	-Dpgraft.build.directory=$(CURDIR)/$(TARGET) \
 	$(if $(SANITIZE),-Dpgraft.sanitize=-fsanitize=$(SANITIZE)) \
 	-Dpgraft.libjvm=$(LIBJVM) $(if $(LIBLMDB),-Dpgraft.liblmdb=$(LIBLMDB))
+MANUAL = $(JAVA_HOME)/bin/java $(LIGHT_JVM) -cp '$(TARGET)/tool/*' org.pgraft.tool.Manual
 PGXS_MAKE = $(MAKE) --no-print-directory -f native/pgxs.mk srcdir=. PG_CONFIG=$(PG_CONFIG) TARGET=$(TARGET)
 
 # read by scripts/lib.sh and the tests
@@ -37,13 +38,13 @@ export PG_CONFIG
 export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
-.PHONY: all install uninstall install-tools uninstall-tools install-pooler uninstall-pooler installcheck unit regress \
-	it guard long chaos assertions mutations bench panels check check-all check-release matrix coverage format lint \
-	analyze site demo demo-picture deb sbom dist clean help FORCE require-server require-jdk
+.PHONY: all install uninstall installcheck unit regress it guard long chaos assertions mutations bench panels check \
+	check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom dist clean \
+	help FORCE require-server require-jdk
 
 ##@ Build and install
 
-all: $(TARGET)/pgraft.so ## build the extension and the engine (default)
+all: $(TARGET)/pgraft.so ## build the extension, the engine and the program pgraft (default)
 
 # Rebuild everything if the server, the JDK, libjvm or the sanitizers have changed.
 $(TARGET)/configured: FORCE | require-server require-jdk
@@ -61,6 +62,9 @@ $(TARGET)/pgraft.so: $(SOURCES) $(TARGET)/configured
 	@[ -z "$$(find native \( -name '*.h' -o -name '*.java' \) -newer $@ 2>&1)" ] || rm -rf $(TARGET)/nar
 	@$(MAVEN) -q -Dpg.include=$(PG_INCLUDE) -Dmaven.test.skip=true package
 	@cp tools/pgraft $(TARGET)/tool/
+	@$(TARGET)/tool/pgraft --prepare || echo 'make: the program pgraft has no class archive, and starts slowly' >&2
+	@$(MANUAL) man >$(TARGET)/tool/pgraft.1
+	@$(MANUAL) bash >$(TARGET)/tool/pgraft.bash
 	@cp $$(find $(TARGET)/nar -name 'libpgraft-$(VERSION).so') $@
 
 require-server:
@@ -77,45 +81,25 @@ require-jdk:
 		echo "make: JDK 17 or later not found; install openjdk-17-jdk-headless or set JAVA_HOME" >&2; exit 1; }
 	@command -v $(MVN) >/dev/null || { echo "make: $(MVN) not found; install maven" >&2; exit 1; }
 
-install: all ## install pgraft into the PostgreSQL server (DESTDIR=DIR)
-	$(PGXS_MAKE) install
-
-# The command-line tools are installed once per machine. They are links to the directory with their files.
+# The programs of PostgreSQL are often not in the PATH, so prefix gets links to the program pgraft, if it is writable.
 prefix ?= /usr/local
-bindir ?= $(prefix)/bin
-datadir ?= $(prefix)/share
-mandir ?= $(datadir)/man
-completiondir ?= $(datadir)/bash-completion/completions
-TOOLS := pgraft_cluster pgraft_certificates
-TOOL_FILES := $(addprefix tools/,$(TOOLS) lib.sh find_pg_config) $(wildcard tools/cluster_*.sh)
+LINKS := pgraft:bin/pgraft pgraft.1:share/man/man1/pgraft.1 pgraft.bash:share/bash-completion/completions/pgraft
 
-install-tools: ## install pgraft_cluster and pgraft_certificates (prefix=/usr/local, DESTDIR=DIR)
-	install -d '$(DESTDIR)$(bindir)' '$(DESTDIR)$(datadir)/pgraft/tools' '$(DESTDIR)$(mandir)/man1' \
-		'$(DESTDIR)$(completiondir)'
-	install -m 755 $(TOOL_FILES) '$(DESTDIR)$(datadir)/pgraft/tools/'
-	for tool in $(TOOLS); do ln -srf "$(DESTDIR)$(datadir)/pgraft/tools/$$tool" "$(DESTDIR)$(bindir)/$$tool"; done
-	install -m 644 $(TOOLS:%=docs/man/%.1) '$(DESTDIR)$(mandir)/man1/'
-	install -m 644 tools/completion/pgraft_cluster.bash '$(DESTDIR)$(completiondir)/pgraft_cluster'
+install: all ## install pgraft into the PostgreSQL server, with links in prefix (prefix=/usr/local, DESTDIR=DIR)
+	$(PGXS_MAKE) install
+	@for each in $(LINKS); do \
+		link='$(DESTDIR)$(prefix)'/$${each#*:}; \
+		if (umask 022 && mkdir -p "$${link%/*}" 2>/dev/null) && [ -w "$${link%/*}" ]; then \
+			ln -srf "$(DESTDIR)$$($(PG_CONFIG) --pkglibdir)/pgraft/tool/$${each%:*}" "$$link" || exit; \
+		else \
+			echo "make: no permission to create the link $$link; prefix=DIR selects another directory" >&2; \
+		fi; \
+	done
 
-uninstall-tools: ## undo install-tools
-	rm -f $(TOOLS:%='$(DESTDIR)$(bindir)/%') $(TOOLS:%='$(DESTDIR)$(mandir)/man1/%.1') \
-		'$(DESTDIR)$(completiondir)/pgraft_cluster'
-	rm -rf '$(DESTDIR)$(datadir)/pgraft/tools'
-	-rmdir '$(DESTDIR)$(datadir)/pgraft'
-
-install-pooler: all ## install pgraft_pooler and its agent (prefix=/usr/local, DESTDIR=DIR)
-	install -D -m 755 -t '$(DESTDIR)$(datadir)/pgraft-pooler' tools/pgraft_pooler
-	install -m 644 $(TARGET)/pgraft-pooler.jar '$(DESTDIR)$(datadir)/pgraft-pooler/'
-	install -D -m 644 -t '$(DESTDIR)$(mandir)/man1' docs/man/pgraft_pooler.1
-	install -d '$(DESTDIR)$(bindir)'
-	ln -srf '$(DESTDIR)$(datadir)/pgraft-pooler/pgraft_pooler' '$(DESTDIR)$(bindir)/pgraft_pooler'
-
-uninstall-pooler: ## undo install-pooler
-	rm -f '$(DESTDIR)$(bindir)/pgraft_pooler' '$(DESTDIR)$(mandir)/man1/pgraft_pooler.1'
-	rm -rf '$(DESTDIR)$(datadir)/pgraft-pooler'
-
+# The links stay if they belong to another version of PostgreSQL.
 uninstall: ## undo install
 	$(PGXS_MAKE) uninstall
+	@for each in $(LINKS); do link='$(DESTDIR)$(prefix)'/$${each#*:}; [ -e "$$link" ] || rm -f "$$link"; done
 
 ##@ Test
 
@@ -202,20 +186,16 @@ format: | require-jdk ## format Java, C and the scripts
 analyze: | require-server require-jdk ## run the static analysis of Java and C
 	@tests/analyze
 
-# The files cluster_*.sh are checked with pgraft_cluster, because they share its variables. Man pages must not cause
-# warnings in man, nor in mandoc if it is installed.
-lint: | require-jdk ## check the layout of all sources, the scripts and the man pages
+# Man pages must not cause warnings in man, nor in mandoc if it is installed.
+lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
-	shellcheck -x -P SCRIPTDIR $(filter-out tools/cluster_%.sh tools/completion %.md,$(wildcard tools/*)) \
-		tools/completion/*
-	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint \
+	shellcheck -x -P scripts scripts/* tools/pgraft tools/class_archive .ci/run packaging/container/entrypoint \
 		$(addprefix tests/,analyze check coverage/run style docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) \
-		$(addprefix packaging/debian/,prepare_jvm postinst prerm tool pgraft-pooler.postinst pgraft-pooler.postrm)
-	shellcheck -x -a -P tools tools/pgraft_cluster
+		$(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
 		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*
-	@for page in docs/man/*.1 fauxdb/docs/*.1; do \
+	@for page in $(TARGET)/tool/pgraft.1 fauxdb/docs/*.1; do \
 		if command -v mandoc >/dev/null; then mandoc -Tlint -W warning $$page || exit 1; fi; \
 		if ! command -v man >/dev/null; then echo "$$page: not checked, because man is not installed"; continue; fi; \
 		echo "man --warnings $$page"; \
@@ -235,6 +215,9 @@ deb: | $(if $(PG_CONFIG),require-server) ## build the Debian packages in target/
 dist: sbom ## create the source archive for PGXN from the last commit
 	git archive --format=zip --prefix=pgraft-$(VERSION).0/ --add-file=$(TARGET)/bom.json \
 		-o target/pgraft-$(VERSION).0.zip HEAD
+
+reference: all ## create docs/reference/command-line.md from the definition of the commands
+	@$(MANUAL) markdown >docs/reference/command-line.md
 
 site: ## build the documentation as a website
 	@command -v mkdocs >/dev/null || { echo "make: mkdocs not found; run scripts/packages --site" >&2; exit 1; }

@@ -404,13 +404,18 @@
             </configuration>
           </execution>
           <execution>
-            <!-- the program pgraft -->
+            <!-- the program pgraft, and the agent for PgBouncer -->
             <id>tool</id>
             <goals>
               <goal>jar</goal>
             </goals>
             <configuration>
               <classifier>tool</classifier>
+              <archive>
+                <manifest>
+                  <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
+                </manifest>
+              </archive>
               <outputDirectory>${project.build.directory}/tool</outputDirectory>
               <includes>
                 <include>org/pgraft/tool/**</include>
@@ -418,19 +423,6 @@
                 <include>org/pgraft/credentials/**</include>
                 <include>org/pgraft/disk/**</include>
                 <include>org/pgraft/config/**</include>
-              </includes>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- the agent for PgBouncer, which uses the JDBC driver of the distribution -->
-            <id>pooler</id>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-            <configuration>
-              <classifier>pooler</classifier>
-              <includes>
-                <include>org/pgraft/pooler/**</include>
               </includes>
             </configuration>
           </execution>
@@ -471,6 +463,7 @@
               <goal>copy-dependencies</goal>
             </goals>
             <configuration>
+              <!-- tools/pgraft has the same list -->
               <includeArtifactIds>
                 picocli,gson,ascii-table,jna,bcpkix-jdk18on,bcprov-jdk18on,bcutil-jdk18on
               </includeArtifactIds>

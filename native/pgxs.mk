@@ -28,9 +28,10 @@ install-engine: uninstall-engine
 	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(DESTDIR)$(pkglibdir)/pgraft/'
 	$(INSTALL_SCRIPT) tools/class_archive '$(DESTDIR)$(pkglibdir)/pgraft/'
 	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft/tool' '$(DESTDIR)$(bindir)'
-	$(INSTALL_DATA) $(TARGET)/tool/*.jar '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
+	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
 	$(INSTALL_SCRIPT) tools/pgraft '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
 	ln -sr '$(DESTDIR)$(pkglibdir)/pgraft/tool/pgraft' '$(DESTDIR)$(bindir)/pgraft'
+	ln -sr '$(DESTDIR)$(bindir)' '$(DESTDIR)$(pkglibdir)/pgraft/tool/bindir'
 
 uninstall-engine:
 	rm -f '$(INSTALLED_SCRIPT)'

@@ -12,8 +12,7 @@ COPY postgresql-${PG}-pgraft_*.deb pgraft-pooler_*.deb /tmp/
 RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        /tmp/*.deb openssl \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb \
  && install -d -o postgres -g postgres /etc/pgraft-pooler \
  && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 COPY entrypoint /usr/local/bin/pgraft-entrypoint

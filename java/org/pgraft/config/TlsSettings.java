@@ -37,7 +37,7 @@ public record TlsSettings(TlsMode mode, Path certificate, Path key, Path ca, Lis
                     "pgraft.tls_enabled is " + mode.name().toLowerCase(Locale.ROOT) + ", but pgraft." + name
                             + " is not set",
                     "TLS requires pgraft.tls_cert_file, pgraft.tls_key_file and pgraft.tls_ca_file. The command"
-                            + " pgraft_certificates creates these files.");
+                            + " pgraft certificates creates these files.");
         }
         return pgdata.resolve(text);
     }

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * The settings that {@code pgraft_pooler setup} has written.
+ * The settings that {@code pgraft pooler setup} has written.
  *
  * @param name name of this pooler, for operators
  * @param database database with the extension

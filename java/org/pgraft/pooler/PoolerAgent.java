@@ -7,7 +7,7 @@ import java.nio.file.Path;
 public final class PoolerAgent {
     private PoolerAgent() {}
 
-    /** The only argument is the directory that {@code pgraft_pooler setup} has created. */
+    /** The only argument is the directory that {@code pgraft pooler setup} has created. */
     public static void main(String[] arguments) throws IOException {
         final Path directory = Path.of(arguments[0]);
         final AgentSettings settings = AgentSettings.read(directory.resolve("agent.conf"));

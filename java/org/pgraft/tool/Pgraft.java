@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.pgraft.tool.certificates.CertificatesCommand;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
@@ -29,7 +30,10 @@ import org.pgraft.tool.cluster.TransferCommand;
 import org.pgraft.tool.cluster.WatchCommand;
 import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.ToolFiles;
+import org.pgraft.tool.pooler.PoolerCommand;
 import org.pgraft.tool.sandbox.SandboxCommand;
+import org.pgraft.tool.setup.DetachCommand;
 import org.pgraft.tool.setup.InitCommand;
 import org.pgraft.tool.setup.JoinCommand;
 import org.pgraft.tool.setup.LeaveCommand;
@@ -41,7 +45,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Parses the command line, runs the command, and reports its result. */
-@Command(name = "pgraft", description = "Set up and operate a pgraft cluster.")
+@Command(
+        name = "pgraft",
+        header = "Set up and operate a pgraft cluster.",
+        description = "Options follow the command. To see them, run pgraft help COMMAND.")
 public final class Pgraft {
     @Option(
             names = "--json",
@@ -55,6 +62,12 @@ public final class Pgraft {
             scope = CommandLine.ScopeType.INHERIT,
             description = "Show this help.")
     boolean help;
+
+    @Option(
+            names = {"-V", "--version"},
+            versionHelp = true,
+            description = "Show the version.")
+    boolean version;
 
     private Pgraft() {}
 
@@ -90,10 +103,14 @@ public final class Pgraft {
         commands.put("replace", ReplaceCommand.class);
 
         // other programs
+        commands.put("pooler", PoolerCommand.class);
+        commands.put("certificates", CertificatesCommand.class);
+        commands.put("detach", DetachCommand.class);
 
         // tests
         commands.put("sandbox", SandboxCommand.class);
 
+        commands.put("help", HelpCommand.class);
         return commands;
     }
 
@@ -101,7 +118,7 @@ public final class Pgraft {
      * The definition of the command line. picocli needs time for each command, so it gets only the first one in the
      * arguments, or else all.
      */
-    static CommandLine definition(String... arguments) {
+    public static CommandLine definition(String... arguments) {
         final Map<String, Class<?>> commands = commands();
         Stream.of(arguments)
                 .filter(argument -> !argument.equals("--json"))
@@ -114,6 +131,7 @@ public final class Pgraft {
     }
 
     public static void main(String[] arguments) throws InterruptedException {
+        ToolFiles.configureJna();
         // also for errors in the command line
         final Output out = new Output(List.of(arguments).contains("--json"));
         try {
@@ -124,18 +142,25 @@ public final class Pgraft {
         }
     }
 
-    private static ExitStatus run(Output out, String[] arguments) throws InterruptedException {
+    static ExitStatus run(Output out, String... arguments) throws InterruptedException {
         try {
             final CommandLine.ParseResult parsed = definition(arguments).parseArgs(arguments);
-            if (CommandLine.printHelpIfRequested(parsed)) {
+            if (parsed.isVersionHelpRequested()) {
+                final String version = Pgraft.class.getPackage().getImplementationVersion();
+                out.say("pgraft " + version);
+                out.field("version", version);
+                out.flush();
                 return ExitStatus.SUCCESS;
             }
             final List<CommandLine> path = parsed.asCommandLineList();
             final CommandLine command = path.get(path.size() - 1);
-            if (!(command.getCommand() instanceof Action action)) {
-                command.usage(System.out);
+            if (path.stream().anyMatch(CommandLine::isUsageHelpRequested)
+                    || !(command.getCommand() instanceof Action action)) {
+                HelpCommand.show(command, out);
+                out.flush();
                 return ExitStatus.SUCCESS;
             }
+            checkAvailable(command);
             out.field("command", command.getCommandName());
             action.run(out);
             out.flush();
@@ -150,6 +175,15 @@ public final class Pgraft {
         } catch (UnsatisfiedLinkError e) {
             throw ToolException.failed("could not load a library", "Install libpq; on Debian, the package libpq5.")
                     .withDetail(e.getMessage());
+        }
+    }
+
+    private static void checkAvailable(CommandLine command) {
+        if (command.getCommand().getClass().getPackageName().matches(".*\\.(certificates|sandbox|setup)")
+                && !ToolFiles.areComplete()) {
+            throw ToolException.failed(
+                    command.getCommandSpec().qualifiedName() + " is not part of the package pgraft-pooler",
+                    "Install the package for the server, for example postgresql-17-pgraft.");
         }
     }
 

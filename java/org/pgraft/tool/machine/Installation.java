@@ -17,13 +17,17 @@ public record Installation(Path programs) {
                 .orFail(pgConfig + " is not a working pg_config", "Specify the pg_config of your server.")));
     }
 
-    /** The installations that have a server: that of PG_CONFIG, that in the PATH, and then the newest first. */
+    /**
+     * The installations that have a server: that of PG_CONFIG, that of this program, that in the PATH, and then the
+     * newest first.
+     */
     public static List<Installation> all() throws IOException, InterruptedException {
         final List<Path> places = new ArrayList<>();
         final String chosen = System.getenv().getOrDefault("PG_CONFIG", "");
         if (!chosen.isEmpty()) {
             places.add(of(Path.of(chosen)).programs());
         }
+        ToolFiles.serverPrograms().ifPresent(places::add);
         Programs.find("postgres").map(Path::getParent).ifPresent(places::add);
         for (int version = NEWEST; version >= OLDEST; version--) {
             places.add(Path.of("/usr/lib/postgresql/" + version + "/bin"));

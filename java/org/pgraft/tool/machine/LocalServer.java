@@ -126,11 +126,18 @@ public record LocalServer(Path data, Path config) {
         final Path lastStart = data.resolve("postmaster.opts");
         if (Files.exists(lastStart)) {
             final Path program = Path.of(Files.readString(lastStart).replaceFirst("(?s)( \"|\n).*", ""));
-            if (program.isAbsolute() && Files.isExecutable(program)) {
+            // A backup must not bring its own programs.
+            if (program.isAbsolute()
+                    && Files.isExecutable(program)
+                    && !program.getParent().toRealPath().startsWith(data)) {
                 candidates.add(0, new Installation(program.getParent()));
             }
         }
         final String version = Files.readString(data.resolve("PG_VERSION")).strip();
+        if (!version.matches("\\d+")) {
+            throw ToolException.failed(
+                    "the file PG_VERSION is invalid", "Check that " + data + " is a data directory.");
+        }
         for (Installation candidate : candidates) {
             if (candidate.version().equals(version)) {
                 return candidate;

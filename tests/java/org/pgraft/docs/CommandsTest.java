@@ -14,6 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.pgraft.tool.Pgraft;
 
 /**
  * Checks that tests execute every block with commands. Otherwise a note must name a test or script that runs the same
@@ -21,8 +22,9 @@ import org.junit.jupiter.api.Test;
  */
 final class CommandsTest {
     private static final Pattern COMMAND = Pattern.compile("(?:sudo )?"
-            + "(?:make|git|psql|pgraft_\\w+|scripts/\\S+|tools/\\S+|apt|systemctl|docker|curl|cp|install"
-            + "|SELECT|CREATE|ALTER|GRANT|SET) .*");
+            + "(?:make|git|psql|scripts/\\S+|apt|systemctl|docker|curl|cp|install"
+            + "|SELECT|CREATE|ALTER|GRANT|SET) .*|(?:sudo )?pgraft (?:"
+            + String.join("|", Pgraft.definition().getSubcommands().keySet()) + ")(?: .*)?");
 
     private static List<String> each(Function<Document.Block, String> check) {
         List<String> wrong = new ArrayList<>();

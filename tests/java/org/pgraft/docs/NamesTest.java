@@ -20,6 +20,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.pgraft.chaos.Fault;
 import org.pgraft.chaos.Faults;
+import org.pgraft.tool.Pgraft;
+import org.pgraft.tool.cli.Action;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Checks that make targets, files, tool commands and test classes in the documentation exist. */
 final class NamesTest {
@@ -30,8 +33,13 @@ final class NamesTest {
             Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
     private static final Pattern PATH =
             Pattern.compile("(?<![\\w./…-])(?:scripts|tools|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
-    private static final Pattern TOOL = Pattern.compile(
-            "\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler)((?: --[a-z-]+ (?:'[^']*'|\\S+))*) ([a-z][a-z-]+)");
+    /** The words after "pgraft". */
+    private static final String CALL = "(?<![\\w/.-])pgraft ([a-z-][^`\n|;&#]*)";
+    /** Words that follow the name of the project in messages. */
+    private static final String PROSE =
+            "and|or|with|without|in|on|is|has|for|to|directory|worker|engine|cluster|must|store|continues";
+
+    private static final CommandSpec PROGRAM = Pgraft.definition().getCommandSpec();
 
     @Test
     void when_a_page_names_a_make_target_then_it_exists() throws IOException {
@@ -57,12 +65,60 @@ final class NamesTest {
     }
 
     @Test
-    void when_a_page_names_a_tool_command_then_it_exists() {
-        check(
-                TOOL,
-                20,
-                name -> read(Path.of("tools", name.group(1))).matches("(?s).*\n  " + name.group(3) + "\\s.*")
-                        || name.group(3).equals("help"));
+    void when_a_page_names_a_tool_command_then_it_exists_with_these_options() {
+        check(Pattern.compile("(?:`|[#$;&] |sudo )" + CALL), 40, call -> exists(call.group(1)));
+        assertEquals(
+                List.of(),
+                Document.all().stream()
+                        .flatMap(page -> page.blocks().stream())
+                        .filter(block -> block.language().equals("sh"))
+                        .flatMap(block -> unknown(block.where(), "(?m)^ *" + CALL, block.text()))
+                        .toList());
+    }
+
+    @Test
+    void when_a_page_names_a_program_then_it_is_none_of_the_former_scripts() {
+        check(Pattern.compile("\\bpgraft_(cluster|certificates|pooler)\\b|install-(tools|pooler)"), 0, name -> false);
+    }
+
+    @Test
+    void when_a_message_names_a_tool_command_then_it_exists_with_these_options() throws IOException {
+        String advice = "\\b(?i:run|with|repeat|see|use) [\\\\\"]*pgraft ([a-z-][\\w -]*)";
+        for (String folder : List.of("java", "native", "sql", "packaging", "docs/monitoring")) {
+            try (Stream<Path> files = Files.walk(Path.of(folder))) {
+                assertEquals(
+                        List.of(),
+                        files.filter(file -> Files.isRegularFile(file)
+                                        && !file.toString().matches(".*\\.(png|pyc)"))
+                                // joins the parts of long strings
+                                .flatMap(file -> unknown(
+                                        file.toString(), advice, read(file).replaceAll("\"\n\\s*(\\+ )?\"", "")))
+                                .toList());
+            }
+        }
+    }
+
+    private static Stream<String> unknown(String where, String pattern, String text) {
+        return Pattern.compile(pattern)
+                .matcher(text)
+                .results()
+                .filter(call -> !exists(call.group(1)))
+                .map(call -> where + ": " + call.group());
+    }
+
+    /** Whether the definition has the command with which these words begin, and all long options among them. */
+    private static boolean exists(String words) {
+        CommandSpec command = PROGRAM;
+        for (String word : words.replaceAll("'[^']*'|\"[^\"]*\"", "TEXT").split("[ =]+", -1)) {
+            if (command.subcommands().containsKey(word)) {
+                command = command.subcommands().get(word).getCommandSpec();
+            } else if (word.matches("--[a-z-]+") && !command.optionsMap().containsKey(word)) {
+                return false;
+            } else if (word.matches("[a-z][a-z-]*") && !(command.userObject() instanceof Action)) {
+                return word.matches(PROSE);
+            }
+        }
+        return true;
     }
 
     @Test
@@ -75,13 +131,6 @@ final class NamesTest {
                     .results()
                     .allMatch(variable -> makefile.contains("$(" + variable.group(1) + ")")
                             || environment.contains("${" + variable.group(1)));
-        });
-        check(Pattern.compile("\\b(pgraft_cluster|pgraft_certificates|pgraft_pooler) [^`\n|;&]*"), 40, call -> {
-            String help = read(Path.of("tools", call.group(1)));
-            return Pattern.compile(" (--[a-z-]+)")
-                    .matcher(call.group())
-                    .results()
-                    .allMatch(option -> help.contains(option.group(1)));
         });
     }
 

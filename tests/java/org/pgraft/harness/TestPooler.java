@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The machine of an application, on which {@code pgraft_pooler} runs. The application has the role {@code app} with an
+ * The machine of an application, on which {@code pgraft pooler} runs. The application has the role {@code app} with an
  * empty schema of the same name. The servers require passwords from this role and from that of the pooler.
  */
 public final class TestPooler implements AutoCloseable {
@@ -74,13 +74,15 @@ public final class TestPooler implements AutoCloseable {
         return second;
     }
 
-    /** Runs {@code pgraft_pooler setup} with the addresses of all servers. */
+    /** Runs {@code pgraft pooler setup} with the addresses of all servers. */
     public Output setUp(String... options) {
         List<String> command = new ArrayList<>(List.of(
-                host.binaries() + "/pgraft_pooler",
+                host.binaries() + "/pgraft",
+                "pooler",
+                "setup",
+                "--yes",
                 "--dir",
                 directory,
-                "setup",
                 "--name",
                 name,
                 "--listen",
@@ -97,14 +99,24 @@ public final class TestPooler implements AutoCloseable {
     /** Sets up and starts the pooler, and waits until it works. */
     public void start(String... options) throws Exception {
         preparesStatements = !setUp(options).orFail("setup").text().contains("does not support prepared statements");
+        run();
+    }
+
+    /** Starts a pooler that is set up, and waits until it works. */
+    public void run() throws InterruptedException {
         host.run(
                         "sh",
                         "-c",
-                        "setsid \"$1\" --dir \"$2\" run >\"$2.log\" 2>&1 &",
+                        "rm -f \"$2.log\"; setsid \"$1\" pooler run --dir \"$2\" >\"$2.log\" 2>&1 &",
                         "sh",
-                        host.binaries() + "/pgraft_pooler",
+                        host.binaries() + "/pgraft",
                         directory)
                 .orFail("run");
+        await(
+                "the agent has started",
+                () -> host.run("grep", "-q", "new transactions use", directory + ".log")
+                                .status()
+                        == 0);
         awaitConnected();
     }
 
@@ -202,7 +214,7 @@ public final class TestPooler implements AutoCloseable {
         String routed = "writes: new transactions use";
         int before = logged(routed);
         machine.write(directory + "/local.ini", line + "\n");
-        host.run(host.binaries() + "/pgraft_pooler", "--dir", directory, "reload")
+        host.run(host.binaries() + "/pgraft", "pooler", "reload", "--dir", directory)
                 .orFail("reload");
         await("the agent has restarted", () -> logged(routed) > before);
         awaitConnected();
@@ -226,7 +238,8 @@ public final class TestPooler implements AutoCloseable {
         host.run(
                         "bash",
                         "-c",
-                        "[ ! -e \"$1/run.pid\" ] || { kill $(cat \"$1/run.pid\") && flock \"$1/lock\" true; }",
+                        "[ ! -e \"$1/run.pid\" ] || { kill $(cat \"$1/run.pid\") && while [ -e \"$1/run.pid\""
+                                + " ]; do sleep 0.05; done; }",
                         "bash",
                         directory + "/state")
                 .orFail("stopping the pooler");

@@ -1,11 +1,15 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -13,38 +17,78 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Command;
-import org.pgraft.harness.Output;
+import org.pgraft.tool.Pgraft;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
 
-/** {@code tools/pgraft_certificates}, which creates a certificate authority and member certificates. */
+/** {@code pgraft certificates}, which creates a certificate authority and member certificates. */
 final class CertificatesToolTest {
     @TempDir
     Path directory;
 
-    private Output tool(String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of("tools/pgraft_certificates").toAbsolutePath().toString(), "--dir", directory.toString()));
-        command.addAll(List.of(arguments));
-        return Command.run(command);
+    /** Runs the command in this JVM, which is much faster, and returns its output. */
+    private String run(String... arguments) throws Exception {
+        List<String> words = new ArrayList<>(List.of("certificates"));
+        words.addAll(List.of(arguments));
+        words.addAll(List.of("--dir", directory.toString()));
+        Action action = Pgraft.definition("certificates")
+                .parseArgs(words.toArray(String[]::new))
+                .asCommandLineList()
+                .get(2)
+                .getCommand();
+        PrintStream original = System.out;
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
+        try {
+            action.run(new Output(false));
+        } finally {
+            System.setOut(original);
+        }
+        return printed.toString(StandardCharsets.UTF_8);
     }
 
-    private void run(String... arguments) {
-        tool(arguments).orFail(String.join(" ", arguments));
+    private void assertRefused(String expected, String... arguments) {
+        ToolException error = assertThrows(ToolException.class, () -> run(arguments));
+        String text = error.getMessage() + " " + error.hint();
+        assertTrue(text.contains(expected), text);
     }
 
     /** The certificate list without expiry dates. */
-    private List<String> listed() {
-        return tool("list")
-                .orFail("list")
-                .text()
+    private List<String> listed() throws Exception {
+        return run("list")
                 .lines()
                 .skip(1)
-                .map(line -> line.replaceFirst(" +\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d UTC", "")
-                        .replaceAll(" {2,}", " | "))
+                .map(line ->
+                        line.replaceFirst(" +\\d{4}-\\d\\d-\\d\\dT[\\d:]+Z", "").replaceAll(" {2,}", " | "))
                 .toList();
     }
 
     @Test
-    void when_certificates_exist_then_the_list_shows_their_issuers_and_addresses() {
+    void when_a_command_would_harm_the_authority_or_is_invalid_then_it_is_refused() throws Exception {
+        assertRefused("or specify its directory with --dir", "list");
+        run("authority");
+        assertRefused("there is already an authority", "authority");
+        assertRefused("reserved for the authority", "member", "ca", "10.0.0.1");
+        assertRefused("invalid name", "member", "../n1", "10.0.0.1");
+        assertRefused("invalid address", "member", "n1", "10.0.0.1:7001");
+        assertEquals(
+                "rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("ca.key"))));
+    }
+
+    @Test
+    void when_the_renewal_of_the_authority_was_interrupted_then_a_repetition_completes_it() throws Exception {
+        run("authority");
+        String key = Files.readString(directory.resolve("ca.key"));
+        run("renew-authority");
+        Files.writeString(directory.resolve("ca.key"), key);
+        assertRefused("Repeat pgraft certificates renew-authority", "member", "n1", "10.0.0.1");
+        run("renew-authority");
+        run("member", "n1", "10.0.0.1");
+    }
+
+    @Test
+    void when_certificates_exist_then_the_list_shows_their_issuers_and_addresses() throws Exception {
         run("authority");
         run("member", "n1", "10.0.0.1");
         run("member", "n2", "10.0.0.2", "db2.example.com");
@@ -55,35 +99,6 @@ final class CertificatesToolTest {
                         "n1 | authority | 10.0.0.1",
                         "n2 | authority | 10.0.0.2, db2.example.com"),
                 listed());
-    }
-
-    /** Any line of Base64 can begin with "CN". */
-    @Test
-    void when_a_line_of_a_certificate_begins_like_a_name_then_the_renewal_takes_it_for_no_authority() {
-        run("authority");
-        run("member", "n1", "10.0.0.1");
-        Command.run(List.of(
-                        "bash",
-                        "-euo",
-                        "pipefail",
-                        "-c",
-                        """
-            . "$2"
-            CERTIFICATES=$1
-            declare -A RAFT_PORT=([n1]=1)
-            openssl() {
-              [ "$1" = s_client ] || { command openssl "$@"; return; }
-              # the last line of Base64 belongs to the signature
-              sed "$(($(wc -l <"$CERTIFICATES/n1.crt") - 1))s/^../CN/" "$CERTIFICATES/n1.crt"
-              echo 'Acceptable client certificate CA names'
-              command openssl x509 -in "$CERTIFICATES/authority.crt" -noout -subject | sed 's/^subject=//'
-            }
-            accepts_only_new_authority n1
-            """,
-                        "bash",
-                        directory.toString(),
-                        ToolScripts.script("cluster_certificates.sh")))
-                .orFail("the check of the authorities");
     }
 
     @Test
@@ -97,9 +112,7 @@ final class CertificatesToolTest {
                 List.of("authority | itself", "n1 | authority | 10.0.0.1", "n2 | an older authority | 10.0.0.2"),
                 listed());
 
-        Output refused = tool("forget-old-authority");
-        assertNotEquals(0, refused.status());
-        assertTrue(refused.text().contains("n2.crt is signed by an older authority"), refused.text());
+        assertRefused("n2.crt is signed by an older authority", "forget-old-authority");
         assertEquals(2, authorities());
 
         run("member", "n2", "10.0.0.2");
@@ -108,23 +121,7 @@ final class CertificatesToolTest {
     }
 
     @Test
-    void when_two_authorities_have_the_same_secret_then_they_are_the_same() throws Exception {
-        Path secret = Files.writeString(directory.resolve("secret"), "00112233445566778899aabbccddeeff\n");
-        run("authority", secret.toString());
-        run("member", "n1", "10.0.0.1");
-        String other = directory.resolve("other").toString();
-        run("--dir", other, "authority", secret.toString());
-        Command.run(List.of("openssl", "verify", "-CAfile", other + "/ca.crt", directory + "/n1.crt"))
-                .orFail("openssl verify");
-
-        Files.writeString(secret, "short");
-        Output refused = tool("--dir", directory + "/third", "authority", secret.toString());
-        assertNotEquals(0, refused.status());
-        assertTrue(refused.text().contains("does not contain the secret"), refused.text());
-    }
-
-    @Test
-    void when_the_clock_of_another_machine_is_hours_behind_then_it_accepts_the_certificates() {
+    void when_the_clock_of_another_machine_is_hours_behind_then_it_accepts_the_certificates() throws Exception {
         run("authority");
         run("member", "n1", "10.0.0.1");
         long there = Instant.now().minus(Duration.ofHours(12)).getEpochSecond();

@@ -43,11 +43,13 @@ final class PackageTest extends PackageFixture {
         root(machine, "apt-get update -qq && " + install + "/srv/install/pooler.deb");
         assertEquals(
                 "",
-                root(machine, "find /usr/lib/postgresql -name postgres -o -name '*pgraft*'"),
+                root(machine, "find /usr/lib /usr/share -type f -name postgres -o -name pgraft.so -o -name 'bcprov*'"),
                 "the pooler needs no server");
         assertTrue(
-                root(machine, "pgraft_pooler setup localhost 2>&1 || true").contains("Connection refused"),
+                root(machine, "pgraft pooler setup localhost 2>&1 || true").contains("Connection refused"),
                 "setup finds its programs");
+        assertTrue(root(machine, "pgraft certificates authority 2>&1 || true")
+                .contains("is not part of the package pgraft-pooler"));
 
         root(machine, install + "/srv/install/pgraft.deb");
         assertEquals(
@@ -58,6 +60,16 @@ final class PackageTest extends PackageFixture {
                                 + " grep -q \" ${jar%%-[0-9]*}-\" /usr/share/doc/" + PACKAGE
                                 + "/copyright || echo $jar; done"),
                 "libraries without license information");
+        assertEquals(
+                "",
+                root(
+                        machine,
+                        "cd " + ENGINE
+                                + "/tool && for jar in *.jar; do [ $jar = pgraft-tool.jar ] || grep -q \""
+                                + " $jar\" /usr/share/doc/"
+                                + PACKAGE + "/copyright || echo $jar; done"));
+        assertEquals(ENGINE + "/tool/pgraft", root(machine, "readlink -f /usr/bin/pgraft"));
+        root(machine, "test -f " + ENGINE + "/tool/tool.jsa");
 
         // The server that Debian's PostgreSQL package creates.
         root(
@@ -90,13 +102,13 @@ final class PackageTest extends PackageFixture {
 
         // The command line tool, with its own servers.
         assertTrue(
-                root(machine, "pgraft_cluster --dir /srv/tool init --nodes 1 && pgraft_cluster --dir /srv/tool start")
+                root(machine, "pgraft sandbox init --nodes 1 --dir /srv/tool && pgraft sandbox start --dir /srv/tool")
                         .contains("the leader is n1"));
         assertEquals(
                 "t",
-                root(machine, "pgraft_cluster --dir /srv/tool psql n1 -XAtc \"SELECT pgraft_kv_put('key', 'tool')\""));
-        assertEquals("no problems found on n1", root(machine, "pgraft_cluster --dir /srv/tool doctor"));
-        root(machine, "pgraft_cluster --dir /srv/tool destroy --yes");
+                root(machine, "pgraft sandbox psql --dir /srv/tool n1 -XAtc \"SELECT pgraft_kv_put('key', 'tool')\""));
+        assertEquals("no problems found on n1", root(machine, "pgraft doctor --dir /srv/tool"));
+        root(machine, "pgraft sandbox destroy --dir /srv/tool --yes");
 
         root(machine, "pg_ctlcluster 17 main stop && rm /etc/postgresql/17/main/conf.d/pgraft.conf");
         root(machine, "apt-get remove -qq -y " + PACKAGE + " && apt-get purge -qq -y " + POOLER);

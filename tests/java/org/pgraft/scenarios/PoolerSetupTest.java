@@ -10,13 +10,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
 
-/** {@code pgraft_pooler setup}: roles, passwords, TLS and errors. */
+/** {@code pgraft pooler setup}: roles, passwords, TLS and errors. */
 final class PoolerSetupTest extends ClusterTest {
     @RegisterExtension
     static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
@@ -50,12 +51,42 @@ final class PoolerSetupTest extends ClusterTest {
     }
 
     @Test
+    void when_the_main_process_was_killed_then_the_next_one_takes_over_and_stops_gracefully(FailoverCluster cluster)
+            throws Exception {
+        try (TestPooler pooler = TestPooler.started(cluster)) {
+            NodeHost host = pooler.machine().host();
+            String program = host.binaries() + "/pgraft";
+            String directory = host.directory() + "/pooler";
+            assertFails(1, "is already running", host.run(program, "pooler", "run", "--dir", directory));
+            pooler.signal("run", "KILL");
+            assertFails(1, "is not running", host.run(program, "pooler", "reload", "--dir", directory));
+
+            pooler.run();
+            try (Session session = pooler.connect()) {
+                session.run("BEGIN");
+                pooler.signal("run", "TERM");
+                pooler.await("both PgBouncers stop", () -> pooler.logged("got SIGINT") == 2);
+                session.run("COMMIT");
+            }
+            pooler.await(
+                    "it has stopped",
+                    () -> host.run("test", "-e", directory + "/state/run.pid").status() != 0);
+            assertEquals(0, pooler.logged("has ended"), pooler::log);
+        }
+    }
+
+    @Test
     void when_setup_cannot_work_then_it_names_the_remedy(FailoverCluster cluster) throws Exception {
         try (TestPooler pooler = TestPooler.prepared(cluster)) {
             assertFails(2, "Specify 3 to 9999 seconds", pooler.setUp("--max-lag", "1"));
             assertFails(2, "with spaces between them", pooler.setUp("a,b,c"));
             assertFails(1, "cannot read /missing", pooler.setUp("--server-ca", "/missing"));
             assertFails(1, "set PGPASSWORD", pooler.setUp("--user", "app"));
+            pooler.setUp("--dry-run").orFail("dry run");
+            pooler.machine()
+                    .host()
+                    .run("test", "!", "-e", pooler.machine().host().directory() + "/pooler")
+                    .orFail("a dry run has written files");
 
             TestNode standby = cluster.standbys().get(0);
             String rules = standby.data() + "/pg_hba.conf";

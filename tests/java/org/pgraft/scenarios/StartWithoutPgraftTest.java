@@ -5,13 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Session;
@@ -150,30 +148,9 @@ final class StartWithoutPgraftTest extends ClusterTest {
         }
     }
 
-    /** Runs {@code pgraft_cluster detach} on the host of a node. */
+    /** Runs {@code pgraft detach} on the host of a node. */
     private static Output detach(TestNode node, String directory) {
-        String scripts = Command.run(List.of(
-                        "sh",
-                        "-c",
-                        "cd \"$1\" && tar -cz tools/pgraft_cluster tools/*.sh | base64 -w 0",
-                        "sh",
-                        Path.of("").toAbsolutePath().toString()))
-                .orFail("tar")
-                .text();
-        return node.host()
-                .run(
-                        "sh",
-                        "-ec",
-                        """
-                        cd "$1"
-                        echo "$2" | base64 -d | tar -xz
-                        PG_CONFIG=$3/pg_config tools/pgraft_cluster detach "$4" 2>&1
-                        """,
-                        "sh",
-                        node.host().directory(),
-                        scripts,
-                        node.host().binaries(),
-                        directory);
+        return node.host().run(node.host().binaries() + "/pgraft", "detach", directory, "--yes");
     }
 
     /** Detaches a copy, starts it next to the member, checks it, and deletes it. */
@@ -192,7 +169,8 @@ final class StartWithoutPgraftTest extends ClusterTest {
                         done
                         ask "$@" "INSERT INTO item VALUES (2); SELECT sum(number), \
                         (SELECT count(*) FROM pg_replication_slots),
-                          current_setting('shared_preload_libraries') || current_setting('listen_addresses'),
+                          current_setting('shared_preload_libraries') || current_setting('listen_addresses')
+                            || coalesce(current_setting('pgraft.credentials_dir', true), ''),
                           current_setting('archive_mode'), current_setting('max_logical_replication_workers') FROM item"
                         "$1/pg_ctl" -D "$2" -s -m immediate stop
                         rm -r "$2"
@@ -235,6 +213,13 @@ final class StartWithoutPgraftTest extends ClusterTest {
                     echo "restore_command = 'cp barman_wal/%f %p'" >>"$1/postgresql.auto.conf"
                     touch "$1/recovery.signal"
                     """, "sh", copy).orFail("restore");
+            } else {
+                // as after pgraft init; the backup does not contain this directory
+                node.write(copy + "/postgresql.auto.conf", """
+                    pgraft.credentials_dir = '/missing.credentials'
+                    ssl = on
+                    ssl_cert_file = '/missing.credentials/member.crt'
+                    """);
             }
             assertSeparateServer(node, copy);
         }
@@ -305,7 +290,12 @@ final class StartWithoutPgraftTest extends ClusterTest {
             mkdir -p "$0/bin" && echo "../../..$0" >"$0/PG_VERSION" &&
               printf '#!/bin/sh\\ntouch %s/ran\\n' "$0" >"$0/bin/postgres" && chmod +x "$0/bin/postgres"
             """, copy).orFail("sh");
+        node.write(copy + "/postmaster.opts", copy + "/bin/postgres\n");
         String refused = detach(node, copy).text();
+        node.write(
+                copy + "/PG_VERSION",
+                node.host().run("cat", node.data() + "/PG_VERSION").text());
+        assertTrue(detach(node, copy).text().contains("there are no valid settings"));
         node.host().run("test", "!", "-e", copy + "/ran").orFail("the program has run");
         assertTrue(refused.contains("PG_VERSION is invalid"), refused);
     }

@@ -79,17 +79,7 @@ final class IndependenceTest {
                 foreign.addAll(classes(library));
             }
         }
-        Programs.run(List.of(
-                "env",
-                "-u",
-                "MAKEFLAGS",
-                "make",
-                "-C",
-                "..",
-                "install",
-                "install-tools",
-                "install-pooler",
-                "DESTDIR=" + root));
+        Programs.run(List.of("env", "-u", "MAKEFLAGS", "make", "-C", "..", "install", "DESTDIR=" + root));
         assertTrue(files(root).stream().anyMatch(file -> file.endsWith("pgraft.jar")), "pgraft is installed");
         List<Path> found = new ArrayList<>();
         for (Path file : files(root)) {

@@ -1,0 +1,132 @@
+package org.pgraft.tool.pooler;
+
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import org.pgraft.config.HostPort;
+import org.pgraft.disk.DurableFile;
+import org.pgraft.tool.machine.Account;
+
+/** The configuration of the agent and of both PgBouncers. Only its author and the {@code owner} can read it. */
+record PoolerFiles(Path directory, Account owner) {
+    private static final String NOTICE = "; Written by pgraft pooler setup. Put your own settings into local.ini.\n";
+
+    /** The settings of the agent; none before the first setup. */
+    Properties read() throws IOException {
+        final Properties values = new Properties();
+        if (Files.exists(directory.resolve("agent.conf"))) {
+            try (Reader text = Files.newBufferedReader(directory.resolve("agent.conf"))) {
+                values.load(text);
+            }
+        }
+        return values;
+    }
+
+    void write(PoolerOptions options, PoolerPrograms programs, String password) throws IOException {
+        replace("agent.conf", """
+            # Written by pgraft pooler setup.
+            name = %s
+            servers = %s
+            database = %s
+            user = %s
+            password = %s
+            server_ca = %s
+            port = %s
+            read_port = %s
+            max_lag = %s
+            """.formatted(
+                        options.name,
+                        options.servers().stream()
+                                .map(server -> HostPort.format(server.host(), server.port()))
+                                .collect(Collectors.joining(" ")),
+                        options.database,
+                        options.role(),
+                        password,
+                        Objects.toString(options.serverCa, ""),
+                        options.port,
+                        options.readPort(),
+                        options.maxLag));
+        replace("users.txt", "\"" + options.role() + "\" \"" + password + "\"\n");
+        replace("common.ini", NOTICE + common(options, programs));
+        if (!Files.exists(directory.resolve("local.ini"))) {
+            replace(
+                    "local.ini",
+                    "; Your settings of PgBouncer, for both ports. To apply them, run pgraft pooler reload.\n");
+        }
+        writePgBouncer("writes", options.port);
+        writePgBouncer("reads", options.readPort());
+    }
+
+    /** The reasons for these values are in docs/how-to/pooler.md. */
+    private String common(PoolerOptions options, PoolerPrograms programs) {
+        final List<String> lines = new ArrayList<>(List.of(
+                "listen_addr = " + options.listen,
+                "unix_socket_dir = " + directory.resolve("state"),
+                "pool_mode = transaction",
+                "max_client_conn = 1000",
+                "ignore_startup_parameters = extra_float_digits",
+                "auth_type = scram-sha-256",
+                "auth_file = " + directory.resolve("users.txt"),
+                "auth_user = " + options.role(),
+                "auth_query = SELECT name, password FROM pg_catalog.pgraft_pooler_password($1)",
+                "server_login_retry = 0.1",
+                "server_connect_timeout = 3",
+                "tcp_keepidle = 1",
+                "tcp_keepintvl = 1",
+                "tcp_keepcnt = 3",
+                "tcp_user_timeout = 5000",
+                "log_connections = 0",
+                "log_disconnections = 0",
+                "log_stats = 0",
+                "server_tls_sslmode = " + (options.serverCa == null ? "prefer" : "verify-full")));
+        if (options.serverCa != null) {
+            lines.add("server_tls_ca_file = " + options.serverCa);
+        }
+        if (options.cert != null) {
+            lines.add("client_tls_sslmode = require");
+            lines.add("client_tls_cert_file = " + options.cert);
+            lines.add("client_tls_key_file = " + options.key);
+        }
+        if (programs.servesAllDatabases()) {
+            lines.add("auth_dbname = " + options.database);
+        }
+        if (programs.preparesStatements()) {
+            lines.add("max_prepared_statements = 200");
+        }
+        return String.join("\n", lines) + "\n";
+    }
+
+    private void writePgBouncer(String name, int port) throws IOException {
+        replace(name + ".ini", NOTICE + """
+            [databases]
+            %%include %1$s/state/%2$s.servers
+
+            [pgbouncer]
+            listen_port = %3$s
+            %%include %1$s/common.ini
+            %%include %1$s/local.ini
+            """.formatted(directory, name, port));
+    }
+
+    private void replace(String name, String text) throws IOException {
+        final Path temporary = directory.resolve(name + ".new");
+        DurableFile.create(
+                temporary,
+                text.getBytes(StandardCharsets.UTF_8),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        if (Account.startedByRoot()) {
+            Files.setAttribute(temporary, "unix:gid", owner.gid(), LinkOption.NOFOLLOW_LINKS);
+            Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rw-r-----"));
+        }
+        DurableFile.rename(temporary, directory.resolve(name), DurableFile::sync);
+    }
+}

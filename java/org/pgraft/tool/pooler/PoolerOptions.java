@@ -1,0 +1,156 @@
+package org.pgraft.tool.pooler;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.pgraft.config.HostPort;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Ports;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command line of {@link SetupCommand}. Its values go into configuration files, so {@link #check} is strict. */
+final class PoolerOptions {
+    private static final String HOST = "[A-Za-z0-9._:-]+";
+    private static final Pattern WITH_PORT = Pattern.compile("(\\[.*]|[^:]*):(\\d{1,9})");
+
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "HOST[:PORT]",
+            description = "The addresses of all servers. An IPv6 address with a port is in brackets.")
+    private List<String> addresses;
+
+    @Option(names = "--port", paramLabel = "PORT", description = "Port for the primary. Default: 6432.")
+    int port = 6432;
+
+    @Option(
+            names = "--read-port",
+            paramLabel = "PORT",
+            description = "Port for reads from standbys. Default: the next one.")
+    private Integer readPort;
+
+    @Option(
+            names = "--max-lag",
+            paramLabel = "SECONDS",
+            description = "Standbys that are further behind receive no reads. At least 3. Default: 5.")
+    int maxLag = 5;
+
+    @Option(
+            names = "--listen",
+            paramLabel = "ADDRESS",
+            description = "Address for clients, or * for all. Default: localhost.")
+    String listen = "localhost";
+
+    @Option(names = "--cert", paramLabel = "FILE", description = "Require TLS from clients, with this certificate.")
+    Path cert;
+
+    @Option(names = "--key", paramLabel = "FILE", description = "The key of that certificate.")
+    Path key;
+
+    @Option(
+            names = "--server-ca",
+            paramLabel = "FILE",
+            description = "Require TLS from the servers, and verify their certificates with this authority.")
+    Path serverCa;
+
+    @Option(names = "--user", paramLabel = "NAME", description = "The superuser. Default: postgres.")
+    String user = "postgres";
+
+    @Option(
+            names = "--database",
+            paramLabel = "NAME",
+            description = "The database in which the agent uses the extension. With PgBouncer before 1.20, clients"
+                    + " can only use this database. Default: postgres.")
+    String database = "postgres";
+
+    @Option(
+            names = "--name",
+            paramLabel = "NAME",
+            description = "Name of this pooler, different on each machine. Its role is pgraft_pooler_NAME. Default:"
+                    + " the host name.")
+    String name;
+
+    /** Completes and checks the values. */
+    void check() throws IOException {
+        addresses.forEach(PoolerOptions::server);
+        if (Ports.checked(port) == Ports.checked(readPort())) {
+            throw ToolException.usage("invalid port for reads: \"" + port + "\"", "Specify two different ports.");
+        }
+        // The agent compares positions that the servers report once per second.
+        if (maxLag < 3 || maxLag > 9999) {
+            throw ToolException.usage("invalid lag: \"" + maxLag + "\"", "Specify 3 to 9999 seconds.");
+        }
+        if (!listen.matches("\\*|" + HOST)) {
+            throw ToolException.usage("invalid address: \"" + listen + "\"", "Specify one address, or *.");
+        }
+        if (name == null) {
+            name = Files.readAllLines(Path.of("/proc/sys/kernel/hostname"))
+                    .get(0)
+                    .replaceFirst("\\..*", "");
+        }
+        checkName("name", name);
+        checkName("database", database);
+        if ((cert == null) != (key == null)) {
+            throw ToolException.usage("--cert and --key must be used together", "Specify both files.");
+        }
+        cert = checked(cert);
+        key = checked(key);
+        serverCa = checked(serverCa);
+    }
+
+    /** The absolute path, if a configuration file can contain it; null for null. */
+    static Path checked(Path file) {
+        final Path absolute = file == null ? null : file.toAbsolutePath().normalize();
+        if (absolute != null && !absolute.toString().matches("[^\\p{Cc}\\\\]*")) {
+            throw ToolException.usage(
+                    "invalid path: \"" + absolute + "\"", "Use no backslashes and no control characters.");
+        }
+        return absolute;
+    }
+
+    private static void checkName(String option, String value) {
+        if (!value.matches("[A-Za-z0-9._-]{1,49}")) {
+            throw ToolException.usage(
+                    "invalid " + option + ": \"" + value + "\"",
+                    "Use --" + option + " with at most 49 letters, digits, periods, hyphens and underscores.");
+        }
+    }
+
+    private static HostPort server(String address) {
+        final Matcher parts = WITH_PORT.matcher(address);
+        final boolean hasPort = parts.matches();
+        final String host = HostPort.withoutBrackets(hasPort ? parts.group(1) : address);
+        if (!host.matches(HOST)) {
+            throw ToolException.usage(
+                    "invalid server: \"" + address + "\"",
+                    "Specify each server as HOST or HOST:PORT, with spaces between them.");
+        }
+        return new HostPort(host, hasPort ? Ports.checked(Integer.parseInt(parts.group(2))) : 5432);
+    }
+
+    List<HostPort> servers() {
+        return addresses.stream().map(PoolerOptions::server).toList();
+    }
+
+    int readPort() {
+        return readPort == null ? port + 1 : readPort;
+    }
+
+    /** The address of the pooler for clients on this machine. */
+    String localAddress() {
+        return listen.equals("*") ? "localhost" : listen;
+    }
+
+    String role() {
+        return "pgraft_pooler_" + name;
+    }
+
+    List<Path> tlsFiles() {
+        return Stream.of(cert, key, serverCa).filter(Objects::nonNull).toList();
+    }
+}

@@ -1,0 +1,143 @@
+package org.pgraft.tool.pooler;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.pgraft.config.HostPort;
+import org.pgraft.tool.cli.Terminal;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Session;
+
+/** The role with which the agent and PgBouncer log in on the servers. */
+record PoolerRole(PoolerOptions options) {
+    private static final Pattern NOT_ADMITTED = Pattern.compile("pg_hba.conf.*for host \"([^\"]+)\"");
+    /** They replace defaults that are meant for applications. Another isolation level would delay VACUUM. */
+    private static final List<String> SETTINGS = List.of(
+            "search_path = pg_catalog, pg_temp",
+            "default_transaction_isolation = 'read committed'",
+            "statement_timeout = 0",
+            "idle_session_timeout = 0",
+            "log_statement = none",
+            "log_duration = off",
+            "log_min_duration_statement = -1");
+
+    /** Logs in on the primary as the superuser, and asks for the password if it is necessary. */
+    Session logIn() {
+        return logIn(endpoint(options.servers(), options.user).with("target_session_attrs", "primary"));
+    }
+
+    private Session logIn(Endpoint primary) {
+        try {
+            return Session.open(primary);
+        } catch (ToolException e) {
+            if (!e.getMessage().contains("no password supplied")
+                    || System.console() == null
+                    || primary.parameters().containsKey("password")) {
+                throw withRemedy(e);
+            }
+            return logIn(
+                    primary.with("password", Terminal.secret("Password of the role " + options.user, "PGPASSWORD")));
+        }
+    }
+
+    private Endpoint endpoint(List<HostPort> servers, String user) {
+        final Endpoint endpoint = new Endpoint(Map.of("user", user, "dbname", options.database))
+                .with("host", servers.stream().map(HostPort::host).collect(Collectors.joining(",")))
+                .with(
+                        "port",
+                        servers.stream()
+                                .map(server -> Integer.toString(server.port()))
+                                .collect(Collectors.joining(",")))
+                .with("connect_timeout", 3);
+        return options.serverCa == null
+                ? endpoint
+                : endpoint.with("sslmode", "verify-full").with("sslrootcert", options.serverCa);
+    }
+
+    private ToolException withRemedy(ToolException error) {
+        final String message = error.getMessage();
+        final Matcher address = NOT_ADMITTED.matcher(message);
+        if (address.find()) {
+            return ToolException.failed(
+                    message,
+                    "On each server, add this line to pg_hba.conf, and reload: host all all " + address.group(1)
+                            + (address.group(1).contains(":") ? "/128" : "/32") + " scram-sha-256");
+        }
+        if (message.contains("password")) {
+            return ToolException.failed(
+                    message,
+                    "Enter the password, or set PGPASSWORD. If the role has none yet, run \\password " + options.user
+                            + " in psql on the primary. A sandbox has it in the file \"password\" of its directory.");
+        }
+        return concernsTls(message)
+                ? ToolException.failed(message, "Check the certificates of the servers, and the file in --server-ca.")
+                : error.withHint(
+                        "Check the addresses, and that the cluster has a primary: run pgraft doctor on a server.");
+    }
+
+    private static boolean concernsTls(String message) {
+        return message.contains("SSL") || message.contains("certificate");
+    }
+
+    void checkPrimary(Session primary) {
+        if (!primary.isSuperuser()) {
+            throw ToolException.failed(
+                    "the role " + options.user + " is not a superuser", "Name a superuser with --user.");
+        }
+        if (!primary.is("SELECT current_setting('pgraft.failover', true) = 'on'")) {
+            throw ToolException.failed(
+                    "the server does not run pgraft with failover",
+                    "Set up the servers first, with pgraft init and pgraft join.");
+        }
+    }
+
+    /** @param own whether an earlier setup on this machine has created the role */
+    void create(Session primary, String password, boolean own) {
+        final String role = options.role();
+        primary.limit(Duration.ofMinutes(1)).rows("BEGIN");
+        primary.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");
+        // Another machine would lose its password, and members of the role could read the passwords of others.
+        if (!own && primary.is("""
+            SELECT true FROM pgraft_poolers() WHERE name = $1
+            UNION SELECT true FROM pg_auth_members m JOIN pg_roles r ON r.oid = m.roleid WHERE r.rolname = $2
+            """, options.name, role)) {
+            throw ToolException.failed(
+                    "the role " + role + " is already in use", "Give this pooler another name with --name.");
+        }
+        if (!primary.is("SELECT true FROM pg_roles WHERE rolname = $1", role)) {
+            primary.command("CREATE ROLE %I LOGIN", role);
+        }
+        primary.command("GRANT CONNECT ON DATABASE %I TO %I", options.database, role);
+        primary.command("GRANT EXECUTE ON FUNCTION pgraft_pooler_poll, pgraft_pooler_password TO %I", role);
+        SETTINGS.forEach(setting -> primary.command("ALTER ROLE %I SET " + setting, role));
+        primary.command("ALTER ROLE %I PASSWORD %L", role, primary.scramSecret(password));
+        primary.rows("COMMIT");
+    }
+
+    /**
+     * A server that does not admit this machine would otherwise be noticed only after a failover.
+     *
+     * @return a note for each server that could not be checked
+     */
+    List<String> checkServers(String password) {
+        final List<String> notes = new ArrayList<>();
+        for (HostPort server : options.servers()) {
+            try {
+                Session.open(endpoint(List.of(server), options.role()).with("password", password))
+                        .close();
+            } catch (ToolException e) {
+                if (e.getMessage().contains("pg_hba.conf") || concernsTls(e.getMessage())) {
+                    throw withRemedy(e);
+                }
+                notes.add("Could not check " + server.host() + ": "
+                        + e.getMessage().replaceFirst("(?s)\n.*", ""));
+            }
+        }
+        return notes;
+    }
+}

@@ -1,0 +1,144 @@
+package org.pgraft.tool.pooler;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import org.pgraft.config.HostPort;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code pgraft pooler setup}. */
+@Command(
+        name = "setup",
+        header = "Configure the pooler of this machine, and start its service.",
+        description = {
+            "Creates a role for this machine, and the extension if it is missing. For this, it needs a"
+                    + " superuser with a password, and pg_hba.conf must admit this machine on all servers. It"
+                    + " asks for the password, or reads PGPASSWORD, and does not store it.",
+            "Repeat the command to change the options; this restarts the service. It keeps local.ini, the file"
+                    + " for your own settings of PgBouncer, and replaces the other files."
+        })
+public final class SetupCommand implements Action {
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    @Mixin
+    private PoolerOptions options;
+
+    @Mixin
+    private PoolerDirectory directory;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        options.check();
+        final PoolerPrograms programs = PoolerPrograms.find();
+        final Account owner = owner();
+        checkTlsFiles(owner);
+        directory.checkWritable();
+        final PoolerFiles files = new PoolerFiles(directory.path(), owner);
+        final Properties earlier = files.read();
+        final Optional<PoolerService> service = directory.isDefault() ? PoolerService.find() : Optional.empty();
+        if (service.filter(PoolerService::replacesPgBouncer).isEmpty()) {
+            checkPorts(earlier);
+        }
+
+        final List<String> changes = new ArrayList<>(List.of(
+                "create or update the role " + options.role(), "write the configuration to " + directory.path()));
+        service.ifPresent(found -> changes.addAll(found.changes()));
+        final PoolerRole role = new PoolerRole(options);
+        final String password = earlier.getProperty("password", newPassword());
+        try (Session primary = role.logIn()) {
+            role.checkPrimary(primary);
+            if (!confirmation.approve(out, changes, "Set up the pooler?")) {
+                return;
+            }
+            role.create(primary, password, options.name.equals(earlier.getProperty("name")));
+        }
+        final List<String> notes = new ArrayList<>(role.checkServers(password));
+        directory.create(owner);
+        files.write(options, programs, password);
+
+        if (!programs.preparesStatements()) {
+            notes.add("PgBouncer " + programs.version()
+                    + " does not support prepared statements. Turn them off in your driver, or install 1.21 or later.");
+        }
+        if (!programs.servesAllDatabases()) {
+            notes.add("With this version, clients can only use the database " + options.database
+                    + ". To choose another one, use --database.");
+        }
+        notes.forEach(out::say);
+        out.field("notes", notes);
+        start(out, service);
+    }
+
+    private void start(Output out, Optional<PoolerService> service) throws IOException, InterruptedException {
+        if (service.isPresent()) {
+            out.say("starting the service");
+            service.get().restart(options.localAddress(), options.port);
+        } else {
+            out.say("Start the pooler with: pgraft pooler run"
+                    + (directory.isDefault() ? "" : " --dir " + directory.path()));
+        }
+        final String writes = HostPort.format(options.localAddress(), options.port);
+        final String reads = HostPort.format(options.localAddress(), options.readPort());
+        out.say("Connect to " + writes + " for the primary, and to " + reads + " for reads from standbys.");
+        out.field("started", service.isPresent());
+        out.field("writes", writes);
+        out.field("reads", reads);
+    }
+
+    /** PgBouncer refuses to run as root. */
+    private static Account owner() {
+        if (!Account.startedByRoot()) {
+            return Account.current();
+        }
+        return Account.named("postgres")
+                .orElseThrow(() -> ToolException.failed(
+                        "the user postgres does not exist",
+                        "Create it, or run this command as the user of the pooler."));
+    }
+
+    private void checkTlsFiles(Account owner) throws IOException {
+        final Account caller = Account.current();
+        for (Path file : options.tlsFiles()) {
+            owner.become();
+            if (!Files.isReadable(file)) {
+                throw ToolException.failed(
+                        "the user " + owner.name() + " cannot read " + file, "Check its path and its permissions.");
+            }
+            caller.become();
+        }
+    }
+
+    private void checkPorts(Properties earlier) {
+        final List<String> own = List.of(earlier.getProperty("port", ""), earlier.getProperty("read_port", ""));
+        for (int port : List.of(options.port, options.readPort())) {
+            if (!own.contains(Integer.toString(port)) && Ports.responds(options.localAddress(), port)) {
+                throw ToolException.failed(
+                        "another program uses port " + port,
+                        "Stop it, or choose other ports with --port and --read-port.");
+            }
+        }
+    }
+
+    private static String newPassword() {
+        final byte[] bytes = new byte[24];
+        RANDOM.nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+}
