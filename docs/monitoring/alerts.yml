@@ -88,6 +88,13 @@ groups:
         annotations:
           summary: 'The pooler {{ $labels.pooler }} of {{ $labels.job }} is paused or does not respond'
           description: Its clients may not reach the primary. pgraft_cluster doctor says what to do.
+      - alert: PgraftProblemsFound
+        expr: max by (job) (pgraft_doctor_problems) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The checks of {{ $labels.job }} have found problems'
+          description: pgraft doctor and the status pages show them, and say what to do.
       - alert: PgraftMemberUnreachable
         expr: min by (job, node) (pgraft_peer_reachable) == 0
         for: 1m

@@ -15,6 +15,15 @@
 
 #define PGRAFT_STATUS_COLUMNS_SIZE 256
 
+/* The last result of pgraft_doctor(), also without failover; see worker/doctor.c. */
+typedef struct PgraftDoctor
+{
+	int64 wanted;	  /* set by the engine, cleared by the worker */
+	int64 checked_ms; /* Unix time; 0: unknown, or the rest is being written */
+	int64 problems;
+	char findings[16384]; /* a line for each row, with tabs between the columns */
+} PgraftDoctor;
+
 /* What the server shall do.  Java: org.pgraft.failover.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
@@ -209,6 +218,8 @@ typedef struct PgraftFailover
 
 	/* Written by the worker, as a part of the report; see status_columns.c. */
 	char status_columns[PGRAFT_STATUS_COLUMNS_SIZE];
+
+	PgraftDoctor doctor;
 
 	/* Not used by the engine. */
 	int64 probe_pid;

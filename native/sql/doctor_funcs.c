@@ -18,6 +18,7 @@
 
 #include "shmem/status.h"
 #include "sql/rows.h"
+#include "worker/doctor.h"
 
 PG_FUNCTION_INFO_V1(pgraft_doctor);
 
@@ -107,10 +108,13 @@ check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int se
 	ResourceOwner owner = CurrentResourceOwner;
 	ErrorData *volatile error = NULL;
 
+	/* That process has little time for all checks.  Exceeding this lower limit is only a note. */
+	const volatile int limit = pgraft_is_doctor_worker ? 1 : seconds;
+
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
 	{
-		run_with_limit(fcinfo, own_name, seconds, query);
+		run_with_limit(fcinfo, own_name, limit, query);
 	}
 	PG_CATCH();
 	{
@@ -126,8 +130,8 @@ check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int se
 	if (error == NULL)
 		return;
 	if (timed_out)
-		emit(fcinfo, own_name, psprintf("%s: checking %s took longer than %d s", own_name, subject, seconds),
-			 "The machine or the network may be overloaded.");
+		emit(fcinfo, own_name, psprintf("%s: checking %s took longer than %d s", own_name, subject, limit),
+			 pgraft_is_doctor_worker ? NULL : "The machine or the network may be overloaded.");
 	else if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ReThrowError(error);
 	else

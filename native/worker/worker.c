@@ -43,6 +43,7 @@
 #include "worker/crash_exit.h"
 #include "worker/data_directory.h"
 #include "worker/disk_reserve.h"
+#include "worker/doctor.h"
 #include "worker/engine_settings.h"
 #include "worker/jvm.h"
 #include "worker/log_progress.h"
@@ -328,6 +329,7 @@ serve(void)
 			stable = true;
 			pgraft_backoff_reset();
 		}
+		pgraft_doctor_start_if_wanted();
 		trim_memory(&trim_due);
 		pgraft_disk_reserve_keep();
 		MemoryContextReset(CurrentMemoryContext);

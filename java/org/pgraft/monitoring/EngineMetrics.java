@@ -79,6 +79,14 @@ final class EngineMetrics extends Collector {
                 "pgraft_settings_refused",
                 "1 if the last reload found an invalid setting or certificate.",
                 settingsRefused.getAsBoolean() ? 1 : 0);
+        addGauge(
+                metrics,
+                "pgraft_doctor_problems",
+                "Problems that pgraft_doctor() has found on this server; NaN if unknown.",
+                failover.doctor()
+                        .poll(System.currentTimeMillis())
+                        .map(result -> (double) result.problems())
+                        .orElse(Double.NaN));
         return metrics;
     }
 

@@ -19,6 +19,7 @@ import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.FailoverOverview.Election;
 import org.pgraft.failover.status.FailoverOverview.Now;
 import org.pgraft.metrics.Json;
+import org.pgraft.shmem.DoctorPage;
 import org.pgraft.shmem.PoolerPage;
 import org.pgraft.shmem.PoolerPage.Pooler;
 
@@ -28,7 +29,7 @@ import org.pgraft.shmem.PoolerPage.Pooler;
  *
  * <p>Threads: those of the metrics server.
  */
-record StatusData(Engine engine, PoolerPage poolers) {
+record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
     /** How long a reader waits for the leader. */
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -64,6 +65,13 @@ record StatusData(Engine engine, PoolerPage poolers) {
         page.put("members", members(status, now));
         page.put("elections", latest(failover.elections()));
         page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
+        final Optional<DoctorPage.Result> check = doctor.poll(System.currentTimeMillis());
+        page.put("checked_at", check.map(result -> time(result.checkedMillis())).orElse(null));
+        page.put(
+                "findings",
+                check.map(result ->
+                                result.rows().stream().map(StatusData::finding).toList())
+                        .orElse(null));
         return Json.encode(page) + "\n";
     }
 
@@ -150,6 +158,15 @@ record StatusData(Engine engine, PoolerPage poolers) {
         fields.put("reported_at", time(pooler.reportedMillis()));
         fields.put("pid", pooler.pid());
         fields.put("up", pooler.isUp(System.currentTimeMillis()));
+        return fields;
+    }
+
+    private static Map<String, Object> finding(List<String> row) {
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        for (String column : List.of("member", "severity", "problem", "hint")) {
+            final String value = row.get(fields.size());
+            fields.put(column, value.isEmpty() ? null : value);
+        }
         return fields;
     }
 

@@ -90,6 +90,11 @@ public final class FailoverPage implements PostgresServer {
         memory.writeAndFence(page + offset, value);
     }
 
+    /** The part with the findings of the doctor. Any thread may call this. */
+    public DoctorPage doctor() {
+        return new DoctorPage(memory, page + PgraftFailover.DOCTOR);
+    }
+
     @Override
     public Optional<ServerReport> report(ServerReport.Member member) {
         final long sequence = read(PgraftFailover.REPORT_SEQUENCE);

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
@@ -170,9 +169,14 @@ final class FencingTest extends ClusterTest {
                 () -> primary.log().contains("no primary is available: the cluster has no leader"));
         assertEquals(
                 "3", Tool.through(primary).json(".members | length", "status"), "the command line shows the members");
-        String findings = ClusterTool.through(primary).run("doctor").text();
+        String findings = Tool.through(primary).run("doctor").text();
         assertTrue(
                 findings.contains("the cluster has no leader") && !findings.contains("the server of --dsn"), findings);
+        try (Session monitor = primary.connect()) {
+            monitor.run("SET ROLE pg_monitor");
+            String found = monitor.text("SELECT string_agg(problem, '; ') FROM pgraft_doctor()");
+            assertTrue(found.contains("the cluster has no leader") && !found.contains("could not check"), found);
+        }
         try (Session later = primary.connect()) {
             assertEquals("on", later.text("SHOW transaction_read_only"));
             for (TestNode standby : cluster.cluster().others(primary)) {

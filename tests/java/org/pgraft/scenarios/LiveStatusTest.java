@@ -67,6 +67,7 @@ final class LiveStatusTest extends ClusterTest {
             });
         }
         assertPoolersAreShown(cluster.primary());
+        assertFindingsAreShown(cluster.standbys().get(0));
 
         TestNode lost = cluster.primary();
         cluster.kill(lost);
@@ -101,6 +102,19 @@ final class LiveStatusTest extends ClusterTest {
         assertEquals(elections, alone.getAsJsonArray("elections").size());
     }
 
+    private void assertFindingsAreShown(TestNode node) throws Exception {
+        node.set("shared_buffers", "33MB");
+        Await.until("the page shows the same findings as SQL", () -> {
+            node.reload();
+            JsonElement shown = read(node).get("findings");
+            return shown.toString().contains("no effect yet: shared_buffers")
+                    && shown.equals(view(node, "SELECT json_agg(d ORDER BY severity DESC) FROM pgraft_doctor() d"));
+        });
+        Await.until(
+                "the metric counts them",
+                () -> get(node, "/metrics").lines().anyMatch(line -> line.matches("pgraft_doctor_problems [1-9].*")));
+    }
+
     private void assertPoolersAreShown(TestNode node) throws Exception {
         assertEquals(new JsonArray(), read(node).getAsJsonArray("poolers"));
         try (Session first = node.connect();
@@ -117,14 +131,18 @@ final class LiveStatusTest extends ClusterTest {
     }
 
     private JsonObject read(TestNode node) throws Exception {
-        URI data = URI.create("http://" + addresses.get(node) + "/status.json");
+        return JsonParser.parseString(get(node, "/status.json")).getAsJsonObject();
+    }
+
+    private String get(TestNode node, String path) throws Exception {
+        URI data = URI.create("http://" + addresses.get(node) + path);
         HttpResponse<String> response = client.send(
                 HttpRequest.newBuilder(data)
                         .header("Authorization", "Bearer " + TOKEN)
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
         assertEquals(200, response.statusCode());
-        return JsonParser.parseString(response.body()).getAsJsonObject();
+        return response.body();
     }
 
     private void awaitSameAsViews(TestNode node) throws InterruptedException {

@@ -12,6 +12,7 @@ import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 
 /** Members that never become the primary. */
 final class MemberRolesTest extends ClusterTest {
@@ -94,6 +95,10 @@ final class MemberRolesTest extends ClusterTest {
             String refused = session.failure("SELECT count(*) FROM pg_class").getMessage();
             assertTrue(refused.contains("this server is fenced"), refused);
         }
+        Await.value(
+                "the doctor finds and checks the other members",
+                () -> Tool.through(first).run("doctor").text(),
+                text -> text.startsWith("no problems found on n1 n2 n3"));
 
         failOver(cluster);
 

@@ -322,7 +322,8 @@ final class SandboxTest {
                         + tool().json(".nodes | map(.port | tostring) | join(\",\")", "sandbox", "status")
                         + " user=postgres dbname=postgres");
 
-        Await.until("the doctor finds no problems", () -> remote.text("doctor").equals("no problems found on n1"));
+        Await.until(
+                "the doctor finds no problems", () -> remote.text("doctor").equals("no problems found on n1 n2 n3"));
         int length = log("n1").length();
         remote.run("doctor");
         assertFalse(log("n1").substring(length).contains("ERROR: "), "a check fails");
