@@ -190,7 +190,7 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
 	shellcheck -x -P scripts scripts/* tools/pgraft tools/class_archive .ci/run packaging/container/entrypoint \
-		$(addprefix tests/,analyze check coverage/run style docs/servers docs/systemctl pooler/pgbench) \
+		$(addprefix tests/,analyze check coverage/run style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \

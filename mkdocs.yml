@@ -52,6 +52,7 @@ nav:
           - Install: how-to/install.md
           - Set up failover: how-to/set-up-failover.md
           - Switchover and maintenance: how-to/switch-over.md
+          - Add, replace and remove servers: how-to/add-replace-remove.md
           - Repair a server: how-to/repair-a-server.md
           - Two sites: how-to/two-sites.md
       - Move to pgraft:
@@ -61,10 +62,6 @@ nav:
           - TLS: how-to/tls.md
           - Containers: how-to/containers.md
           - systemd: how-to/systemd.md
-      - Manage members:
-          - Add a node: how-to/add-a-node.md
-          - Remove a node: how-to/remove-a-node.md
-          - Replace a node: how-to/replace-a-node.md
       - Applications:
           - Connect applications: how-to/connect-applications.md
           - Pooler: how-to/pooler.md

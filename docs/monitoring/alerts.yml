@@ -87,7 +87,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The pooler {{ $labels.pooler }} of {{ $labels.job }} is paused or does not respond'
-          description: Its clients may not reach the primary. pgraft_cluster doctor says what to do.
+          description: Its clients may not reach the primary. pgraft doctor says what to do.
       - alert: PgraftProblemsFound
         expr: max by (job) (pgraft_doctor_problems) > 0
         for: 15m

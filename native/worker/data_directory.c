@@ -92,7 +92,8 @@ explain_disk_error(const char *directory, int error)
 						directory, strerror(error));
 	return psprintf(
 		"the disk of directory \"%s\" fails: %s. Check the kernel log for disk errors. The node restarts automatically "
-		"when the disk works again. If the disk is broken, replace the node with pgraft_replace_node().",
+		"when the disk works again. If the disk is broken, replace the node with pgraft join --replace or "
+		"pgraft_replace_node().",
 		directory, strerror(error));
 }
 

@@ -114,10 +114,7 @@ public final class ExistingCluster {
 
     /** What else an operator can do about {@link #describe}: the other member can belong to an earlier cluster. */
     public String hint() {
-        return isKnown()
-                ? "If all servers are new, repeat pgraft_cluster setup on all machines with --start-over, and restart"
-                        + " PostgreSQL on each."
-                : "";
+        return isKnown() ? Errors.START_OVER : "";
     }
 
     private String replaceCommand() {

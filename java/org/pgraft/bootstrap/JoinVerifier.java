@@ -10,6 +10,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.common.EngineException;
+import org.pgraft.common.Errors;
 import org.pgraft.identity.IdentityFiles;
 import org.pgraft.identity.PresentedDirectory;
 import org.pgraft.peer.ConnectionFailure;
@@ -31,10 +32,6 @@ import org.pgraft.peer.ConnectionFailure;
  * The monitor guards the responses and is not held while members are contacted.
  */
 public final class JoinVerifier {
-    private static final String START_OVER =
-            "If the servers on all machines were replaced by new ones, repeat pgraft_cluster setup on this machine"
-                    + " with --start-over, and restart PostgreSQL.";
-
     private final int self;
     private final IdentityFiles identity;
     private final PresentedDirectory shown;
@@ -219,7 +216,9 @@ public final class JoinVerifier {
         silent.remove(self);
         final boolean foreign = silent.keySet().removeAll(outsiders);
         return Stream.concat(
-                        Stream.of(silent.isEmpty() ? "" : "Start the servers that are down.", foreign ? START_OVER : "")
+                        Stream.of(
+                                        silent.isEmpty() ? "" : "Start the servers that are down.",
+                                        foreign ? Errors.START_OVER : "")
                                 .filter(hint -> !hint.isEmpty()),
                         silent.values().stream()
                                 .flatMap(address -> handshakeClient.failure(address).stream())

@@ -34,7 +34,7 @@ public final class DiskError {
                         "the disk of directory \"" + directory + "\" fails: " + cause.getMessage(),
                         "Check the free space of the file system, and look for disk errors in the kernel log. The node"
                                 + " restarts automatically when the disk works again. If the disk is broken, replace"
-                                + " the node with pgraft_replace_node().",
+                                + " the node with pgraft join --replace or pgraft_replace_node().",
                         thrown));
             }
         }

@@ -20,11 +20,16 @@ public final class Errors {
     public static final String ADD_REMOVED_NODE =
             "To add a removed server again, stop it, delete its pgraft directory and the file pgraft.identity in its"
                     + " data directory, replace pgraft.initial_cluster by pgraft.node_id, pgraft.address and"
-                    + " pgraft.port, start it, and run pgraft_add_node() on a member.";
+                    + " pgraft.port, start it, and run pgraft_add_node() on a member. If pgraft init has"
+                    + " created the cluster, only run pgraft join there.";
+
+    /** For new servers that find the pgraft directories of an earlier cluster. */
+    public static final String START_OVER =
+            "If all servers are new, follow \"Start over\" in the guide \"Set up failover\".";
 
     /** What to do about a server that runs, but does not take part in the cluster. */
     public static final String RUN_DOCTOR =
-            "If PostgreSQL runs there, run pgraft_cluster doctor on that machine, which shows the reason.";
+            "If PostgreSQL runs there, run pgraft doctor on that machine, which shows the reason.";
 
     /** The session adds a hint for the function that was called; see {@code native/shmem/wire.c}. */
     private static final String HINT_OF_SESSION = "";
@@ -162,7 +167,8 @@ public final class Errors {
 
     /** How to replace a member whose pgraft directory is lost, or was restored from an old copy. */
     public static String replaceLostDirectory(int node) {
-        return "If the directory is lost, stop this server, delete its pgraft directory and the file pgraft.identity"
+        return "If the directory is lost, run pgraft join --replace NAME. Without pgraft init, stop this"
+                + " server, delete its pgraft directory and the file pgraft.identity"
                 + " in its data directory, start it, and run pgraft_replace_node(" + node + ", " + node
                 + ", address, port) on another member.";
     }

@@ -74,7 +74,9 @@ final class MembershipErrors {
                 SqlState.WRONG_STATE,
                 "node " + node + " is a member, but its server at " + address + " has another pgraft directory",
                 "The votes and the log of the member are in its original directory.",
-                "Restore the original directory. If it is lost, run " + Errors.replaceCommand(node, address) + ".");
+                "Restore the original directory. If it is lost, run pgraft join --replace NAME there. Without"
+                        + " pgraft init, run "
+                        + Errors.replaceCommand(node, address) + ".");
     }
 
     /** The server of a lost member has created a second cluster. */

@@ -67,13 +67,12 @@ public record ConnectionFailure(String reason, String hint) {
             new Cause(
                     "PKIX path building failed",
                     "the certificate of the server is not signed by an authority in pgraft.tls_ca_file; "
-                            + TlsAlerts.WRONG_SECRET,
-                    TlsAlerts.REPEAT_SETUP),
+                            + TlsAlerts.OTHER_AUTHORITY,
+                    TlsAlerts.OTHER_AUTHORITY_HINT),
             new Cause(
                     "(Not(?:After|Before): [^\\n]+)",
                     "the certificate of the server is not valid now (%s)",
-                    "Renew the certificate, for example with pgraft_cluster setup. If it is valid, correct the clocks"
-                            + " of the machines."),
+                    "Renew the certificate. If it is valid, correct the clocks of the machines."),
             new Cause(
                     "No subject alternative |No name matching ",
                     "the certificate of the server is not valid for the address",
@@ -85,8 +84,8 @@ public record ConnectionFailure(String reason, String hint) {
                     "Add a name of the certificate to pgraft.tls_allowed_names on all members."),
             new Cause(
                     TlsAlerts.AUTHORITY,
-                    "the server rejected the certificate that it received (%s); " + TlsAlerts.WRONG_SECRET,
-                    TlsAlerts.REPEAT_SETUP),
+                    "the server rejected the certificate that it received (%s); " + TlsAlerts.OTHER_AUTHORITY,
+                    TlsAlerts.OTHER_AUTHORITY_HINT),
             new Cause(
                     TlsAlerts.CERTIFICATE,
                     "the server rejected the certificate that it received (%s)",

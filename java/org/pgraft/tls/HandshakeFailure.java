@@ -40,7 +40,7 @@ final class HandshakeFailure {
             }
             if (cause instanceof CertPathBuilderException) {
                 return Optional.of("the client's certificate is not signed by an authority in pgraft.tls_ca_file; "
-                        + TlsAlerts.WRONG_SECRET);
+                        + TlsAlerts.OTHER_AUTHORITY);
             }
             // Newer versions of Java put the name of the alert before their messages.
             if (cause instanceof SSLException && message.contains("Empty client certificate chain")) {
@@ -52,7 +52,7 @@ final class HandshakeFailure {
                 return Optional.of(
                         CERTIFICATE_ALERT.matcher(message).find()
                                 ? "the client rejected the certificate of this node" + name + "; "
-                                        + TlsAlerts.WRONG_SECRET
+                                        + TlsAlerts.OTHER_AUTHORITY
                                 : "the client aborted the TLS handshake" + name);
             }
             if (cause.getMessage() != null) {

@@ -2,18 +2,13 @@ package org.pgraft.tls;
 
 /** Regular expressions for the JDK's messages about a TLS alert from the peer. The group is the name of the alert. */
 public final class TlsAlerts {
-    /**
-     * Why two members do not trust each other, in most cases. {@code pgraft_cluster setup} creates the authority from
-     * the secret.
-     */
-    public static final String WRONG_SECRET =
-            "one of the two machines was set up with a wrong secret, or has another certificate authority";
+    /** Why two members do not trust each other, in most cases. */
+    public static final String OTHER_AUTHORITY = "the two machines have different certificate authorities";
 
-    /** What to do about {@link #WRONG_SECRET}. */
-    public static final String REPEAT_SETUP =
-            "On a new machine with a wrong secret, repeat pgraft_cluster setup with --new-secret. On a member that was"
-                    + " off while the authority was renewed, install the new ca.crt, and a certificate and key that"
-                    + " belong to it.";
+    /** What to do about {@link #OTHER_AUTHORITY}. */
+    public static final String OTHER_AUTHORITY_HINT =
+            "If a member was off during pgraft rotate, run pgraft join there with a new token. With your own"
+                    + " authority, install the new ca.crt, and a certificate and key that belong to it.";
 
     public static final String ANY = "Received fatal alert: (\\w+)";
 

@@ -160,9 +160,8 @@ final class ArchitectureTest {
     @Test
     void when_a_tool_sends_a_query_then_it_uses_functions_of_pgraft_instead_of_views() throws IOException {
         Pattern view = Pattern.compile("(FROM|JOIN|TABLE)\\s+(pgraft|public)\\.\\w+");
-        try (Stream<Path> files = Files.list(Path.of("tools"))) {
-            for (Path file : files.filter(file -> file.getFileName().toString().matches("(cluster|pgraft)_.*"))
-                    .toList()) {
+        try (Stream<Path> files = Files.walk(Path.of("java/org/pgraft/tool"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
                 assertEquals(
                         List.of(),
                         view.matcher(Files.readString(file))

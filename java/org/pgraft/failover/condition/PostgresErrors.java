@@ -54,6 +54,10 @@ public final class PostgresErrors {
                     "Add this line to pg_hba.conf on {primary}, and run SELECT pg_reload_conf() there: host"
                             + " replication,all $2 $1/32 scram-sha-256"),
             new Known(
+                    "password authentication failed for user \"pgraft_member_",
+                    "If {server} was off during pgraft rotate, run pgraft join there with a new token. If the"
+                            + " database was restored, repeat pgraft init on {primary}."),
+            new Known(
                     "password authentication failed|no password supplied",
                     "On {server}, correct the password in the passfile of pgraft.replication_options, or else in the"
                             + " file .pgpass of the server's user. On {primary}, ALTER ROLE sets a new one."),
@@ -96,7 +100,7 @@ public final class PostgresErrors {
             new Known(
                     "the primary runs PostgreSQL (\\S+),",
                     "Install PostgreSQL $1 on {server}. If {primary} has the wrong version and no data yet, install"
-                            + " another one there, and repeat pgraft_cluster setup on all machines with --start-over."),
+                            + " another one there, and follow \"Start over\" in the guide \"Set up failover\"."),
             new Known(
                     "the primary cannot read all files",
                     "On {primary}, correct the owner of the named file, or move it to another directory."));

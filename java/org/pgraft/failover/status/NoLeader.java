@@ -12,13 +12,13 @@ import org.pgraft.failover.condition.Obstacle;
 /** Explains to operators why no Raft leader answers this server. Without one, there is no primary. Stateless. */
 public final class NoLeader {
     private static final String LOST_MAJORITY =
-            "If a majority of the members is lost for good, follow the guide \"Recover from a lost majority\".";
+            "If a majority of the members is lost for good, run pgraft recover on a survivor.";
 
     private static final Obstacle NO_MEMBER = new Obstacle(
             "this server is not a member of a cluster yet",
-            "If the others are members already, run pgraft_add_node() on one of them, or pgraft_replace_node() if this"
-                    + " server was a member before. If all servers are new, repeat pgraft_cluster setup on all machines"
-                    + " with --start-over, and restart PostgreSQL on each.");
+            "If pgraft join was interrupted, repeat it. Otherwise run pgraft_add_node() on a member, or"
+                    + " pgraft_replace_node() if this server was a member before. "
+                    + Errors.START_OVER);
 
     /** For a server that was removed while it ran. */
     public static final Obstacle REMOVED = new Obstacle(

@@ -210,10 +210,7 @@ public final class NoPrimary {
     private String withoutCandidate() {
         final boolean replaced = cluster.reports().keySet().containsAll(cluster.members())
                 && cluster.reports().values().stream().noneMatch(state::isCopy);
-        return replaced
-                ? "If all servers were replaced by new ones, repeat pgraft_cluster setup on each machine with"
-                        + " --start-over."
-                : "No other server has a complete copy of the data.";
+        return replaced ? Errors.START_OVER : "No other server has a complete copy of the data.";
     }
 
     /**

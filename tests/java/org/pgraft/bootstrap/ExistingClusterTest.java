@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import org.pgraft.common.Errors;
 import org.pgraft.config.TestSettings;
 
 /** A node must not create a cluster while members of a cluster with the same id contact it. */
@@ -58,7 +59,7 @@ final class ExistingClusterTest {
         assertEquals("", existing.hint());
         existing.foundMember(2);
         pass(60_000);
-        assertTrue(existing.hint().contains("--start-over"), "the other member can belong to an earlier cluster");
+        assertTrue(existing.hint().contains(Errors.START_OVER), "the other member can belong to an earlier cluster");
         assertEquals(
                 "cluster \"pgraft\" already exists",
                 existing.objection().orElseThrow().message());

@@ -14,6 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.common.EngineException;
+import org.pgraft.common.Errors;
 import org.pgraft.config.TestSettings;
 import org.pgraft.disk.DirectorySync;
 import org.pgraft.identity.IdentityFiles;
@@ -94,7 +95,7 @@ class JoinVerifierTest {
                         "waits for a majority of the members; these servers run, but are not members of its cluster:"
                                 + " n2, n3"),
                 verifier.status());
-        assertTrue(verifier.waitHint().startsWith("If the servers on all machines were replaced"), verifier::waitHint);
+        assertTrue(verifier.waitHint().startsWith(Errors.START_OVER), verifier::waitHint);
         assertTrue(verifier.waitHint().endsWith("restart PostgreSQL."), verifier::waitHint);
     }
 

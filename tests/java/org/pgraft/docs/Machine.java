@@ -81,13 +81,6 @@ final class Machine {
             mount -t tmpfs tmpfs /srv
             install -d -o postgres -g postgres /run/postgresql
             printf '127.0.0.1 localhost\\n%2$s %1$s\\n' > /etc/hosts
-            # There is no sshd. This script copies files to root's home directory on the other machine.
-            cat > /usr/local/bin/scp <<'END'
-            #!/bin/bash
-            for last in "$@"; do :; done
-            cp "${@:1:$#-1}" "/mnt/${last%%:}/root/"
-            END
-            chmod 755 /usr/local/bin/scp
             """.formatted(name, address, shared));
         return machine;
     }
@@ -140,7 +133,7 @@ final class Machine {
     /** Last lines of the server log. */
     String serverLog() throws Exception {
         return "\nlog of the server on " + name + ":\n"
-                + type("root", "/", "tail -n 40 /var/lib/postgresql/{,*/}log 2>&1")
+                + type("root", "/", "tail -n 40 /var/lib/postgresql/{,*/}log /var/log/postgresql/*-1[78]-main.log 2>&1")
                         .text();
     }
 

@@ -28,12 +28,20 @@ final class MachinePagesTest {
 
     /** Programs that only some pages need. */
     private static final Map<Path, List<String>> MORE_PROGRAMS = Map.of(
-            GUIDES.resolve("load-balancers.md"), List.of("haproxy"),
-            GUIDES.resolve("pooler.md"), List.of("pgbouncer"),
-            GUIDES.resolve("move-from-patroni.md"), List.of("patroni", "etcd", "haproxy"),
-            GUIDES.resolve("move-from-streaming-replication.md"), List.of("pgbackrest"),
-            GUIDES.resolve("pgbackrest.md"), List.of("pgbackrest"),
-            GUIDES.resolve("virtual-ip.md"), List.of("sudo", "arping"));
+            GUIDES.resolve("load-balancers.md"),
+            List.of("haproxy"),
+            GUIDES.resolve("monitoring.md"),
+            List.of("prometheus", "promtool"),
+            GUIDES.resolve("pooler.md"),
+            List.of("pgbouncer"),
+            GUIDES.resolve("move-from-patroni.md"),
+            List.of("patroni", "etcd", "haproxy"),
+            GUIDES.resolve("move-from-streaming-replication.md"),
+            List.of("pgbackrest"),
+            GUIDES.resolve("pgbackrest.md"),
+            List.of("pgbackrest"),
+            GUIDES.resolve("virtual-ip.md"),
+            List.of("sudo", "arping"));
 
     /** Part of the names of the pages to test; empty for all. */
     private static final String PAGE = System.getProperty("pgraft.docs.page", "");
@@ -54,7 +62,7 @@ final class MachinePagesTest {
     void when_the_commands_of_a_page_are_executed_then_their_output_matches(Path page) throws Exception {
         Document document = Document.read(page);
         List<Document.Block> blocks = Commands.of(document, MachinePagesTest.class);
-        List<String> programs = new ArrayList<>(List.of("curl", "jq", "openssl"));
+        List<String> programs = new ArrayList<>(List.of("curl", "jq", "openssl", "script"));
         programs.addAll(MORE_PROGRAMS.getOrDefault(page, List.of()));
         try (Machines machines = new Machines(shared, programs.toArray(String[]::new));
                 Typist typist = new Typist(document, machines, UNTIL)) {

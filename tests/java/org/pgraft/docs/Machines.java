@@ -13,9 +13,8 @@ import org.pgraft.harness.Output;
 
 /** The machines of a page. Each is created for its first command. */
 final class Machines implements Terminal, AutoCloseable {
-    /** "admin" is not a database server. */
     private static final Map<String, String> ADDRESSES =
-            Map.of("db1", "10.0.0.1", "db2", "10.0.0.2", "db3", "10.0.0.3", "db4", "10.0.0.4", "admin", "10.0.0.10");
+            Map.of("db1", "10.0.0.1", "db2", "10.0.0.2", "db3", "10.0.0.3", "db4", "10.0.0.4");
 
     private final Path shared;
     private final Path binaries;

@@ -19,15 +19,14 @@ final class TutorialTest {
     /** This test executes all commands of these pages. */
     static final Set<Path> PAGES = Set.of(Path.of("docs/tutorial.md"), Path.of("docs/get-started.md"));
 
-    /** Prometheus needs more than two minutes until an alert fires. */
-    private static final Duration UNTIL = Duration.ofMinutes(4);
+    private static final Duration UNTIL = Duration.ofMinutes(1);
 
     @TempDir
     private Path shared;
 
     @Test
     void when_the_tutorial_is_executed_then_its_output_matches() throws Exception {
-        execute(Path.of("docs/tutorial.md"), "prometheus", "promtool", "curl", "openssl");
+        execute(Path.of("docs/tutorial.md"), "pg_createcluster", "script");
     }
 
     @Test

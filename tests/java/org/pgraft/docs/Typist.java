@@ -150,11 +150,12 @@ final class Typist implements AutoCloseable {
     private List<String> output(Document.Block block, List<Transcript> steps, String environment, int status)
             throws Exception {
         boolean sql = SqlSession.isOne(block);
-        Transcript typed = steps.get(0)
-                .typing(environment
-                        + (sql
-                                ? SqlSession.command(terminal.psql(), steps)
-                                : steps.get(0).command()));
+        String command =
+                sql ? SqlSession.command(terminal.psql(), steps) : steps.get(0).command();
+        if (block.has("interactive")) {
+            command = "/usr/src/pgraft/tests/docs/answer '" + command.replace("'", "'\\''") + "'";
+        }
+        Transcript typed = steps.get(0).typing(environment + command);
         Output output = terminal.type(typed);
         assertTrue(
                 block.has("until") || output.status() == status,

@@ -77,9 +77,7 @@ final class ConnectionFailureTest {
     @Test
     void when_no_server_listens_then_the_hint_names_the_command_that_shows_the_reason() throws Exception {
         assertFailure(
-                "pgraft does not listen there (connection refused)",
-                "pgraft_cluster doctor",
-                connect(Ports.take(), leader));
+                "pgraft does not listen there (connection refused)", "pgraft doctor", connect(Ports.take(), leader));
     }
 
     @Test
@@ -143,8 +141,8 @@ final class ConnectionFailureTest {
         final Credentials foreign = credentials(otherAuthority, otherAuthority.sign("n2", "IP:" + HOST));
         assertFailure(
                 "the certificate of the server is not signed by an authority in pgraft.tls_ca_file; "
-                        + TlsAlerts.WRONG_SECRET,
-                TlsAlerts.REPEAT_SETUP,
+                        + TlsAlerts.OTHER_AUTHORITY,
+                TlsAlerts.OTHER_AUTHORITY_HINT,
                 connect(listen(foreign), leader));
 
         final Path both = root.resolve("both.crt");
@@ -154,8 +152,9 @@ final class ConnectionFailureTest {
         final Credentials trusting =
                 Credentials.load(new TlsSettings(TlsMode.ON, n3.certificate(), n3.key(), both, List.of()), HOST);
         assertFailure(
-                "the server rejected the certificate that it received (certificate_unknown); " + TlsAlerts.WRONG_SECRET,
-                TlsAlerts.REPEAT_SETUP,
+                "the server rejected the certificate that it received (certificate_unknown); "
+                        + TlsAlerts.OTHER_AUTHORITY,
+                TlsAlerts.OTHER_AUTHORITY_HINT,
                 connect(listen(leader), trusting));
     }
 

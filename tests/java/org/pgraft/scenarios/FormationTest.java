@@ -10,15 +10,16 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.common.Errors;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.UnusualDefaults;
+import org.pgraft.tool.setup.UnloggedTables;
 
 /** Servers that were created separately become one cluster, and no data of users is lost. */
 final class FormationTest extends ClusterTest {
@@ -110,7 +111,7 @@ final class FormationTest extends ClusterTest {
         owned.rows("SET role = none; CREATE UNLOGGED TABLE cache ()");
         List<String> calls = mallory.calls();
 
-        assertTrue(ClusterTool.through(owned).warnOfUnloggedTables().contains("public.cache"));
+        assertTrue(UnloggedTables.warning(owned).contains("public.cache"));
         owned.stop("fast");
         owned.set("shared_preload_libraries", "pgraft");
         cluster.startAll();
@@ -210,7 +211,7 @@ final class FormationTest extends ClusterTest {
         for (TestNode node : first) {
             Await.until(
                     node + " names the remedy",
-                    () -> node.text("SHOW pgraft.problem").contains("--start-over"));
+                    () -> node.text("SHOW pgraft.problem").contains(Errors.START_OVER));
         }
 
         last.stop("fast");

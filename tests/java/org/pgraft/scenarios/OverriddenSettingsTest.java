@@ -9,11 +9,11 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
+import org.pgraft.tool.setup.UnloggedTables;
 
 /** Settings for which pgraft uses another value than the operator has set. */
 final class OverriddenSettingsTest extends ClusterTest {
@@ -191,9 +191,8 @@ final class OverriddenSettingsTest extends ClusterTest {
             """));
     }
 
-    /** The part of {@code pgraft_cluster setup} that asks the server. {@link ClusterSetupTest} has the rest. */
     @Test
-    void when_a_server_without_failover_has_unlogged_tables_then_setup_names_them() throws Exception {
+    void when_a_server_without_failover_has_unlogged_tables_then_init_names_them() throws Exception {
         TestNode node = cluster(1).node(1);
         node.rows("CREATE DATABASE \"host=a `b`\"");
         node.rows("CREATE UNLOGGED TABLE cache (key text PRIMARY KEY)");
@@ -213,7 +212,7 @@ final class OverriddenSettingsTest extends ClusterTest {
                         "-c",
                         "CREATE UNLOGGED TABLE \"two\nlines\" ()")
                 .orFail("psql");
-        String shown = ClusterTool.through(node).warnOfUnloggedTables();
+        String shown = UnloggedTables.warning(node);
         assertEquals(
                 List.of(
                         "  in the database host=a `b`: public.\"two lines\"",

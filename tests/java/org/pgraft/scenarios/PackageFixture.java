@@ -63,6 +63,7 @@ abstract class PackageFixture {
         GenericContainer<?> machine = container(image)
                 .withNetwork(network)
                 .withNetworkAliases(name)
+                .withCreateContainerCmdModifier(command -> command.withHostName(name))
                 .withCommand("sleep", "infinity")
                 .waitingFor(Wait.forSuccessfulCommand("true"));
         machine.start();

@@ -20,6 +20,7 @@ import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Owner;
+import org.pgraft.harness.Tool;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.Wait;
@@ -318,114 +319,66 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
-    void when_three_machines_are_set_up_then_they_only_need_a_restart() throws Exception {
+    void when_root_runs_init_and_join_then_the_database_is_highly_available() throws Exception {
         Network network = network();
-        List<GenericContainer<?>> machines = new ArrayList<>();
-        StringBuilder members = new StringBuilder();
-        for (int i = 1; i <= 3; i++) {
-            machines.add(machine(network, "n" + i));
-            members.append(" n").append(i).append('=').append(address(machines.get(i - 1), network));
-        }
-
-        String secret = "";
-        for (int i = 1; i <= 3; i++) {
-            String setup = "pgraft_cluster setup n" + i + members + " --yes";
-            String output = root(
-                    machines.get(i - 1),
-                    i == 1 ? setup : "echo " + secret + " >/root/secret && " + setup + " --secret-file /root/secret");
-            assertTrue(output.matches("(?s).*\nRestart the server.*:\n  pg_ctlcluster 17 main restart"), output);
-            if (i == 1) {
-                secret = output.lines()
-                        .filter(line -> line.matches("  [0-9a-f]{32}"))
-                        .findFirst()
-                        .orElseThrow()
-                        .strip();
-            }
-        }
-        for (GenericContainer<?> machine : machines) {
-            root(machine, "pg_ctlcluster 17 main restart");
-        }
-
+        List<GenericContainer<?>> machines =
+                List.of(machine(network, "n1"), machine(network, "n2"), machine(network, "n3"));
         GenericContainer<?> first = machines.get(0);
-        awaitStandbys(first);
-        Await.until(
-                "there are no problems",
-                () -> execute(first, "postgres", "pgraft_cluster", "--dsn", ANY_PRIMARY, "doctor")
-                        .startsWith("no problems found"));
-        assertTrue(
-                root(first, "pgraft_cluster list").contains("streaming"),
-                "without options, it uses the server of this machine");
-        for (int i = 1; i <= 3; i++) {
-            assertEquals(
-                    "n" + i + " is set up already; nothing was changed",
-                    root(machines.get(i - 1), "pgraft_cluster setup n" + i + members + " --yes"));
-        }
 
+        String join = setUp(machines);
+
+        Await.until("there are no problems", () -> root(first, "pgraft doctor").contains("no problems found"));
+        assertFalse(root(first, "pgraft init --yes").contains("restart"), "a repetition needs no restart");
+        assertFalse(root(machines.get(1), join).contains("restart"), "a repetition needs no restart");
+
+        sql(first, "CREATE TABLE orders AS SELECT 'tent' AS item");
+        String lost = sql(machines.get(2), "SHOW pgraft.name");
+        machines.get(2).stop();
         GenericContainer<?> added = machine(network, "n4");
-        members.append(" n4=").append(address(added, network));
-        for (int i = 1; i <= 3; i++) {
-            String output = root(machines.get(i - 1), "pgraft_cluster setup n" + i + members + " --yes");
-            assertTrue(output.endsWith("changed the configuration of n" + i), "no restart is necessary: " + output);
-        }
-        root(
-                added,
-                "echo " + secret + " >/root/secret && pgraft_cluster setup n4" + members
-                        + " --yes --secret-file /root/secret" + " && pg_ctlcluster 17 main restart");
         Await.until(
-                "the new server is a member",
-                () -> onPrimary(first, "SELECT pgraft_add_node(4, '" + address(added, network) + "', 7001)")
-                        .equals("t"));
-        Await.until(
-                "it has copied the primary",
-                () -> onPrimary(first, "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'")
-                        .equals("3"));
+                "the loss is known",
+                () -> sql(first, "TABLE pgraft.cluster_health").contains("unreachable"));
+        root(added, join + " --replace " + lost);
+        awaitStandbys(first);
+        assertEquals("tent", sql(added, "TABLE orders"));
     }
 
     @Test
     @Tag("long")
     void when_all_servers_are_deleted_then_new_ones_can_start_over() throws Exception {
         Network network = network();
-        List<GenericContainer<?>> machines = new ArrayList<>();
-        StringBuilder members = new StringBuilder(" --yes --secret-file /root/secret");
-        for (int i = 1; i <= 3; i++) {
-            machines.add(machine(network, "n" + i));
-            members.append(" n").append(i).append('=').append(address(machines.get(i - 1), network));
-        }
-        GenericContainer<?> first = machines.get(0);
-        setUp(machines, members.toString());
-        awaitStandbys(first);
+        List<GenericContainer<?>> machines =
+                List.of(machine(network, "n1"), machine(network, "n2"), machine(network, "n3"));
+        setUp(machines);
+        sql(machines.get(0), "SELECT pgraft_kv_put('key', 'old')");
+
         for (GenericContainer<?> machine : machines) {
-            root(machine, "pg_dropcluster --stop 17 main && pg_createcluster 17 main --start");
+            root(machine, "pg_dropcluster --stop 17 main && pg_createcluster --start 17 main");
         }
-        setUp(machines, members.toString());
-        Await.until(
-                "the new servers wait, and the doctor says what to do",
-                () -> root(first, "pgraft_cluster doctor || true")
-                        .contains("repeat pgraft_cluster setup on each machine with --start-over"));
-        setUp(machines, members + " --start-over");
-        awaitStandbys(first);
+        setUp(machines);
+
+        assertEquals("t", sql(machines.get(0), "SELECT pgraft_kv_get('key') IS NULL"));
     }
 
-    private static void setUp(List<GenericContainer<?>> machines, String options) throws Exception {
-        for (int i = 1; i <= 3; i++) {
-            root(
-                    machines.get(i - 1),
-                    "echo 00112233445566778899aabbccddeeff >/root/secret && pgraft_cluster setup n" + i + options);
-        }
-        for (GenericContainer<?> machine : machines) {
-            root(machine, "pg_ctlcluster 17 main restart");
-        }
+    /** Does the steps of the README, and returns the command with which a machine joins. */
+    private static String setUp(List<GenericContainer<?>> machines) throws Exception {
+        String created = root(machines.get(0), "pgraft init --yes --json");
+        String join = "umask 077 && echo " + Tool.jq(".token", created) + " >/root/token && pgraft join "
+                + Tool.jq(".address", created) + " --yes --token-file /root/token";
+        root(machines.get(1), join);
+        root(machines.get(2), join);
+        awaitStandbys(machines.get(0));
+        return join;
     }
 
     private static void awaitStandbys(GenericContainer<?> machine) throws Exception {
-        Await.until("there is a primary", () -> {
-            onPrimary(machine, "CREATE EXTENSION IF NOT EXISTS pgraft");
-            return true;
-        });
         Await.until(
-                "the others have copied it",
-                () -> onPrimary(machine, "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'")
-                        .equals("2"));
+                "two standbys stream",
+                () -> root(machine, "pgraft status")
+                                .lines()
+                                .filter(line -> line.contains("streaming"))
+                                .count()
+                        == 2);
     }
 
     @Test

@@ -10,7 +10,6 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.ClusterTool;
 import org.pgraft.harness.LeaseInterval;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;

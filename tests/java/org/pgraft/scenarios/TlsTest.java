@@ -40,10 +40,9 @@ final class TlsTest extends ClusterTest {
         authority = new TestAuthority(root.resolve("ca"));
     }
 
-    /** {@code pgraft_cluster setup} creates the authority from the secret. */
     @Test
-    void when_a_machine_was_set_up_with_a_wrong_secret_then_the_logs_and_its_clients_learn_it() throws Exception {
-        String reason = "was set up with a wrong secret";
+    void when_a_machine_has_another_authority_then_the_logs_and_its_clients_learn_it() throws Exception {
+        String reason = "have different certificate authorities";
         FailoverCluster cluster =
                 FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.fence_wait", "1s"));
         closeAfterTest(cluster.cluster());

@@ -134,7 +134,7 @@ final class TlsAcceptorTest {
         final TestAuthority.Member foreign = new TestAuthority(root.resolve("elsewhere")).sign("n2", "IP:10.0.0.2");
         assertRejected(
                 "the client's certificate is not signed by an authority in pgraft.tls_ca_file; "
-                        + TlsAlerts.WRONG_SECRET,
+                        + TlsAlerts.OTHER_AUTHORITY,
                 foreign);
     }
 
@@ -160,7 +160,7 @@ final class TlsAcceptorTest {
             assertThrows(SSLException.class, client::startHandshake);
         }
         assertWarning(
-                "the client rejected the certificate of this node (certificate_unknown); " + TlsAlerts.WRONG_SECRET);
+                "the client rejected the certificate of this node (certificate_unknown); " + TlsAlerts.OTHER_AUTHORITY);
     }
 
     @Test

@@ -49,6 +49,7 @@ final class PostgresErrorsTest {
                 "FATAL: pg_hba.conf rejects replication connection for host \"10.0.0.3\", user \"repl\" | Correct the"
                         + " line of pg_hba.conf on n1",
                 "FATAL: password authentication failed for user \"repl\" | correct the password",
+                "FATAL: password authentication failed for user \"pgraft_member_1f\" | run pgraft join there",
                 "connection to server at \"10.0.0.1\", port 5432 failed: fe_sendauth: no password supplied | correct"
                         + " the password",
                 "FATAL: role \"repl\" does not exist | Correct the user in pgraft.replication_options on n3.",

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.pgraft.common.Errors;
 import org.pgraft.failover.condition.Obstacle;
 
 /** Why no leader answers, and what an operator can do. */
@@ -20,7 +21,7 @@ final class NoLeaderTest {
                         "the cluster has no leader, or this server does not reach it; no response from n1, n3:"
                                 + " connection refused",
                         "Start PostgreSQL on n1 or n3. Check the port. If a majority of the members is lost for good,"
-                                + " follow the guide \"Recover from a lost majority\"."),
+                                + " run pgraft recover on a survivor."),
                 withoutLeader(0, silent));
         silent.put(3, Obstacle.NONE);
         assertTrue(
@@ -36,7 +37,7 @@ final class NoLeaderTest {
         assertFalse(withoutLeader(2, Map.of()).hint().isEmpty());
         final Obstacle added = NoLeader.explain(0, Map.of(), 0, node -> "n" + node);
         assertEquals("this server is not a member of a cluster yet", added.cause());
-        assertTrue(added.hint().contains("pgraft_add_node()") && added.hint().contains("--start-over"), added::hint);
+        assertTrue(added.hint().contains("pgraft_add_node()") && added.hint().contains(Errors.START_OVER), added::hint);
     }
 
     private static Obstacle withoutLeader(int leader, Map<Integer, Obstacle> silent) {

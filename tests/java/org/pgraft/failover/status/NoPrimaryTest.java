@@ -151,9 +151,7 @@ final class NoPrimaryTest {
         assertTrue(refused.getMessage().contains("may lack acknowledged commits"), refused::getMessage);
 
         replace(3);
-        assertTrue(
-                obstacle().hint().endsWith("repeat pgraft_cluster setup on each machine with --start-over."),
-                obstacle().hint());
+        assertTrue(obstacle().hint().endsWith(Errors.START_OVER), obstacle().hint());
     }
 
     @Test
