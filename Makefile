@@ -7,7 +7,7 @@ SHELL := /bin/bash
 MVN ?= mvn
 
 ifndef PG_CONFIG
-PG_CONFIG := $(shell tools/find_pg_config)
+PG_CONFIG := $(shell scripts/find_pg_config)
 endif
 JAVA_HOME := $(shell scripts/find_java_home)
 export JAVA_HOME
