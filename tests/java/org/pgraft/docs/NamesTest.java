@@ -37,7 +37,7 @@ final class NamesTest {
     private static final String CALL = "(?<![\\w/.-])pgraft ([a-z-][^`\n|;&#]*)";
     /** Words that follow the name of the project in messages. */
     private static final String PROSE =
-            "and|or|with|without|in|on|is|has|for|to|directory|worker|engine|cluster|must|store|continues";
+            "and|or|but|with|without|in|on|is|has|for|to|directory|worker|engine|cluster|must|store|continues";
 
     private static final CommandSpec PROGRAM = Pgraft.definition().getCommandSpec();
 
