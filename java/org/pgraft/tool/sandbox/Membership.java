@@ -66,6 +66,7 @@ final class Membership {
     /** Stops a node that is no member, forgets it, and returns a note on its files. */
     private static String drop(Sandbox sandbox, Node node) throws IOException, InterruptedException {
         Nodes.stop(sandbox, node, Nodes.Mode.FAST);
+        new NodeCertificates(sandbox).forget(node);
         sandbox.with(sandbox.nodes().stream()
                         .filter(other -> !other.equals(node))
                         .toList())

@@ -2,11 +2,9 @@ package org.pgraft.tool.sandbox;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.pgraft.credentials.Certificates;
-import org.pgraft.credentials.CertifiedKey;
+import org.pgraft.tool.certificates.AuthorityDirectory;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Sandbox.Node;
 
@@ -21,28 +19,28 @@ final class NodeCertificates {
             "pgraft.tls_key_file=" + KEY,
             "pgraft.tls_ca_file=" + AUTHORITIES);
 
-    private final Path directory;
+    private final AuthorityDirectory authority;
 
     NodeCertificates(Sandbox sandbox) {
-        directory = sandbox.directory().resolve("certificates");
+        authority = new AuthorityDirectory(sandbox.directory().resolve("certificates"));
     }
 
     boolean exist() {
-        return Files.isDirectory(directory);
+        return Files.isDirectory(authority.path());
     }
 
     /** Creates the authority that signs from now on. Older ones remain trusted. */
     void addAuthority() throws IOException {
-        final String older = exist() ? read("ca.crt") : "";
-        final CertifiedKey authority = Certificates.authority(Duration.ofDays(3650));
-        Files.createDirectories(directory);
-        Nodes.write(directory.resolve("ca.crt"), authority.certificate() + older);
-        Nodes.write(directory.resolve("ca.key"), authority.key());
-        Nodes.write(directory.resolve("authority.crt"), authority.certificate());
+        final Duration validity = Duration.ofDays(3650);
+        if (exist()) {
+            authority.renew(validity);
+        } else {
+            authority.create(validity);
+        }
     }
 
     void forgetOldAuthorities() throws IOException {
-        Nodes.write(directory.resolve("ca.crt"), read("authority.crt"));
+        authority.forgetOld();
     }
 
     void installAuthorities(Node node) throws IOException {
@@ -50,16 +48,18 @@ final class NodeCertificates {
     }
 
     void installNew(Node node) throws IOException {
-        final CertifiedKey member = Certificates.member(
-                new CertifiedKey(read("authority.crt"), read("ca.key")),
-                node.name(),
-                List.of(Nodes.HOST),
-                Duration.ofDays(365));
-        Nodes.write(node.server().data().resolve(KEY), member.key());
-        Nodes.write(node.server().data().resolve(CERTIFICATE), member.certificate());
+        authority.sign(node.name(), List.of(Nodes.HOST), Duration.ofDays(365));
+        Nodes.write(node.server().data().resolve(KEY), read(node.name() + ".key"));
+        Nodes.write(node.server().data().resolve(CERTIFICATE), read(node.name() + ".crt"));
+    }
+
+    /** The certificate of a removed node would keep its authority trusted. */
+    void forget(Node node) throws IOException {
+        Files.deleteIfExists(authority.path().resolve(node.name() + ".key"));
+        Files.deleteIfExists(authority.path().resolve(node.name() + ".crt"));
     }
 
     private String read(String name) throws IOException {
-        return Files.readString(directory.resolve(name));
+        return Files.readString(authority.path().resolve(name));
     }
 }

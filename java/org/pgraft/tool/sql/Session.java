@@ -57,10 +57,11 @@ public final class Session implements AutoCloseable {
     private static final short POLLIN = 1;
 
     /** A field, because libpq does not keep it from being collected. */
-    private static final Libpq.NoticeReceiver WARNINGS = (argument, notice) -> Output.warn(field(notice, 'M'));
+    private final Libpq.NoticeReceiver warnings = (argument, notice) -> receive(notice);
 
     private final Endpoint endpoint;
     private Pointer connection;
+    private boolean outcomeUnknown;
     private Duration limit = Duration.ofSeconds(10);
 
     private Session(Endpoint endpoint, Pointer connection) {
@@ -88,7 +89,7 @@ public final class Session implements AutoCloseable {
             if (Libpq.PQstatus(session.connection) != Libpq.CONNECTION_OK) {
                 throw refused(session.lastError());
             }
-            Libpq.PQsetNoticeReceiver(session.connection, WARNINGS, null);
+            Libpq.PQsetNoticeReceiver(session.connection, session.warnings, null);
             // Warnings during the login could contain text of the owner of the database.
             session.rows("SET client_min_messages = warning");
             return session;
@@ -148,6 +149,7 @@ public final class Session implements AutoCloseable {
 
     /** Runs one statement. The parameters are sent as text; null is NULL. */
     public List<Row> rows(String statement, Object... parameters) {
+        outcomeUnknown = false;
         try (Memory values = CStrings.array(Arrays.asList(parameters))) {
             if (Libpq.PQsendQueryParams(
                             connection, CStrings.bytes(statement), parameters.length, null, values, null, null, 0)
@@ -257,13 +259,22 @@ public final class Session implements AutoCloseable {
         };
     }
 
+    /** If a call is canceled, a warning before its error says that the outcome is unknown. */
+    private void receive(Pointer notice) {
+        if ("08007".equals(field(notice, 'C'))) {
+            outcomeUnknown = true;
+        } else {
+            Output.warn(field(notice, 'M'));
+        }
+    }
+
     private ToolException error(Pointer result) {
         final String repeat = "Check the result with pgraft status. You can safely repeat the command.";
         final String code = field(result, 'C');
         if (code == null) {
             return ToolException.unknown(lastError(), repeat);
         }
-        final ExitStatus status = switch (code) {
+        final ExitStatus status = switch (outcomeUnknown ? "08007" : code) {
             case "PGR01", "57P03", "40001" -> ExitStatus.NOT_ACCEPTED;
             // A function of pgraft can take effect although its statement is canceled.
             case "08007", "57014" -> ExitStatus.UNKNOWN;
