@@ -137,7 +137,7 @@ final class ConfigFiles {
     boolean addTo(Plan plan) throws IOException {
         boolean settings = false;
         final List<Path> files = new ArrayList<>(drafts.keySet());
-        // After an interruption, the server must not start with pgraft but without its settings.
+        // After an interruption, the server must not load the library without its settings.
         files.sort(Comparator.comparing(
                 file -> !file.endsWith(OWN_FILE) ? 0 : drafts.get(file).isEmpty() ? 1 : -1));
         for (Path file : files) {

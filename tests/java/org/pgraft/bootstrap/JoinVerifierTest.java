@@ -95,8 +95,7 @@ class JoinVerifierTest {
                         "waits for a majority of the members; these servers run, but are not members of its cluster:"
                                 + " n2, n3"),
                 verifier.status());
-        assertTrue(verifier.waitHint().startsWith(Errors.START_OVER), verifier::waitHint);
-        assertTrue(verifier.waitHint().endsWith("restart PostgreSQL."), verifier::waitHint);
+        assertEquals(Errors.START_OVER, verifier.waitHint());
     }
 
     @Test

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,7 +44,7 @@ final class MachinePagesTest {
             GUIDES.resolve("virtual-ip.md"),
             List.of("sudo", "arping"));
 
-    /** Part of the names of the pages to test; empty for all. */
+    /** Parts of the names of the pages to test, with commas between them; empty for all. */
     private static final String PAGE = System.getProperty("pgraft.docs.page", "");
 
     @TempDir
@@ -53,7 +54,7 @@ final class MachinePagesTest {
         return Document.all().stream()
                 .filter(page -> !Commands.of(page, MachinePagesTest.class).isEmpty())
                 .map(Document::path)
-                .filter(path -> path.toString().contains(PAGE))
+                .filter(path -> Stream.of(PAGE.split(",")).anyMatch(path.toString()::contains))
                 .toList();
     }
 

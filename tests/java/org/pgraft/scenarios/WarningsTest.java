@@ -104,7 +104,7 @@ final class WarningsTest extends ClusterTest {
         install(node, authority.sign(node.name(), 29, "IP:" + node.host().address()), "node");
         single.startAll();
         awaitAlarms(node, "CERTIFICATE");
-        awaitFinding(node, "the certificate in pgraft.tls_cert_file", "pgraft_cluster setup");
+        awaitFinding(node, "the certificate in pgraft.tls_cert_file", "run SELECT pg_reload_conf()");
         assertTrue(node.truth("SELECT pgraft_certificate_expiry() - now() BETWEEN '28 days' AND '29 days 1 hour'"));
 
         Certificates.replace(node, authority);
