@@ -112,10 +112,11 @@ final class ConfigFiles {
                 : text(places.get(places.size() - 1)).contains("'" + value + "'");
     }
 
-    /** The first matching line of {@code pg_hba.conf} counts, so this one is at the top. */
-    void admit(String rule) throws IOException {
-        if (!draft(access).contains(rule + ADDED)) {
-            draft(access).add(0, rule + ADDED);
+    /** The first matching line of {@code pg_hba.conf} counts, so that of the members is at the top. */
+    void admitMembers() throws IOException {
+        // The operator can have restricted its addresses.
+if (draft(access).stream().noneMatch(line -> line.endsWith(ADDED) && line.contains(MemberRoles.GROUP))) {
+            draft(access).add(0, MemberRoles.ACCESS + ADDED);
         }
     }
 

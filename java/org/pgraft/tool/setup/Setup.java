@@ -133,7 +133,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
             final String others = RecoverySettings.otherLibraries(server);
             config.set("shared_preload_libraries", others.isEmpty() ? "pgraft" : others + ", pgraft");
         }
-        config.admit(MemberRoles.ACCESS);
+        config.admitMembers();
     }
 
     private Map<String, String> statusPageSettings() throws IOException, InterruptedException {

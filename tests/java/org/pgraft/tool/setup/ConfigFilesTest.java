@@ -50,14 +50,14 @@ final class ConfigFilesTest {
             edit(files -> {
                 files.set("ssl", "on");
                 files.setOwn("pgraft.name", "a'b\\");
-                files.admit("rule");
+                files.admitMembers();
             });
         }
         assertEquals("#pgraft# ssl off\nssl = 'on'  # pgraft\n", read("conf.d/z.conf"));
         assertEquals("#pgraft# ssl = 'off'\n", read("postgresql.auto.conf"));
         assertEquals("pgraft.name = 'a''b\\\\'\n", read("conf.d/pgraft.conf"));
         assertTrue(read("postgresql.conf").endsWith("#pgraft# PGRAFT.name = late\n"));
-        assertEquals("rule  # pgraft\nhost all all all reject\n", read("pg_hba.conf"));
+        assertEquals(MemberRoles.ACCESS + "  # pgraft\nhost all all all reject\n", read("pg_hba.conf"));
 
         edit(ConfigFiles::undo);
         for (Map.Entry<String, String> file : before.entrySet()) {
