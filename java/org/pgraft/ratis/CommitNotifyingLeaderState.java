@@ -46,6 +46,9 @@ final class CommitNotifyingLeaderState implements LeaderState {
     @Override
     public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
         leader.onAppendEntriesReply(appender, reply);
+        if (leader.isFollowerBootstrapping(appender.getFollower())) {
+            LearnerRole.endCatchUp(appender);
+        }
         replied.accept(appender);
     }
 

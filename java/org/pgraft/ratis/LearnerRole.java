@@ -4,6 +4,7 @@ import java.lang.reflect.Method;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.LogAppender;
 
 /**
  * Changes the role of this node between follower and learner, which Ratis calls listener. Both roles receive the log in
@@ -11,7 +12,8 @@ import org.apache.ratis.server.RaftServer;
  *
  * <p>Works around Ratis 3.3.0: a node that is added as a listener remains a follower, and closes its group when the
  * leader is silent. And a listener refuses to vote until its promotion is complete, although the next leader can need
- * its vote before. Found by reading the source; {@code LearnerTest} covers both. Remove this class when Ratis derives
+ * its vote before. The leader also treats a new listener as catching up for ever, so that it starts no election after
+ * its promotion. Found by reading the source; {@code LearnerTest} covers these. Remove this class when Ratis derives
  * the role from the configuration, and lets listeners answer vote requests.
  *
  * <p>Thread-safe. As in Ratis, the monitor of the member protects its role and its configuration.
@@ -54,6 +56,20 @@ final class LearnerRole {
         return info.isListener()
                 && info.getRoleInfoProto().getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs()
                         > member.properties().maxRpcTimeoutMs();
+    }
+
+    /** On the leader: ends the catch-up of a node as soon as the configuration lists it. */
+    static void endCatchUp(LogAppender appender) {
+        if (appender.getServer().getRaftConf().getPeer(appender.getFollowerId(), RaftPeerRole.LISTENER) == null) {
+            return;
+        }
+        try {
+            final Method catchUp = appender.getFollower().getClass().getDeclaredMethod("catchUp");
+            catchUp.setAccessible(true);
+            catchUp.invoke(appender.getFollower());
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("could not end the catch-up of a learner", e);
+        }
     }
 
     private static void set(RaftServer.Division member, RaftPeerRole role) {

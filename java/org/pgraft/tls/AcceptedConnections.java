@@ -1,5 +1,6 @@
 package org.pgraft.tls;
 
+import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -22,17 +23,25 @@ final class AcceptedConnections {
 
     private final Set<Channel> open = ConcurrentHashMap.newKeySet();
     private volatile List<X509Certificate> authorities = List.of();
+    private volatile boolean hasRemoved;
 
     /** Called after the handshake. */
     void add(Channel channel) {
         open.add(channel);
         channel.closeFuture().addListener(closed -> open.remove(channel));
-        check(channel);
+        // The authorities can have changed during the handshake.
+        if (hasRemoved) {
+            check(channel);
+        }
     }
 
     void trust(List<X509Certificate> current) {
+        final boolean removes = !current.containsAll(authorities);
         authorities = current;
-        open.forEach(this::check);
+        if (removes) {
+            hasRemoved = true;
+            open.forEach(this::check);
+        }
     }
 
     private void check(Channel channel) {
@@ -45,21 +54,30 @@ final class AcceptedConnections {
         }
     }
 
-    /** The handshake has verified the signatures. */
     private boolean isTrusted(SslHandler tls) {
         try {
-            for (Certificate each :
-                    tls == null ? new Certificate[0] : tls.engine().getSession().getPeerCertificates()) {
-                if (authorities.stream()
-                        .anyMatch(authority -> authority.equals(each)
-                                || authority
-                                        .getSubjectX500Principal()
-                                        .equals(((X509Certificate) each).getIssuerX500Principal()))) {
-                    return true;
+            final Certificate[] chain =
+                    tls == null ? new Certificate[0] : tls.engine().getSession().getPeerCertificates();
+            for (int i = 0; i < chain.length; i++) {
+                final X509Certificate each = (X509Certificate) chain[i];
+                // The handshake has verified the first certificate. A client can append any others.
+                if (i > 0) {
+                    chain[i - 1].verify(each.getPublicKey());
+                }
+                for (X509Certificate authority : authorities) {
+                    if (authority.equals(each)) {
+                        return true;
+                    }
+                    if (authority.getSubjectX500Principal().equals(each.getIssuerX500Principal())) {
+                        if (i > 0) {
+                            each.verify(authority.getPublicKey());
+                        }
+                        return true;
+                    }
                 }
             }
-        } catch (SSLPeerUnverifiedException e) {
-            LOG.debug("a connection has no certificate", e);
+        } catch (SSLPeerUnverifiedException | GeneralSecurityException e) {
+            LOG.debug("a connection has no valid certificate", e);
         }
         return false;
     }

@@ -2,6 +2,7 @@ package org.pgraft.tool.cluster;
 
 import java.io.IOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
@@ -41,6 +42,13 @@ public final class StatusCommand implements Action {
         cluster.servers().all().stream()
                 .filter(server -> server.detail() != null)
                 .forEach(server -> out.say(server.name() + ": " + server.detail()));
+        final List<Members.Member> members = cluster.members().all();
+        if (cluster.hasFailover() && members.size() > 2) {
+            members.stream()
+                    .filter(member -> !member.votes())
+                    .forEach(member ->
+                            out.say(member.name() + " has no vote yet; if pgraft join was interrupted, repeat it"));
+        }
         FaultTolerance.of(cluster).report(out);
     }
 

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -111,6 +113,16 @@ public record LocalServer(Path data, Path config) {
         final Account owner = Account.ownerOf((Files.exists(data.resolve("PG_VERSION")) ? data : config).toRealPath());
         if (owner.uid() == 0) {
             throw ToolException.failed(data + " belongs to root", "Give it to the user of the server with chown.");
+        }
+        // Otherwise one user could make root run programs as another one.
+        final int configurer = Account.ownerOf(config.toRealPath()).uid();
+        if ((configurer != 0 && configurer != owner.uid())
+                || (Files.exists(data)
+                        && !Collections.disjoint(
+                                Files.getPosixFilePermissions(data), PosixFilePermissions.fromString("----w--w-")))) {
+            throw ToolException.failed(
+                    "other users than " + owner.name() + " can change the server in " + data,
+                    "Correct the owner of its configuration, and the mode of its data directory.");
         }
         owner.become();
         return this;

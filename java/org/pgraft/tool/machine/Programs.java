@@ -17,6 +17,10 @@ import org.pgraft.tool.cli.ToolException;
 
 /** Runs other programs as the present user, without a shell. */
 public final class Programs {
+    /** Names of environment variables. */
+    private static final String HARMLESS =
+            "PATH|HOME|USER|LOGNAME|LANG|TZ|TMPDIR|JAVA_HOME|PGPORT|(LC|LD|ASAN|UBSAN)_.*";
+
     private Programs() {}
 
     /** The exit status of a program, and what it has written to the standard output and the standard error. */
@@ -47,8 +51,14 @@ public final class Programs {
 
     /** Runs a program without input, and waits for its end. */
     public static Result run(Object... command) throws IOException, InterruptedException {
-        final Process process =
-                builder(List.of(command)).redirectInput(new File("/dev/null")).start();
+        final ProcessBuilder builder = builder(List.of(command));
+        if (Account.startedByRoot() && Account.current().uid() != 0) {
+            // The user of the server can choose the program. It gets neither the terminal nor the secrets of root.
+            builder.command(Stream.concat(Stream.of("setsid", "--wait"), builder.command().stream())
+                    .toList());
+            builder.environment().keySet().removeIf(name -> !name.matches(HARMLESS));
+        }
+        final Process process = builder.redirectInput(new File("/dev/null")).start();
         final CompletableFuture<String> errors =
                 CompletableFuture.supplyAsync(() -> read(process.errorReader()), task -> new Thread(task).start());
         final String output = read(process.inputReader());

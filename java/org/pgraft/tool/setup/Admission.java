@@ -1,6 +1,7 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -18,10 +19,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         service.reload();
         primary.run(this::add);
         await(Member::isReady);
-        primary.run(session -> {
-            for (Member learner : Member.toPromote(Member.all(session))) {
-                session.rows("SELECT pgraft_add_node($1, $2, $3)", learner.id(), learner.host(), learner.port());
-                out.progress(learner.name() + " has a vote");
+        // Another learner can be restarting just now.
+        Wait.until(Duration.ofSeconds(10), () -> {
+            try (Session session = primary.connect()) {
+                return promote(session);
             }
         });
         final boolean neverCounts =
@@ -33,6 +34,19 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         out.field("member", node.name());
         out.field("votes", own.votes());
         primary.ask(FaultTolerance::of).report(out);
+    }
+
+    /** Returns false if there are enough members, but too few are ready. */
+    private boolean promote(Session session) {
+        final List<Member> members = Member.all(session);
+        final List<Member> learners = Member.toPromote(members);
+        for (Member learner : learners) {
+            session.rows("SELECT pgraft_add_node($1, $2, $3)", learner.id(), learner.host(), learner.port());
+            out.progress(learner.name() + " has a vote");
+        }
+        return members.size() < 3
+                || !learners.isEmpty()
+                || members.stream().anyMatch(member -> member.id() == node.id() && member.votes());
     }
 
     private void awaitPeerPort() throws IOException, InterruptedException {

@@ -45,6 +45,13 @@ public final class InitCommand implements Action {
             return;
         }
         final Node node = isNew ? newNode(machine) : machine.member();
+        if (!isNew && !(node.owns(machine.files()) && NodeOptions.isHere(node))) {
+            throw ToolException.failed(
+                    "this server has the data of the member " + node.name()
+                            + ", but not its pgraft directory or its address",
+                    "If its cluster exists, use pgraft join, with --replace or another --name. Otherwise run"
+                            + " pgraft leave --force.");
+        }
         options.requireSame(node);
         final SharedCredentials shared = isNew && !machine.node().equals(Optional.of(node))
                 ? SharedCredentials.of(node.clusterId(), Generation.create())
@@ -102,6 +109,9 @@ public final class InitCommand implements Action {
                         "Move the setting to postgresql.conf, and restart the server.");
             }
             new MemberRoles(session).checkGroup();
+            if (!session.text("SHOW synchronous_standby_names").isEmpty()) {
+                plan.note("warning: commits wait for no standby until two more servers have joined");
+            }
             Databases.warnOfUnloggedTables(session, plan);
         }
     }

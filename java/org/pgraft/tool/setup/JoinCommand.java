@@ -147,7 +147,7 @@ public final class JoinCommand implements Action {
     private static SharedCredentials fetchCredentials(Token token, InetSocketAddress contact, Machine machine)
             throws IOException, InterruptedException {
         try (Session session = Wait.value(
-                        Duration.ofSeconds(3),
+                        Duration.ofSeconds(15),
                         () -> Optional.of(token.logIn(contact.getHostString(), contact.getPort())))
                 .orElseThrow()) {
             final String version = session.unfenced().text(VERSION);
@@ -199,10 +199,11 @@ public final class JoinCommand implements Action {
     /** Whether the server is still the member that its settings describe. Otherwise it joins with a new id. */
     private boolean continues(Node node, Machine machine, List<Member> members) throws IOException {
         return node.owns(machine.files())
+                && NodeOptions.isHere(node)
                 && machine.files().isMember()
                 && members.stream()
                         .anyMatch(member -> member.id() == node.id()
-                                && (member.healthy() || !member.name().equals(replace)));
+                                && (!member.isGone() || !member.name().equals(replace)));
     }
 
     private Node newNode(Optional<Node> earlier, String cluster, List<Member> members, String contact, Primary primary)
@@ -240,21 +241,12 @@ public final class JoinCommand implements Action {
         final Optional<Member> old =
                 members.stream().filter(member -> member.name().equals(replace)).findAny();
         if (old.isEmpty()) {
-            // An interrupted command can have removed it. But if another member is down, the name is probably wrong.
-            if ((members.stream().allMatch(Member::healthy) && members.size() % 2 == 0) || members.size() == 1) {
-                plan.note(replace + " is no longer a member, so nothing is removed");
-                return;
-            }
-            throw ToolException.usage(
-                    "there is no member " + replace,
-                    members.stream()
-                            .map(Member::name)
-                            .collect(Collectors.joining(
-                                    ", ",
-                                    "The members are ",
-                                    ". If it is removed already, use --name instead of --replace.")));
+            // An interrupted command can have removed it.
+            plan.note("warning: there is no member " + replace + ", so none is removed; the members are "
+                    + members.stream().map(Member::name).collect(Collectors.joining(", ")));
+            return;
         }
-        if (old.get().healthy()) {
+        if (!old.get().isGone()) {
             throw ToolException.failed(
                     replace + " is running", "Join without --replace, and then run pgraft leave on " + replace + ".");
         }

@@ -90,7 +90,7 @@ public final class LeaveCommand implements Action {
         final Node node = machine.member();
         final NodeFiles files = machine.files();
         final boolean onlyVoter = node.owns(files) && files.voters().keySet().equals(Set.of(node.id()));
-        if (node.owns(files) && files.isMember() && !force) {
+        if (node.owns(files) && files.isMember() && !force && NodeOptions.isHere(node)) {
             final Primary primary = machine.primary();
             final List<Member> members;
             try (Session session = Wait.value(Duration.ofSeconds(15), () -> Optional.of(primary.connect()))
@@ -114,10 +114,10 @@ public final class LeaveCommand implements Action {
                         () -> primary.run(session -> remove(node, session, out)));
             }
         } else if (!onlyVoter && files.hasMemberData()) {
-            plan.note("warning: if the cluster still lists " + node.name() + ", run pgraft remove " + node.name()
-                    + " on another member");
+            plan.note("warning: the cluster is not changed; if the member " + node.name()
+                    + " is gone, use pgraft remove");
         }
-        return onlyVoter || (node.first() && !files.hasMemberData()) || hasOwnData(machine)
+        return onlyVoter || (node.first() && !files.hasMemberData() && !files.isMember()) || hasOwnData(machine)
                 ? Outcome.ALONE
                 : Outcome.COPY;
     }
@@ -199,7 +199,7 @@ public final class LeaveCommand implements Action {
             try {
                 session.rows("DROP EXTENSION IF EXISTS pgraft");
             } catch (ToolException e) {
-                if (!"2BP01".equals(e.sqlState())) {
+                if (!MemberRoles.DEPENDENT_OBJECTS.equals(e.sqlState())) {
                     throw e;
                 }
                 Output.warn(e.getMessage() + ": " + e.detail());

@@ -40,9 +40,15 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
         return credentials.path().resolve("recovering");
     }
 
+    /** Whether {@code recover} has written the settings of the new cluster. Before that, it need not be completed. */
+    boolean isRecovering() throws IOException {
+        return Files.exists(recovering())
+                && node.map(Node::clusterId).equals(Optional.of(Files.readString(recovering())));
+    }
+
     /** Fails while another command must be completed first. */
-    Machine settled() {
-        if (Files.exists(leaving()) || Files.exists(recovering())) {
+    Machine settled() throws IOException {
+        if (Files.exists(leaving()) || isRecovering()) {
             final String command = Files.exists(leaving()) ? "pgraft leave" : "pgraft recover";
             throw ToolException.failed(command + " was interrupted on this machine", "Repeat " + command + " first.");
         }
@@ -92,6 +98,10 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     /** Starts a stopped server, so that the command can look at it. Returns false if a dry run ends here. */
     boolean ensureRunning(Service service, Output out, Confirmation confirmation)
             throws IOException, InterruptedException {
+        if (!service.isRunning() && service.mayHaveUnit()) {
+            throw ToolException.failed(
+                    "the server does not run", "Enable and start its service, and repeat the command.");
+        }
         final Plan plan = new Plan();
         plan.add("start PostgreSQL", service::start);
         return service.isRunning() || plan.carryOut(out, confirmation, "The server does not run. Start it?");

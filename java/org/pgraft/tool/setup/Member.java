@@ -12,7 +12,7 @@ record Member(
         String host,
         int port,
         boolean votes,
-        boolean healthy,
+        String health,
         String state,
         boolean counts,
         String detail,
@@ -20,9 +20,9 @@ record Member(
     static List<Member> all(Session session) {
         final List<Member> members = session.rows("""
     SELECT m.node_id, coalesce(m.name, m.node_id::text) AS name, m.address, m.port, m.is_voter,
-           h.health = 'healthy' AS healthy, coalesce(s.state, 'unknown') AS state, s.detail, s.hint,
+           coalesce(h.health, 'unknown') AS health, coalesce(s.state, 'unknown') AS state,
            s.synchronous OR s.role IN ('primary', 'witness') OR s.state = 'delayed'
-               OR current_setting('pgraft.durability') = 'async' AS counts
+               OR current_setting('pgraft.durability') = 'async' AS counts, s.detail, s.hint
       FROM pgraft_members() m LEFT JOIN pgraft_member_health() h USING (node_id)
       LEFT JOIN pgraft_failover_status() s ON s.name = coalesce(m.name, m.node_id::text) ORDER BY 1
     """).stream()
@@ -32,21 +32,30 @@ record Member(
                         row.text("address"),
                         (int) row.number("port"),
                         row.is("is_voter"),
-                        row.is("healthy"),
+                        row.text("health"),
                         row.text("state"),
                         row.is("counts"),
                         row.text("detail"),
                         row.text("hint")))
                 .toList();
-        if (members.isEmpty()) {
+        if (members.isEmpty()
+                || members.stream().anyMatch(member -> member.health().equals("unknown"))) {
             throw ToolException.notAccepted("the primary does not know the members yet", "Repeat the command.");
         }
         return members;
     }
 
+    boolean healthy() {
+        return health.equals("healthy");
+    }
+
+    boolean isGone() {
+        return health.equals("unreachable") || health.equals("reinstalled");
+    }
+
     /** Whether it has the data that it needs, and follows the primary. */
     boolean isReady() {
-        return healthy && Set.of("running", "streaming", "delayed", "voting").contains(state);
+        return healthy() && Set.of("running", "streaming", "delayed", "voting").contains(state);
     }
 
     /**

@@ -1,11 +1,14 @@
 package org.pgraft.tool.setup;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
 import org.pgraft.credentials.Generation;
+import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -16,6 +19,7 @@ import org.pgraft.tool.sql.Session;
  * superusers can change such roles. All methods can be repeated.
  */
 record MemberRoles(Session session) {
+    static final String DEPENDENT_OBJECTS = "2BP01";
     static final String GROUP = "pgraft_members";
     static final String ACCESS = "hostssl  replication,all  +" + GROUP + "  all  scram-sha-256";
 
@@ -64,7 +68,7 @@ record MemberRoles(Session session) {
     List<Row> tokens() {
         return session.rows(
                 "SELECT split_part(rolname, '_', 3) AS id, rolvaliduntil AS expires " + ROLES
-                        + " AND starts_with(rolname, $2) AND rolvaliduntil > now() ORDER BY 2",
+                        + " AND starts_with(rolname, $2) AND rolcanlogin AND rolvaliduntil > now() ORDER BY 2",
                 GROUP,
                 Token.ROLE_PREFIX);
     }
@@ -77,9 +81,43 @@ record MemberRoles(Session session) {
         return roles.size();
     }
 
+    /** Like {@link #dropIf}, and also ends the sessions on the standbys. */
+    static int revoke(Machine machine, Predicate<String> unwanted) throws IOException, InterruptedException {
+        final Primary primary = machine.primary();
+        final int count = primary.ask(session -> new MemberRoles(session).dropIf(unwanted));
+        for (Row standby :
+                primary.ask(session -> session.rows("SELECT name, host, port, pg_current_wal_flush_lsn() AS lsn FROM"
+                        + " pgraft_failover_status() WHERE state IN ('streaming', 'delayed')"))) {
+            final Endpoint server = machine.login().at(standby.text("host"), (int) standby.number("port"));
+            try {
+                Wait.until(Duration.ofSeconds(10), () -> endSessions(server, standby.text("lsn")));
+            } catch (ToolException e) {
+                Output.warn(standby.text("name") + " may still serve the old roles; restart it when it has caught up: "
+                        + e.getMessage());
+            }
+        }
+        return count;
+    }
+
+    private static boolean endSessions(Endpoint standby, String droppedAt) {
+        try (Session session = Session.open(standby)) {
+            if (session.unfenced().is("SELECT pg_last_wal_replay_lsn() < $1", droppedAt)) {
+                throw ToolException.unknown("it has not replayed the change", null);
+            }
+            session.rows("""
+    SELECT pg_terminate_backend(pid) FROM pg_stat_activity LEFT JOIN pg_roles r ON r.oid = usesysid
+     WHERE usesysid IS NOT NULL
+       AND (r.oid IS NULL OR rolname ~ '^pgraft_(member|token)_' AND NOT rolcanlogin)
+    """);
+            return true;
+        }
+    }
+
     void dropAll() {
         dropIf(role -> true);
-        session.command("DROP ROLE IF EXISTS %I", GROUP);
+        if (exists(GROUP)) {
+            drop(List.of(GROUP));
+        }
     }
 
     /** Returns an id that no node has had. The comment on the group records it, also after the node is removed. */
@@ -129,10 +167,18 @@ record MemberRoles(Session session) {
 
     private void drop(List<String> roles) {
         for (String role : roles) {
+            session.command("ALTER ROLE %I NOLOGIN PASSWORD NULL", role);
             // Sessions would outlive the role.
-            session.command("ALTER ROLE %I NOLOGIN", role);
             session.rows("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = $1", role);
-            session.command("DROP ROLE IF EXISTS %I", role);
+            try {
+                session.command("DROP ROLE IF EXISTS %I", role);
+            } catch (ToolException e) {
+                // Any user can grant something to the role.
+                if (!DEPENDENT_OBJECTS.equals(e.sqlState())) {
+                    throw e;
+                }
+                Output.warn("the role " + role + " is disabled, but not dropped: " + e.detail());
+            }
         }
     }
 

@@ -60,9 +60,7 @@ final class NodeOptions {
     /** @param other a host that this machine reaches from the wanted address */
     String host(Optional<Node> earlier, String other) throws IOException {
         if (host == null) {
-            return earlier.isPresent() && isLocal(resolve(earlier.get().host()))
-                    ? earlier.get().host()
-                    : detect(other);
+            return earlier.isPresent() && isHere(earlier.get()) ? earlier.get().host() : detect(other);
         }
         final String bare = HostPort.withoutBrackets(host);
         final InetAddress address = resolve(bare);
@@ -101,6 +99,11 @@ final class NodeOptions {
                             + HostPort.format(member.host(), member.port()),
                     "To change its name or address, run pgraft leave first.");
         }
+    }
+
+    /** False on a clone of the machine, and after a change of its address. */
+    static boolean isHere(Node node) throws IOException {
+        return isLocal(resolve(node.host()));
     }
 
     private static InetAddress resolve(String host) {

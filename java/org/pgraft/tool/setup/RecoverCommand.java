@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
         header = "Continue with this server after the majority of the members is lost for good.",
         description = "The command refuses while a majority responds. It shows what can be lost, and asks whether the"
                 + " others are off for good. This server becomes the primary of a new cluster with new"
-                + " credentials, so the old members cannot return. Run it as root.")
+                + " credentials, which refuses the old members. Run it as root.")
 public final class RecoverCommand implements Action {
     private static final String POSITION = """
     SELECT pg_is_in_recovery() AS standby, date_trunc('second', pg_last_xact_replay_timestamp()) AS committed,
@@ -65,8 +65,7 @@ public final class RecoverCommand implements Action {
         final Path keys = machine.credentials().path().resolve("recovered-keys");
         final Plan plan = new Plan();
         final Node node;
-        if (Files.exists(machine.recovering())
-                && machine.node().map(Node::clusterId).equals(Optional.of(Files.readString(machine.recovering())))) {
+        if (machine.isRecovering()) {
             node = machine.member();
         } else {
             if (!machine.ensureRunning(service, out, confirmation)) {
@@ -111,16 +110,12 @@ public final class RecoverCommand implements Action {
                     "this server is not a member of a cluster", "Run this command on a surviving member.");
         }
         final List<InetSocketAddress> others = files.otherVoters();
-        final List<InetSocketAddress> lost = others.stream()
-                .filter(other -> !Ports.responds(other.getHostString(), other.getPort()))
-                .toList();
-        if (2 * lost.size() < voters.size()) {
-            throw ToolException.failed(
-                    "a majority of the members responds, so there is nothing to recover",
-                    "Run pgraft doctor. Replace a lost machine with pgraft join --replace.");
-        }
+        final List<InetSocketAddress> lost = lostVoters(files);
         lost.forEach(other -> plan.note(
                 "the member at " + HostPort.format(other.getHostString(), other.getPort()) + " does not respond"));
+        if (2 * lost.size() > voters.size()) {
+            plan.note("warning: if the others run again, they accept writes in a second database");
+        }
         try (Session session = machine.connect()) {
             if (session.text("SHOW pgraft.witness").equals("on")
                     || !session.is("SELECT true FROM pg_extension WHERE extname = 'pgraft'")) {
@@ -165,6 +160,18 @@ public final class RecoverCommand implements Action {
         }
     }
 
+    private static List<InetSocketAddress> lostVoters(NodeFiles files) throws IOException {
+        final List<InetSocketAddress> lost = files.otherVoters().stream()
+                .filter(other -> !Ports.responds(other.getHostString(), other.getPort()))
+                .toList();
+        if (2 * lost.size() < files.voters().size()) {
+            throw ToolException.failed(
+                    "a majority of the members responds, so there is nothing to recover",
+                    "Run pgraft doctor. Replace a lost machine with pgraft join --replace.");
+        }
+        return lost;
+    }
+
     private static String compare(Row own, Endpoint survivor) {
         try (Session session = Session.open(survivor)) {
             final Row other = session.unfenced().rows(POSITION).get(0);
@@ -187,6 +194,8 @@ public final class RecoverCommand implements Action {
     }
 
     private void begin(Machine machine, Node node, Path keys) throws IOException, InterruptedException {
+        // The question can have been open for long.
+        lostVoters(machine.files());
         machine.createDirectories();
         Files.deleteIfExists(keys);
         if (!withoutKeys) {

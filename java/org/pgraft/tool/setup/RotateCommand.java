@@ -64,15 +64,16 @@ public final class RotateCommand implements Action {
         checkMajority(members, off);
 
         final Plan plan = new Plan();
-        plan.add(
-                "revoke all tokens",
-                () -> machine.primary()
-                        .run(session -> new MemberRoles(session).dropIf(role -> role.startsWith(Token.ROLE_PREFIX))));
+        plan.add("revoke all tokens", () -> MemberRoles.revoke(machine, role -> role.startsWith(Token.ROLE_PREFIX)));
         plan.add(
                 "replace the authority, the keys, the role of the members and the password of the status page",
                 () -> rotate(off, out));
         off.forEach(name -> plan.note(
                 "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
+        members.stream()
+                .filter(member -> member.state().equals("copying"))
+                .forEach(member -> plan.note("warning: " + member.name()
+                        + " must begin its copy again; if pgraft join runs there, repeat it"));
         if (plan.carryOut(out, confirmation, "Replace the credentials?")) {
             out.say("the members refuse the old credentials");
             out.field("left_out", off);
@@ -106,7 +107,7 @@ public final class RotateCommand implements Action {
         }
         final Set<String> current =
                 shared.accepted().stream().map(Generation::role).collect(Collectors.toSet());
-        machine.primary().run(session -> new MemberRoles(session).dropIf(role -> !current.contains(role)));
+        MemberRoles.revoke(machine, role -> !current.contains(role));
     }
 
     /** After a failover, the standbys need the role on the new primary. Commits may not wait for all of them. */

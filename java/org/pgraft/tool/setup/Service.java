@@ -42,8 +42,7 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
     """;
 
     static Service of(LocalServer server) throws IOException, InterruptedException {
-        final Optional<String> unit =
-                Files.isDirectory(Path.of("/run/systemd/system")) ? unit(server) : Optional.empty();
+        final Optional<String> unit = hasSystemd() ? unit(server) : Optional.empty();
         if (unit.isPresent() && !Account.startedByRoot()) {
             throw ToolException.usage("only root can change the service " + unit.get(), "Run this command as root.");
         }
@@ -84,6 +83,15 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
                 : Optional.empty();
     }
 
+    private static boolean hasSystemd() {
+        return Files.isDirectory(Path.of("/run/systemd/system"));
+    }
+
+    /** Whether systemd may have a service for the server that is unknown, because it does not run. */
+    boolean mayHaveUnit() {
+        return unit.isEmpty() && hasSystemd() && Account.startedByRoot();
+    }
+
     private static String header(LocalServer server) {
         return "# Written by pgraft for the server " + server.data().toUri() + "\n";
     }
@@ -94,6 +102,9 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
 
     /** Lets systemd start the server again after a crash. */
     void planSettings(Plan plan) {
+        if (mayHaveUnit()) {
+            plan.note("warning: no service of systemd runs this server, so nothing starts it after a crash");
+        }
         settingsFile()
                 .filter(Files::notExists)
                 .ifPresent(file -> plan.add(

@@ -59,7 +59,7 @@ public final class TokenCommand implements Action {
                 out.say("there is no valid token");
             }
         } else if (revoke != null) {
-            revoke(primary, out);
+            revoke(machine, out);
         } else {
             create(primary, time, out);
         }
@@ -75,11 +75,11 @@ public final class TokenCommand implements Action {
         });
     }
 
-    private void revoke(Primary primary, Output out) throws InterruptedException {
+    private void revoke(Machine machine, Output out) throws IOException, InterruptedException {
         final String id = revoke.replaceFirst("\\..*", "");
-        final int count = primary.ask(session -> new MemberRoles(session)
-                .dropIf(role ->
-                        id.equals("all") ? role.startsWith(Token.ROLE_PREFIX) : role.equals(Token.ROLE_PREFIX + id)));
+        final int count = MemberRoles.revoke(
+                machine,
+                role -> id.equals("all") ? role.startsWith(Token.ROLE_PREFIX) : role.equals(Token.ROLE_PREFIX + id));
         if (count == 0 && !id.equals("all")) {
             throw ToolException.failed(
                     "there is no token " + id, "It may be revoked already. See pgraft token --list.");

@@ -44,13 +44,22 @@ final class LearnerTest extends EngineFixture {
         stopVoter();
         voter.start();
         learner.put("key", "second");
-        TestEngine.await(
-                "a report of the learner",
-                () -> voter.engine().status().members().stream()
-                        .allMatch(member -> Boolean.TRUE.equals(member.reachable())));
+        awaitReports();
         voter.addNode(2, ports[1]);
         voter.removeNode(1);
         assertEquals(learner, leader());
+    }
+
+    @Test
+    void when_two_learners_are_promoted_then_one_of_them_takes_over() throws Exception {
+        final int port = TestEngine.freePorts(1)[0];
+        engines.add(new TestEngine(temp, 3, "node_id=3", "port=" + port).start());
+        voter.call(TestEngine.request(ADD_LEARNER).i32(3).text("127.0.0.1").i32(port));
+        awaitReports();
+        voter.addNode(2, ports[1]);
+        voter.addNode(3, port);
+        voter.stop();
+        learner.put("key", "second");
     }
 
     /** The leader can fail after it has written the promotion, and before the learner has received it. */
@@ -60,6 +69,13 @@ final class LearnerTest extends EngineFixture {
         TestEngine.await(
                 "its vote",
                 () -> NewMemberVotesTest.requestVote(ports[1]).getServerReply().getSuccess());
+    }
+
+    private void awaitReports() throws InterruptedException {
+        TestEngine.await(
+                "reports of the learners",
+                () -> voter.engine().status().members().stream()
+                        .allMatch(member -> Boolean.TRUE.equals(member.reachable())));
     }
 
     private void stopVoter() throws InterruptedException {

@@ -29,6 +29,24 @@ public final class Machines {
         return cluster.addPlainNode();
     }
 
+    /** Adds a machine whose server streams from a primary, without pgraft. */
+    public TestNode addStandby(TestNode primary) throws Exception {
+        TestNode node = add();
+        node.stop("fast");
+        node.host()
+                .run(
+                        "sh",
+                        "-c",
+                        "rm -r $1 && $0/pg_basebackup -D $1 -h $2 -p $3 -U postgres -R -N -c fast",
+                        node.host().binaries(),
+                        node.data(),
+                        primary.host().address(),
+                        "" + primary.host().serverPort())
+                .orFail("pg_basebackup");
+        TestCluster.startPlain(node);
+        return node;
+    }
+
     /** Destroys all files of a machine, and starts an empty server, which only local clients reach. */
     public static void reinstall(TestNode node) throws Exception {
         node.kill();

@@ -11,6 +11,7 @@ import static org.pgraft.harness.Machines.pgraft;
 import static org.pgraft.harness.Machines.token;
 
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -130,6 +131,29 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
+    @Tag("long")
+    void when_existing_standbys_join_then_they_keep_their_files_and_can_take_over() throws Exception {
+        n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
+        List<TestNode> standbys = List.of(machines.addStandby(n1), machines.addStandby(n1));
+        String token = init();
+        for (TestNode standby : standbys) {
+            Await.until("it streams", () -> standby.truth("SELECT status = 'streaming' FROM pg_stat_wal_receiver"));
+            standby.write(standby.data() + "/own", "");
+            pgraft(standby, join(standby, n1, token));
+            standby.host().run("ls", standby.data() + "/own").orFail("ls");
+        }
+        FailoverCluster database = machines.database();
+        database.awaitRecordedQuorum();
+        database.kill(n1);
+        TestNode next = database.successorOf(n1);
+        assertEquals(1, next.number("TABLE kept"));
+
+        n1.host().run("rm", "-r", n1.engineData()).orFail("rm");
+        assertRefused("not its pgraft directory", n1, "init", "--yes");
+        assertContains(pgraft(n1, join(n1, next, token, "--replace=n1")), "n1 has a vote");
+    }
+
+    @Test
     void when_init_is_repeated_or_undone_then_the_server_keeps_its_settings() throws Exception {
         n1.rows("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
         n1.rows("CREATE UNLOGGED TABLE cache ()");
@@ -170,6 +194,9 @@ final class JoinTest extends MachinesFixture {
         String token = init();
         String expired = token(pgraft(n1, "token", "--valid=1s"));
         String revoked = token(pgraft(n1, "token"));
+        n1.rows("CREATE ROLE mallory; SET role = mallory; ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO"
+                + " pgraft_token_"
+                + revoked.substring(0, 8));
         pgraft(n1, "token", "--revoke", revoked.substring(0, 8));
         TestNode n2 = machines.add();
         Await.until(

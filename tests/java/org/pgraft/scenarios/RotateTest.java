@@ -1,6 +1,7 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.credentials;
@@ -10,6 +11,8 @@ import static org.pgraft.harness.Machines.token;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -35,12 +38,20 @@ final class RotateTest extends MachinesFixture {
         String role = file(n1, "role");
         String certificate = file(witness, "member.pem");
 
+        Connection stolen = DriverManager.getConnection(
+                "jdbc:postgresql://" + n2.host().clientAddress() + "/postgres",
+                role,
+                file(n1, "pgpass").replaceFirst(".*:", ""));
+
         TableLoad clients = TableLoad.during(database, 2, 20, load -> {
             pgraft(n2, "rotate", "--yes");
             // Connections with old certificates are closed meanwhile.
             load.awaitMore(200);
         });
         assertEquals(List.of(), clients.errors());
+        try (stolen) {
+            assertFalse(stolen.isValid(30), "sessions of the old role end, also on a standby");
+        }
         assertEquals(epoch, database.epoch());
         assertNotEquals(role, file(n1, "role"));
         assertNotEquals(certificate, file(witness, "member.pem"));
