@@ -2,8 +2,10 @@ package org.pgraft.tool.sql;
 
 import com.sun.jna.Callback;
 import com.sun.jna.Native;
+import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
 import com.sun.jna.ptr.PointerByReference;
+import java.util.Objects;
 
 /** The functions of libpq that the tool uses; see the chapter "libpq" of the PostgreSQL manual. */
 final class Libpq {
@@ -12,6 +14,10 @@ final class Libpq {
 
     static {
         Native.register(Libpq.class, "libpq.so.5");
+        // libpq prints warnings during the login unfiltered, before a receiver can be set. They can contain the name of
+        // a database, and so control the terminal. This replaces only the stream of C; System.err is not affected.
+        final Pointer nowhere = Objects.requireNonNull(fopen("/dev/null", "we"), "could not open /dev/null");
+        NativeLibrary.getProcess().getGlobalVariableAddress("stderr").setPointer(0, nowhere);
     }
 
     private Libpq() {}
@@ -78,4 +84,6 @@ final class Libpq {
 
     /** poll(2) of the C library, on which libpq depends. */
     static native int poll(Pointer descriptors, int count, int timeoutMillis);
+
+    private static native Pointer fopen(String file, String mode);
 }

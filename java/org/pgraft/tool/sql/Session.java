@@ -112,7 +112,7 @@ public final class Session implements AutoCloseable {
                 message.contains("unsupported startup parameter")
                         ? "Connect to a server, not to a pooler."
                         : "Check that the server is running and accepts your connection. Put passwords into"
-                                + " ~/.pgpass.");
+                                + " ~/.pgpass, with the permissions 0600.");
     }
 
     public Endpoint endpoint() {
