@@ -51,7 +51,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
 
     private void awaitPeerPort() throws IOException, InterruptedException {
         if (!Wait.until(Primary.PATIENCE, () -> Ports.responds(node.host(), node.port()) || !service.isRunning())
-                || !service.isRunning()) {
+                || hasStopped()) {
             throw ToolException.failed(
                     "pgraft has not started on this server",
                     "Find the reason in " + service.logName() + ", and repeat the command.");
@@ -66,6 +66,11 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
                     "Repeat the command with another --name.");
         }
         session.rows("SELECT pgraft_add_learner($1, $2, $3)", node.id(), node.host(), node.port());
+    }
+
+    /** The server restarts itself after a copy, and has no {@code postmaster.pid} meanwhile. */
+    private boolean hasStopped() throws InterruptedException {
+        return !Wait.until(Duration.ofSeconds(15), service::isRunning);
     }
 
     /** A copy can take days. So there is a time limit only while the server is unreachable, or needs an operator. */
@@ -89,7 +94,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
             if (own != null && own.healthy() && own.hint() == null) {
                 worked = System.nanoTime();
             }
-            if (System.nanoTime() - worked > Primary.PATIENCE.toNanos() || !service.isRunning()) {
+            if (System.nanoTime() - worked > Primary.PATIENCE.toNanos() || hasStopped()) {
                 throw ToolException.unknown(
                                 node.name() + (service.isRunning() ? " is not ready yet" : " has stopped"),
                                 (own == null || own.hint() == null ? "See " + service.logName() + "." : own.hint())
