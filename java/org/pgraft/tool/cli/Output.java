@@ -46,7 +46,7 @@ public final class Output {
 
     /** On a terminal, shows a line until the next call replaces it. An empty line removes it. */
     public void transientLine(String line) {
-        if (!json && System.console() != null) {
+        if (!json && Terminal.exists()) {
             // A line that wraps could not be replaced.
             System.err.printf("\r\033[K%.79s", printable(line));
         }

@@ -19,6 +19,12 @@ public final class Terminal {
         return answer == null ? "" : new String(answer);
     }
 
+    /** Whether there is a user to ask. */
+    @SuppressWarnings("SystemConsoleNull") // Java 17 has no other test
+    public static boolean exists() {
+        return System.console() != null;
+    }
+
     private static Console console(String option) {
         return Optional.ofNullable(System.console())
                 .orElseThrow(() -> ToolException.usage("there is no terminal to ask for input", "Use " + option + "."));

@@ -5,6 +5,7 @@ import java.util.Locale;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Target;
 import picocli.CommandLine.Command;
@@ -31,7 +32,7 @@ public final class WatchCommand implements Action {
         }
         // Java ignores SIGPIPE.
         while (!System.out.checkError()) {
-            if (!out.isJson() && System.console() != null) {
+            if (!out.isJson() && Terminal.exists()) {
                 System.out.print(CLEAR_SCREEN);
             }
             out.say(String.format(Locale.ROOT, "%1$tF %1$tT", System.currentTimeMillis()));

@@ -1,12 +1,9 @@
 package org.pgraft.tool.pooler;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pgraft.config.HostPort;
 import org.pgraft.tool.cli.ToolException;
@@ -17,7 +14,6 @@ import picocli.CommandLine.Parameters;
 /** The command line of {@link SetupCommand}. Its values go into configuration files, so {@link #check} is strict. */
 final class PoolerOptions {
     private static final String HOST = "[A-Za-z0-9._:-]+";
-    private static final Pattern WITH_PORT = Pattern.compile("(\\[.*]|[^:]*):(\\d{1,9})");
 
     @Parameters(
             arity = "1..*",
@@ -77,7 +73,7 @@ final class PoolerOptions {
 
     /** Completes and checks the values. */
     void check() throws IOException {
-        addresses.forEach(PoolerOptions::server);
+        addresses.forEach(Ports::server);
         if (Ports.checked(port) == Ports.checked(readPort())) {
             throw ToolException.usage("invalid port for reads: \"" + port + "\"", "Specify two different ports.");
         }
@@ -89,9 +85,7 @@ final class PoolerOptions {
             throw ToolException.usage("invalid address: \"" + listen + "\"", "Specify one address, or *.");
         }
         if (name == null) {
-            name = Files.readAllLines(Path.of("/proc/sys/kernel/hostname"))
-                    .get(0)
-                    .replaceFirst("\\..*", "");
+            name = Ports.hostName();
         }
         checkName("name", name);
         checkName("database", database);
@@ -121,20 +115,8 @@ final class PoolerOptions {
         }
     }
 
-    private static HostPort server(String address) {
-        final Matcher parts = WITH_PORT.matcher(address);
-        final boolean hasPort = parts.matches();
-        final String host = HostPort.withoutBrackets(hasPort ? parts.group(1) : address);
-        if (!host.matches(HOST)) {
-            throw ToolException.usage(
-                    "invalid server: \"" + address + "\"",
-                    "Specify each server as HOST or HOST:PORT, with spaces between them.");
-        }
-        return new HostPort(host, hasPort ? Ports.checked(Integer.parseInt(parts.group(2))) : 5432);
-    }
-
     List<HostPort> servers() {
-        return addresses.stream().map(PoolerOptions::server).toList();
+        return addresses.stream().map(Ports::server).toList();
     }
 
     int readPort() {

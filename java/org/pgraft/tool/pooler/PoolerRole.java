@@ -36,7 +36,7 @@ record PoolerRole(PoolerOptions options) {
             return Session.open(primary);
         } catch (ToolException e) {
             if (!e.getMessage().contains("no password supplied")
-                    || System.console() == null
+                    || !Terminal.exists()
                     || primary.parameters().containsKey("password")) {
                 throw withRemedy(e);
             }

@@ -3,13 +3,12 @@ package org.pgraft.tool.pooler;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import org.pgraft.config.HostPort;
+import org.pgraft.credentials.Generation;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
@@ -32,7 +31,6 @@ import picocli.CommandLine.Mixin;
                     + " for your own settings of PgBouncer, and replaces the other files."
         })
 public final class SetupCommand implements Action {
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     @Mixin
     private PoolerOptions options;
@@ -61,7 +59,7 @@ public final class SetupCommand implements Action {
                 "create or update the role " + options.role(), "write the configuration to " + directory.path()));
         service.ifPresent(found -> changes.addAll(found.changes()));
         final PoolerRole role = new PoolerRole(options);
-        final String password = earlier.getProperty("password", newPassword());
+        final String password = earlier.getProperty("password", Generation.random(24));
         try (Session primary = role.logIn()) {
             role.checkPrimary(primary);
             if (!confirmation.approve(out, changes, "Set up the pooler?")) {
@@ -134,11 +132,5 @@ public final class SetupCommand implements Action {
                         "Stop it, or choose other ports with --port and --read-port.");
             }
         }
-    }
-
-    private static String newPassword() {
-        final byte[] bytes = new byte[24];
-        RANDOM.nextBytes(bytes);
-        return HexFormat.of().formatHex(bytes);
     }
 }

@@ -7,11 +7,10 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import org.pgraft.credentials.Generation;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -33,7 +32,6 @@ final class NewSandbox {
     private static final int SOCKET_DIRECTORY_MAX = 88;
 
     private static final int NODES_MAX = 31;
-    private static final SecureRandom RANDOM = new SecureRandom();
 
     @Mixin
     private SandboxOption option;
@@ -85,7 +83,7 @@ final class NewSandbox {
         final List<String> common = new ArrayList<>();
         // Two clusters must not have the same id.
         final String name = directory.getFileName().toString().replaceAll("[^\\w.-]", "");
-        final String clusterId = name.substring(0, Math.min(name.length(), 56)) + "-" + randomHex(3);
+        final String clusterId = name.substring(0, Math.min(name.length(), 56)) + "-" + Generation.random(3);
         common.add("pgraft.cluster_id=" + clusterId);
         if (failover) {
             // The servers reach each other over TCP, with the password of the user postgres.
@@ -107,7 +105,7 @@ final class NewSandbox {
         deleteAllExcept(directory.resolve(INCOMPLETE));
 
         Files.createDirectories(sandbox.sockets());
-        final String password = randomHex(18) + "\n";
+        final String password = Generation.random(18) + "\n";
         Nodes.write(directory.resolve("password"), password);
         if (sandbox.hasFailover()) {
             Nodes.write(directory.resolve("pgpass"), "*:*:*:postgres:" + password);
@@ -210,11 +208,5 @@ final class NewSandbox {
                         "pgraft")
                 .orFail("could not create a user for the servers", "Create one with useradd --system pgraft.");
         return Account.named("pgraft").orElseThrow();
-    }
-
-    private static String randomHex(int length) {
-        final byte[] bytes = new byte[length];
-        RANDOM.nextBytes(bytes);
-        return HexFormat.of().formatHex(bytes);
     }
 }

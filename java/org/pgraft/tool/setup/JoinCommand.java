@@ -2,7 +2,6 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,8 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.pgraft.config.HostPort;
 import org.pgraft.credentials.CredentialsDirectory;
@@ -42,7 +39,6 @@ import picocli.CommandLine.Parameters;
             "On a member that was off during pgraft rotate, it fetches the new credentials."
         })
 public final class JoinCommand implements Action {
-    static final int PORT = 5432;
 
     /** Certificates are valid since one day before their authority was created. */
     private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofHours(23);
@@ -79,7 +75,7 @@ public final class JoinCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final InetSocketAddress contact = contact();
+        final HostPort contact = Ports.server(address);
         // Only root may be able to read the file.
         final Token token = Token.parse(readToken());
         final Machine machine = server.machine().settled();
@@ -89,7 +85,7 @@ public final class JoinCommand implements Action {
         // The token can expire during a long copy.
         final Endpoint login =
                 MemberRoles.login(shared.used().role(), shared.used().password());
-        final Primary primary = new Primary(List.of(login.at(contact.getHostString(), contact.getPort())), login);
+        final Primary primary = new Primary(List.of(login.at(contact.host(), contact.port())), login);
 
         final Optional<Node> earlier =
                 machine.node().filter(node -> node.clusterId().equals(shared.clusterId()));
@@ -109,7 +105,7 @@ public final class JoinCommand implements Action {
                 throw ToolException.usage(node.name() + " has joined without --witness", "Run pgraft leave first.");
             }
         } else {
-            node = newNode(machine.node(), shared.clusterId(), members, contact.getHostString(), primary);
+            node = newNode(machine.node(), shared.clusterId(), members, contact.host(), primary);
             planReplacement(plan, members, primary);
         }
         final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
@@ -124,17 +120,6 @@ public final class JoinCommand implements Action {
         }
     }
 
-    private InetSocketAddress contact() {
-        final Matcher withPort = Pattern.compile("(\\[.*]|[^:]*):(\\d{1,6})").matcher(address);
-        final String host = HostPort.withoutBrackets(withPort.matches() ? withPort.group(1) : address);
-        if (!HostPort.isHost(host)) {
-            throw ToolException.usage(
-                    "invalid address: \"" + address + "\"", "Specify the address of one member, for example 10.0.0.1.");
-        }
-        return InetSocketAddress.createUnresolved(
-                host, withPort.matches() ? Ports.checked(Integer.parseInt(withPort.group(2))) : PORT);
-    }
-
     private String readToken() throws IOException {
         if (tokenFile == null) {
             return Terminal.secret("Token", "--token-file");
@@ -144,11 +129,10 @@ public final class JoinCommand implements Action {
         }
     }
 
-    private static SharedCredentials fetchCredentials(Token token, InetSocketAddress contact, Machine machine)
+    private static SharedCredentials fetchCredentials(Token token, HostPort contact, Machine machine)
             throws IOException, InterruptedException {
         try (Session session = Wait.value(
-                        Duration.ofSeconds(15),
-                        () -> Optional.of(token.logIn(contact.getHostString(), contact.getPort())))
+                        Duration.ofSeconds(15), () -> Optional.of(token.logIn(contact.host(), contact.port())))
                 .orElseThrow()) {
             final String version = session.unfenced().text(VERSION);
             if (!version.equals(machine.server().installation().version())) {
@@ -159,8 +143,7 @@ public final class JoinCommand implements Action {
             final Instant now = new MemberRoles(session).now();
             if (Duration.between(now, Instant.now()).abs().compareTo(CLOCK_DIFFERENCE_MAX) > 0) {
                 throw ToolException.failed(
-                        "the clock of this machine differs from that of " + contact.getHostString() + ", which shows "
-                                + now,
+                        "the clock of this machine differs from that of " + contact.host() + ", which shows " + now,
                         "Correct the wrong clock. Otherwise certificates are not valid.");
             }
             final Path file = new CredentialsDirectory(Path.of(session.text("SHOW pgraft.credentials_dir"))).shared();

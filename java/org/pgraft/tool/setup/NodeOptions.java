@@ -7,8 +7,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.pgraft.config.HostPort;
@@ -42,11 +40,7 @@ final class NodeOptions {
     }
 
     String name(Optional<String> earlier) throws IOException {
-        final String chosen = name != null
-                ? name
-                : earlier.orElse(Files.readString(Path.of("/proc/sys/kernel/hostname"))
-                        .strip()
-                        .replaceFirst("\\..*", ""));
+        final String chosen = name != null ? name : earlier.orElse(Ports.hostName());
         // A number would be taken for the id of a node.
         if (!chosen.matches("[A-Za-z0-9][A-Za-z0-9._-]{0,62}") || chosen.matches("\\d+")) {
             throw ToolException.usage(

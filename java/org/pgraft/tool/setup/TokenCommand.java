@@ -13,6 +13,7 @@ import org.pgraft.config.HostPort;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Row;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -71,7 +72,7 @@ public final class TokenCommand implements Action {
             final int port = Integer.parseInt(session.text("SHOW port"));
             new MemberRoles(session)
                     .createToken(validity)
-                    .show(out, port == JoinCommand.PORT ? host : HostPort.format(host, port));
+                    .show(out, port == Ports.POSTGRES ? host : HostPort.format(host, port));
         });
     }
 
