@@ -54,6 +54,7 @@ record MemberRoles(Session session) {
 
     /** The clock of the server determines the expiry. */
     Token createToken(Duration validity) {
+        checkCommits();
         drop(names("SELECT rolname " + ROLES + " AND rolvaliduntil < now() - interval '30 days'"));
         final Token token = Token.create(now().plus(validity));
         create(token.role(), token.secret(), token.expiry().toString());
@@ -122,6 +123,7 @@ record MemberRoles(Session session) {
 
     /** Returns an id that no node has had. The comment on the group records it, also after the node is removed. */
     int nextNodeId() {
+        checkCommits();
         session.rows("BEGIN");
         session.rows("LOCK pg_shdescription IN EXCLUSIVE MODE");
         final String id = session.text("""
@@ -134,6 +136,19 @@ record MemberRoles(Session session) {
         session.command("COMMENT ON ROLE %I IS %L", GROUP, "members and tokens of pgraft; last node id: " + id);
         session.rows("COMMIT");
         return Integer.parseInt(id);
+    }
+
+    private void checkCommits() {
+        if (session.is("""
+    SELECT current_setting('pgraft.durability') = 'strict'
+       AND (SELECT count(*) FROM pgraft_members() WHERE is_voter) > 1
+       AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state <> 'async')
+    """)) {
+            throw ToolException.failed(
+                    "this command needs a commit, but pgraft.durability is strict, and no standby runs",
+                    "Start a standby. If all are lost, set pgraft.durability to quorum on the primary, and"
+                            + " restart it.");
+        }
     }
 
     private void create(String role, String password, String expiry) {
