@@ -115,7 +115,7 @@ final class ConfigFiles {
     /** The first matching line of {@code pg_hba.conf} counts, so that of the members is at the top. */
     void admitMembers() throws IOException {
         // The operator can have restricted its addresses.
-if (draft(access).stream().noneMatch(line -> line.endsWith(ADDED) && line.contains(MemberRoles.GROUP))) {
+        if (draft(access).stream().noneMatch(line -> line.endsWith(ADDED) && line.contains(MemberRoles.GROUP))) {
             draft(access).add(0, MemberRoles.ACCESS + ADDED);
         }
     }
