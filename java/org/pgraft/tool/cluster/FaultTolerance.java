@@ -49,7 +49,10 @@ public record FaultTolerance(Boolean survives, String message) {
                 .toList();
         final int tolerated = (voters.size() - 1) / 2;
         if (down.size() >= tolerated) {
-            return cannot(String.join(", ", down), "Start the servers that are down, or run pgraft doctor.");
+            return cannot(
+                    String.join(", ", down),
+                    "Start the servers that are down, or run pgraft doctor."
+                            + (cluster.hasFailover() ? " Replace a lost one with pgraft join --replace." : ""));
         }
         if (missing.size() >= tolerated
                 || (cluster.hasFailover()

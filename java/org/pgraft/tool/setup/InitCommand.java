@@ -68,6 +68,7 @@ public final class InitCommand implements Action {
         }
         if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
             if (!isNew) {
+                out.say(node.name() + " is a member already; no new cluster was created");
                 service.reload();
             }
             setup.open(out);

@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.pgraft.config.HostPort;
 import org.pgraft.credentials.CredentialsDirectory;
@@ -19,7 +21,6 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
@@ -81,7 +82,7 @@ public final class JoinCommand implements Action {
         final Machine machine = server.machine().settled();
         machine.refuseOwnSettings();
         final Service service = Service.of(machine.server());
-        final SharedCredentials shared = fetchCredentials(token, contact, machine);
+        final SharedCredentials shared = fetchCredentials(token, contact, machine, out);
         // The token can expire during a long copy.
         final Endpoint login =
                 MemberRoles.login(shared.used().role(), shared.used().password());
@@ -117,6 +118,29 @@ public final class JoinCommand implements Action {
         if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
             new Admission(machine, service, node, primary, out).run();
             setup.showStatusPage(out);
+            if (!node.witness()) {
+                compareAccess(machine, primary, out);
+            }
+        }
+    }
+
+    /** libpq tries no other host after such a refusal, so clients would fail although the primary works. */
+    private static void compareAccess(Machine machine, Primary primary, Output out)
+            throws IOException, InterruptedException {
+        final Function<Session, List<String>> rules = session ->
+                session.rows("""
+    SELECT concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','),
+        address, netmask, auth_method) AS rule FROM pg_hba_file_rules WHERE type <> 'local'
+    """).stream().map(row -> row.text("rule")).toList();
+        final List<String> missing = new ArrayList<>(primary.ask(rules));
+        try (Session session = machine.connect()) {
+            missing.removeAll(rules.apply(session));
+        }
+        out.field("missing_hba_rules", missing);
+        if (!missing.isEmpty()) {
+            out.say("warning: this server can refuse clients of the primary. Add these rules to "
+                    + machine.server().setting("hba_file") + ", and reload:");
+            missing.forEach(rule -> out.say("  " + rule));
         }
     }
 
@@ -129,11 +153,9 @@ public final class JoinCommand implements Action {
         }
     }
 
-    private static SharedCredentials fetchCredentials(Token token, HostPort contact, Machine machine)
+    private static SharedCredentials fetchCredentials(Token token, HostPort contact, Machine machine, Output out)
             throws IOException, InterruptedException {
-        try (Session session = Wait.value(
-                        Duration.ofSeconds(15), () -> Optional.of(token.logIn(contact.host(), contact.port())))
-                .orElseThrow()) {
+        try (Session session = token.logIn(contact, out)) {
             final String version = session.unfenced().text(VERSION);
             if (!version.equals(machine.server().installation().version())) {
                 throw ToolException.failed(

@@ -169,6 +169,9 @@ public final class LeaveCommand implements Action {
             plan.add("keep the data as a standby without a primary", () -> release(server.data(), outcome));
             return;
         }
+        if (server.setting("listen_addresses").equals("*") && !config.has("listen_addresses", "*")) {
+            plan.note("warning: clients on other machines can no longer connect, until you set listen_addresses");
+        }
         plan.add("start PostgreSQL without pgraft", () -> {
             release(server.data(), outcome);
             service.start();

@@ -202,6 +202,8 @@ public final class RecoverCommand implements Action {
             final Endpoint local = machine.server().endpoint();
             Wait.until(Primary.PATIENCE, () -> {
                 try (Session session = Session.open(local)) {
+                    // The plan has shown the warning of this function.
+                    session.rows("SET client_min_messages = error");
                     return session.limit(Duration.ofHours(1)).is("SELECT true FROM pgraft_rescue($1)", keys);
                 }
             });

@@ -4,12 +4,15 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
+import org.pgraft.config.HostPort;
 import org.pgraft.credentials.Generation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.sql.Session;
 
 /**
@@ -57,8 +60,22 @@ record Token(String id, String secret, Instant expiry) {
         return parts + HexFormat.of().toHexDigits((short) checksum.getValue());
     }
 
-    /** Logs in to a member, and explains a failure. */
-    Session logIn(String host, int port) {
+    /** Logs in to a member, which may be restarting. */
+    Session logIn(HostPort member, Output out) throws InterruptedException {
+        return Wait.value(Duration.ofSeconds(15), () -> {
+                    try {
+                        return Optional.of(logIn(member.host(), member.port()));
+                    } catch (ToolException e) {
+                        if (e.isTemporary()) {
+                            out.progress(member.host() + " does not respond; trying again for 15 seconds");
+                        }
+                        throw e;
+                    }
+                })
+                .orElseThrow();
+    }
+
+    private Session logIn(String host, int port) {
         try {
             return Session.open(MemberRoles.login(role(), secret).at(host, port));
         } catch (ToolException e) {
@@ -80,8 +97,13 @@ record Token(String id, String secret, Instant expiry) {
                                         + NEW_ONE)
                         .withDetail(cause);
             }
-            throw e.withHint(
-                    "Specify a running member that is not a witness. Open TCP port " + port + " in its firewall.");
+            if (cause.contains("could not translate host name")) {
+                throw ToolException.usage(cause, "Correct the name, or use an IP address.");
+            }
+            throw ToolException.notAccepted(
+                    cause.replaceFirst("(?s)\n.*", ""),
+                    "Specify a running member that is not a witness. The port is that of PostgreSQL, and its"
+                            + " firewall must admit this machine.");
         }
     }
 

@@ -7,6 +7,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -38,6 +39,7 @@ final class PeerStatusTableTest {
                 new TreeMap<>(Map.of(1, HostPort.parse("h:1"), 2, HostPort.parse("h:2")));
         final List<Follower> followers = List.of(new Follower(new Member(2, "h:2"), -1, -1, logSilenceMillis));
         return Fake.of(RaftGroup.class, (method, arguments) -> switch (method) {
+            case "learners" -> Set.of();
             case "members" -> members;
             case "followers" -> followers;
             case "log" -> Optional.empty();

@@ -26,13 +26,17 @@ final class JoinTest extends MachinesFixture {
     @Tag("core")
     void when_two_servers_join_a_database_then_it_survives_the_replacement_of_a_machine() throws Exception {
         n1.rows("CREATE TABLE earlier AS SELECT 1 AS id");
+        n1.host()
+                .run("sh", "-c", "echo host app app all md5 >>$0/pg_hba.conf", n1.data())
+                .orFail("sh");
         String output = pgraft(n1, "init", "--yes");
         assertContains(output, "n1 is the primary", "cannot yet survive");
         String before = configuration(n1);
         TestNode n2 = joined(token(output));
         assertEquals("n1", voters(n1));
         TestNode n3 = machines.add();
-        assertContains(pgraft(n3, join(n3, n2, token(output))), "n2 has a vote", "n3 has a vote");
+        assertContains(
+                pgraft(n3, join(n3, n2, token(output))), "n2 has a vote", "n3 has a vote", "host app app all md5");
 
         assertEquals(before, configuration(n1), "nothing changes on the other machines");
         assertEquals(1, n3.number("TABLE earlier"));
