@@ -116,7 +116,7 @@ installcheck: ## run the SQL tests on a running server that preloads pgraft
 	$(PGXS_MAKE) installcheck
 
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example 'core'.
-# With TEST=MachinePagesTest, PAGE=upgrade selects guides.
+# With TEST=MachinePagesTest, PAGE=upgrade,tls selects guides.
 it: all ## run the tests with several servers (TEST=Name, FORKS=2)
 	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
 		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
