@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.pgraft.disk.DurableFile;
 
@@ -50,9 +49,9 @@ public record CredentialsDirectory(Path path) {
         return path.resolve("status-token");
     }
 
-    /** Empty if the file {@link #shared} does not exist. */
-    public Optional<SharedCredentials> find() throws IOException {
-        return Files.exists(shared()) ? Optional.of(read()) : Optional.empty();
+    /** Exists once the cluster has a primary. Otherwise a first member that has lost its files would form it again. */
+    public Path formed(String clusterId) {
+        return path.resolve("formed-" + clusterId);
     }
 
     public SharedCredentials read() throws IOException {

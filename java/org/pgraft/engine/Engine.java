@@ -173,6 +173,7 @@ public final class Engine {
                 identity,
                 number,
                 settings.initialMembers().stream()
+                        .filter(member -> !network.keeper().hasFormedCluster())
                         .collect(Collectors.toMap(ClusterMember::nodeId, ClusterMember::address)),
                 settings::nameOf,
                 new HandshakeClient(self, cluster, network.clients()),

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the files in {@code pgraft.credentials_dir} current, and puts them to use: it renews the certificate, and
  * installs the steps of a rotation. Without that setting, it does nothing.
  *
- * <p>Thread-safe. Only the constructor and {@link #prepare} block. One thread, which exists only while it has work,
+ * <p>Thread-safe. Only the calls at the start of the engine block. One thread, which exists only while it has work,
  * changes the files.
  */
 public final class CredentialKeeper {
@@ -69,6 +69,13 @@ public final class CredentialKeeper {
             // The present files may still work, for example on a full disk.
             LOG.warn("could not update the files in pgraft.credentials_dir: {}", e.toString());
         }
+    }
+
+    /** Whether this node has already formed its cluster once. Reads the disk. */
+    public boolean hasFormedCluster() {
+        return settings.credentialsDir()
+                .filter(path -> Files.exists(new CredentialsDirectory(path).formed(settings.clusterId())))
+                .isPresent();
     }
 
     /** The role for connections to the other servers; empty without managed credentials. */

@@ -2,6 +2,7 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.util.Optional;
 import org.pgraft.credentials.Generation;
 import org.pgraft.credentials.SharedCredentials;
@@ -91,7 +92,10 @@ public final class InitCommand implements Action {
         }
         final String host = options.host(earlier, FAR_AWAY);
         // If the pgraft directory is that of a member, the data of its cluster is gone.
-        final String cluster = earlier.isPresent() && !machine.files().isMember()
+        final String cluster = earlier.isPresent()
+                        && !machine.files().isMember()
+                        && Files.notExists(
+                                machine.credentials().formed(earlier.get().clusterId()))
                 ? earlier.get().clusterId()
                 : Node.newClusterId();
         return new Node(

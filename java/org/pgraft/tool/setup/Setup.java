@@ -13,6 +13,7 @@ import org.pgraft.config.HostPort;
 import org.pgraft.credentials.CredentialsDirectory;
 import org.pgraft.credentials.Generation;
 import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
@@ -193,6 +194,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
             }
             roles.admit(shared.used());
         });
+        DurableFile.replace(machine.credentials().formed(node.clusterId()), new byte[0], "rw-------");
         out.say(primary.ask(session -> session.text("SELECT coalesce(pgraft_primary(), $1)", node.name()))
                 + " is the primary");
         out.field("member", node.name());

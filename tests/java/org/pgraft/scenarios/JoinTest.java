@@ -158,6 +158,22 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
+    @Tag("long")
+    void when_the_first_member_has_lost_its_files_then_it_does_not_form_the_cluster_again() throws Exception {
+        init();
+        n1.stop("fast");
+        n1.host()
+                .run("rm", "-r", n1.engineData(), n1.data() + "/pgraft.identity")
+                .orFail("rm");
+        n1.startServer();
+        Await.value(
+                "it waits to be added",
+                () -> n1.text("SELECT message FROM pgraft_node_status()"),
+                message -> message.contains("not a member of a cluster"));
+        assertTrue(n1.truth("SELECT current_setting('in_hot_standby')::boolean"));
+    }
+
+    @Test
     void when_init_is_repeated_or_undone_then_the_server_keeps_its_settings() throws Exception {
         n1.rows("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
         n1.rows("CREATE UNLOGGED TABLE cache ()");
