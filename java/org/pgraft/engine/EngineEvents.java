@@ -49,6 +49,7 @@ final class EngineEvents implements RaftEvents {
             RaftGroup raft,
             CurrentStore store,
             LeaderEvents leaders,
+            MembershipEvents members,
             LeaderLease lease,
             PeerStatusTable peerStatus,
             StatusReporter reporter,
@@ -62,7 +63,7 @@ final class EngineEvents implements RaftEvents {
         this.host = parts.host();
         this.failed = parts.failed();
         this.leaders = leaders;
-        this.members = new MembershipEvents(host.eventSink());
+        this.members = members;
         this.lease = lease;
         this.peerStatus = peerStatus;
         this.reporter = reporter;

@@ -17,6 +17,7 @@ import org.pgraft.command.Request;
 import org.pgraft.common.AppliedIndex;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.DataDirectory;
+import org.pgraft.common.NodeLabels;
 import org.pgraft.config.HostPort;
 import org.pgraft.config.Settings;
 import org.pgraft.disk.DirectorySync;
@@ -29,6 +30,7 @@ import org.pgraft.membership.CredentialExchange;
 import org.pgraft.membership.JoinRequest;
 import org.pgraft.membership.MemberRegistration;
 import org.pgraft.membership.Membership;
+import org.pgraft.membership.MembershipEvents;
 import org.pgraft.membership.NodeJoin;
 import org.pgraft.metrics.Latencies;
 import org.pgraft.peer.KnownPeers;
@@ -224,7 +226,8 @@ final class Replica {
                 barrier);
         peerRequests = new PeerRequestHandler(
                 parts, raft, store, knownPeers, slowDisks, access, leaderRequests, memberRegistration, credentials);
-        leaders = new LeaderEvents(host.eventSink());
+        final NodeLabels labels = new NodeLabels(failover.names());
+        leaders = new LeaderEvents(host.eventSink(), labels);
         reporter = new StatusReporter(
                 self,
                 settings.clusterId(),
@@ -240,6 +243,7 @@ final class Replica {
                 raft,
                 store,
                 leaders,
+                new MembershipEvents(host.eventSink(), labels),
                 access.lease(),
                 peerStatus,
                 reporter,

@@ -3,6 +3,7 @@ package org.pgraft.lease;
 import java.util.function.IntSupplier;
 import org.pgraft.common.EventKind;
 import org.pgraft.common.EventSink;
+import org.pgraft.common.NodeLabels;
 
 /**
  * Reports changes of the Raft leader. Ratis notifies the engine of a new leader, but not of its loss. The engine
@@ -12,11 +13,13 @@ import org.pgraft.common.EventSink;
  */
 public final class LeaderEvents {
     private final EventSink eventSink;
+    private final NodeLabels labels;
     private int reported;
     private long term;
 
-    public LeaderEvents(EventSink eventSink) {
+    public LeaderEvents(EventSink eventSink, NodeLabels labels) {
         this.eventSink = eventSink;
+        this.labels = labels;
     }
 
     /** Called when Ratis has reported a leader. */
@@ -26,7 +29,7 @@ public final class LeaderEvents {
         }
         reported = node;
         term = ofTerm;
-        eventSink.report(EventKind.LEADER_CHANGED, "node " + node + " leads in term " + ofTerm);
+        eventSink.report(EventKind.LEADER_CHANGED, labels.of(node) + " leads in term " + ofTerm);
     }
 
     /** Checks whether there still is a leader. */
@@ -34,7 +37,7 @@ public final class LeaderEvents {
         if (reported != 0 && leader.getAsInt() == 0) {
             eventSink.report(
                     EventKind.LEADER_CHANGED,
-                    "there is no leader; the last one was node " + reported + " in term " + term);
+                    "there is no leader; the last one was " + labels.of(reported) + " in term " + term);
             reported = 0;
         }
     }

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.common.EngineThreads;
 import org.pgraft.common.Errors;
+import org.pgraft.common.NodeLabels;
 import org.pgraft.peer.PeerMessage;
 import org.pgraft.raft.RaftGroup;
 import org.slf4j.Logger;
@@ -65,7 +66,7 @@ public final class LeadershipTransfer {
             return CompletableFuture.completedFuture(PeerMessage.Answer.refused(
                     target == ANY_MEMBER
                             ? "no other member is reachable"
-                            : "node " + target + " is not a reachable member"));
+                            : new NodeLabels(this::nameOf).of(target) + " is not a reachable member"));
         }
         final int next = successor.get().nodeId();
         final long term = raft.currentTerm();
@@ -112,5 +113,13 @@ public final class LeadershipTransfer {
             }
             return ChangeResult.failed(Errors.changeOutcomeUnknown());
         });
+    }
+
+    private String nameOf(int node) {
+        return members.get().stream()
+                .filter(member -> member.nodeId() == node)
+                .map(MemberStatus::name)
+                .findAny()
+                .orElse("");
     }
 }

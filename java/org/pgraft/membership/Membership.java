@@ -19,6 +19,7 @@ import org.pgraft.command.Responses;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EngineStatus.Health;
 import org.pgraft.common.EngineStatus.MemberStatus;
+import org.pgraft.common.NodeLabels;
 import org.pgraft.config.HostPort;
 import org.pgraft.lease.ChangeResult;
 import org.pgraft.lease.LeaderLease;
@@ -66,6 +67,7 @@ public final class Membership {
     private final IntFunction<Optional<MemberRecord>> table;
     private final NodeJoin.Log log;
     private final BootClock clock;
+    private final NodeLabels labels;
     private final LeadershipTransfer leadershipTransfer;
     private final LearnerCatchUp learnerCatchUp;
 
@@ -87,6 +89,8 @@ public final class Membership {
         this.table = table;
         this.log = log;
         this.clock = clock;
+        this.labels =
+                new NodeLabels(id -> table.apply(id).map(MemberRecord::name).orElse(""));
         this.leadershipTransfer = leadershipTransfer;
         this.learnerCatchUp = new LearnerCatchUp(raft, members);
     }
@@ -149,7 +153,8 @@ public final class Membership {
             case WAIT -> retry();
             case NONE ->
                 failed(MembershipErrors.noQuorum(
-                        "replacing node " + old + " by node " + id, memberReplacement.outcome(self, members.get())));
+                        "replacing " + labels.of(old) + " by " + labels.of(id),
+                        memberReplacement.outcome(self, members.get())));
         };
     }
 
@@ -264,7 +269,7 @@ public final class Membership {
         }
         final ReachableVoters quorum = ReachableVoters.afterAdding(id, ids(voters), self, members.get());
         if (votes && !quorum.hasMajority()) {
-            return withoutQuorum("adding node " + id, quorum);
+            return withoutQuorum("adding " + labels.of(id), quorum);
         }
         final long deadline = clock.nanos() + timeoutNanos;
         return join.request(
@@ -288,12 +293,12 @@ public final class Membership {
         if (health != Health.HEALTHY) {
             return health == Health.UNKNOWN
                     ? retry()
-                    : refused("node " + id + " cannot get a vote, because it is unreachable or far behind");
+                    : refused(labels.of(id) + " cannot get a vote, because it is unreachable or far behind");
         }
         final ReachableVoters quorum = ReachableVoters.afterAdding(id, ids(voters), self, status);
         return quorum.hasMajority()
                 ? result(raft.add(voters, learner, true, () -> {}), timeoutNanos)
-                : withoutQuorum("adding node " + id, quorum);
+                : withoutQuorum("adding " + labels.of(id), quorum);
     }
 
     /** A new leader may not have contacted all members yet. Then the sender retries. */
@@ -347,12 +352,12 @@ public final class Membership {
         if (voters.equals(List.of(leaving.get()))) {
             return refused(
                     raft.learners().isEmpty()
-                            ? "node " + id + " is the only member: a cluster needs at least one member"
-                            : "node " + id + " is the only member with a vote: remove the others first");
+                            ? labels.of(id) + " is the only member: a cluster needs at least one member"
+                            : labels.of(id) + " is the only member with a vote: remove the others first");
         }
         final ReachableVoters quorum = ReachableVoters.afterRemoving(id, ids(voters), self, members.get());
         if (!quorum.hasMajority()) {
-            return withoutQuorum("removing node " + id, quorum);
+            return withoutQuorum("removing " + labels.of(id), quorum);
         }
         if (id == self) {
             return stepDownFirst(ChangeResult.retry(), timeoutNanos);

@@ -5,6 +5,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.pgraft.common.EventKind;
 import org.pgraft.common.EventSink;
+import org.pgraft.common.NodeLabels;
 
 /**
  * Reports added and removed members when this node applies the last configuration of a change. The first configuration
@@ -17,12 +18,14 @@ import org.pgraft.common.EventSink;
  */
 public final class MembershipEvents {
     private final EventSink eventSink;
+    private final NodeLabels labels;
 
     /** The voters before the current change, or the current voters; null if unknown. */
     private Set<Integer> voters;
 
-    public MembershipEvents(EventSink eventSink) {
+    public MembershipEvents(EventSink eventSink, NodeLabels labels) {
         this.eventSink = eventSink;
+        this.labels = labels;
     }
 
     /**
@@ -44,15 +47,15 @@ public final class MembershipEvents {
         voters = now;
     }
 
-    private static String list(Set<Integer> nodes) {
-        return nodes.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
+    private String list(Set<Integer> nodes) {
+        return nodes.stream().sorted().map(labels::inList).collect(Collectors.joining(", "));
     }
 
     /** Reports all nodes that are in {@code in} but not in {@code other}. */
     private void report(EventKind kind, Set<Integer> in, Set<Integer> other, Set<Integer> now) {
         for (int node : new TreeSet<>(in)) {
             if (!other.contains(node)) {
-                eventSink.report(kind, "node " + node + "; the members are " + list(now));
+                eventSink.report(kind, labels.of(node) + "; the members are " + list(now));
             }
         }
     }

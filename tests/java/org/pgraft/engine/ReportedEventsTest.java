@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.pgraft.common.EventSink;
+import org.pgraft.common.NodeLabels;
 import org.pgraft.lease.LeaderEvents;
 import org.pgraft.membership.MembershipEvents;
 
@@ -16,8 +17,8 @@ final class ReportedEventsTest {
 
     private final List<String> events = new ArrayList<>();
     private final EventSink eventSink = (kind, detail) -> events.add(kind + ": " + detail);
-    private final LeaderEvents leaders = new LeaderEvents(eventSink);
-    private final MembershipEvents members = new MembershipEvents(eventSink);
+    private final LeaderEvents leaders = new LeaderEvents(eventSink, new NodeLabels(node -> ""));
+    private final MembershipEvents members = new MembershipEvents(eventSink, new NodeLabels(node -> ""));
 
     @Test
     void when_the_leader_changes_then_it_is_reported_once_with_its_term() {

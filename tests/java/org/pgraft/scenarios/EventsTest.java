@@ -36,8 +36,7 @@ final class EventsTest extends ClusterTest {
         List<CompletableFuture<List<String>>> received = new ArrayList<>();
         for (TestNode node : cluster.nodes()) {
             long since = node.number("SELECT max(id) FROM pgraft.events");
-            received.add(CompletableFuture.supplyAsync(
-                    () -> await(node, since, "node " + after.number() + " leads in term ")));
+            received.add(CompletableFuture.supplyAsync(() -> await(node, since, after.name() + " leads in term ")));
             Await.until("a session of " + node + " waits", () -> node.number(WAITING) == 1);
         }
         assertTrue(before.truth("SELECT pgraft_transfer_leadership(?)", after.number()));
@@ -46,7 +45,7 @@ final class EventsTest extends ClusterTest {
 
         for (CompletableFuture<List<String>> node : received) {
             List<String> details = node.get();
-            assertEquals("node " + after.number() + " leads in term " + term, details.get(details.size() - 1));
+            assertEquals(after.name() + " leads in term " + term, details.get(details.size() - 1));
         }
         assertEquals(
                 List.of(List.of("lease_released", last(before, "lease_acquired"))),
