@@ -55,12 +55,14 @@ public final class RotateCommand implements Action {
         }
         machine.connect().close();
         local = machine.server().endpoint();
-        final List<Member> members = machine.primary().ask(Member::all);
+
         Wait.until(START, () -> send().stream().allMatch(row -> row.text("fingerprint") != null));
         final List<String> off = answers.stream()
                 .filter(row -> row.text("fingerprint") == null)
                 .map(row -> row.text("member"))
                 .toList();
+        // Only now has the leader noticed a member that has just failed.
+        final List<Member> members = machine.primary().ask(Member::all);
         checkMajority(members, off);
 
         final Plan plan = new Plan();

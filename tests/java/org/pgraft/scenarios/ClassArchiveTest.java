@@ -93,7 +93,7 @@ final class ClassArchiveTest extends ClusterTest {
                     .filter(name -> name.endsWith(".class") && !name.endsWith("package-info.class"))
                     // these run in a process of their own, without the archive
                     .filter(name ->
-                            !name.startsWith("org/pgraft/failover/offline/") && !name.startsWith("org/pgraft/pooler/"))
+                            !name.matches("org/pgraft/(failover/offline/|pooler/|tool/|credentials/Certificates).*"))
                     // most of these only have constants, which the compiler copies
                     .filter(name -> !name.startsWith("org/pgraft/shmem/Headers"))
                     .map(name -> name.substring(0, name.length() - ".class".length()))
