@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import org.pgraft.credentials.Generation;
 import org.pgraft.tool.cli.Output;
@@ -86,12 +87,16 @@ record MemberRoles(Session session) {
     static int revoke(Machine machine, Predicate<String> unwanted) throws IOException, InterruptedException {
         final Primary primary = machine.primary();
         final int count = primary.ask(session -> new MemberRoles(session).dropIf(unwanted));
-        for (Row standby :
-                primary.ask(session -> session.rows("SELECT name, host, port, pg_current_wal_flush_lsn() AS lsn FROM"
-                        + " pgraft_failover_status() WHERE state IN ('streaming', 'delayed')"))) {
-            final Endpoint server = machine.login().at(standby.text("host"), (int) standby.number("port"));
+
+        final Endpoint login = machine.login();
+        for (Row standby : primary.ask(
+                session -> session.rows("SELECT name, pg_current_wal_flush_lsn() AS lsn FROM pgraft_members()"))) {
             try {
-                Wait.until(Duration.ofSeconds(10), () -> endSessions(server, standby.text("lsn")));
+                Wait.until(
+                        Duration.ofSeconds(10),
+                        () -> standbyAt(primary, standby.text("name"), login)
+                                .map(server -> endSessions(server, standby.text("lsn")))
+                                .orElse(true));
             } catch (ToolException e) {
                 Output.warn(standby.text("name") + " may still serve the old roles; restart it when it has caught up: "
                         + e.getMessage());
@@ -100,13 +105,30 @@ record MemberRoles(Session session) {
         return count;
     }
 
+    /** Empty for the primary and a witness. During a rotation, a member can be unreachable for a moment. */
+    private static Optional<Endpoint> standbyAt(Primary primary, String name, Endpoint login) {
+        try (Session session = primary.connect()) {
+            final Row server = session
+                    .rows(
+                            "SELECT host, port, role IN ('primary', 'witness') AS other FROM"
+                                    + " pgraft_failover_status() WHERE name = $1 AND host IS NOT NULL",
+                            name)
+                    .stream()
+                    .findAny()
+                    .orElseThrow(() -> ToolException.unknown("it does not respond", null));
+            return server.is("other")
+                    ? Optional.empty()
+                    : Optional.of(login.at(server.text("host"), (int) server.number("port")));
+        }
+    }
+
     private static boolean endSessions(Endpoint standby, String droppedAt) {
         try (Session session = Session.open(standby)) {
             if (session.unfenced().is("SELECT pg_last_wal_replay_lsn() < $1", droppedAt)) {
                 throw ToolException.unknown("it has not replayed the change", null);
             }
             session.rows("""
-    SELECT pg_terminate_backend(pid) FROM pg_stat_activity LEFT JOIN pg_roles r ON r.oid = usesysid
+    SELECT pg_terminate_backend(pid, 2000) FROM pg_stat_activity LEFT JOIN pg_roles r ON r.oid = usesysid
      WHERE usesysid IS NOT NULL
        AND (r.oid IS NULL OR rolname ~ '^pgraft_(member|token)_' AND NOT rolcanlogin)
     """);

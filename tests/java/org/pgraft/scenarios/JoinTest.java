@@ -170,7 +170,7 @@ final class JoinTest extends MachinesFixture {
                 "it waits to be added",
                 () -> n1.text("SELECT message FROM pgraft_node_status()"),
                 message -> message.contains("not a member of a cluster"));
-        assertTrue(n1.truth("SELECT current_setting('in_hot_standby')::boolean"));
+        assertEquals("on", n1.text("SHOW in_hot_standby"));
     }
 
     @Test
