@@ -5,7 +5,7 @@
 -- since the start of the worker
 SELECT kind, detail ~ '^process \d+, start \d+ of this server$' AS detail
   FROM pgraft.events WHERE kind = 'worker_started' ORDER BY id LIMIT 1;
-SELECT kind, detail ~ '^node 1 leads in term \d+$' AS detail
+SELECT kind, detail ~ '^first leads in term \d+$' AS detail
   FROM pgraft.events WHERE kind = 'leader_changed' ORDER BY id LIMIT 1;
 SELECT kind, detail ~ '^in term \d+$' AS detail FROM pgraft.events WHERE kind = 'lease_acquired' ORDER BY id LIMIT 1;
 SELECT max(id) - min(id) + 1 = count(*) AS without_gap,
