@@ -14,7 +14,7 @@ import org.pgraft.tool.sql.Row;
  * A server that accepts the login. Immutable.
  *
  * @param name its name as a member, or else a description
- * @param started the time of its start, which tells two servers from two addresses of one
+ * @param started the time of its start, which shows whether two addresses belong to one server
  * @param settings those that the role can read
  * @param altered the settings that ALTER SYSTEM has set
  */

@@ -71,7 +71,7 @@ public record NodeFiles(Path data, Path directory) {
 
     /**
      * Makes the stopped server forget its membership. The files contain the keys of users, so they are not deleted.
-     * They stay in the directory, which can be a file system of its own.
+     * They stay in the directory, which can be a separate file system.
      */
     public void planRetirement(Plan plan) {
         if (!exist()) {

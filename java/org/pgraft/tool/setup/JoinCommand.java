@@ -188,7 +188,7 @@ public final class JoinCommand implements Action {
             final Optional<String> object = follows ? Optional.empty() : Databases.userObject(session);
             if (object.isPresent()) {
                 throw ToolException.failed(
-                                "this server has data of its own",
+                                "this server already has data",
                                 "If you do not need the data, replace the server by an empty one"
                                         + machine.server()
                                                 .debianName()
