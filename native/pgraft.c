@@ -19,6 +19,7 @@
 #include "failover/explain.h"
 #include "failover/guard.h"
 #include "failover/isolation.h"
+#include "failover/programs.h"
 #include "failover/server.h"
 #include "failover/sessions.h"
 #include "failover/start_needs.h"
@@ -73,6 +74,7 @@ _PG_init(void)
 	}
 	if (!pgraft_failover_enabled)
 		pgraft_guard_refuse();
+	pgraft_programs_install();
 	pgraft_shared_install_hooks();
 	if (pgraft_failover_enabled && is_temporary_server())
 	{

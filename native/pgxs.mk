@@ -19,19 +19,27 @@ installcheck: regress-directory
 
 .PHONY: install-engine uninstall-engine class-archive regress-directory
 
-# Old jars must not remain on the class path.
-install-engine: uninstall-engine
-	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft' '$(DESTDIR)$(datadir)/extension'
-	cat $(SCRIPT_PARTS) >'$(INSTALLED_SCRIPT)'
-	chmod 644 '$(INSTALLED_SCRIPT)'
-	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(DESTDIR)$(pkglibdir)/pgraft.so'
-	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(DESTDIR)$(pkglibdir)/pgraft/'
-	$(INSTALL_SCRIPT) tools/class_archive '$(DESTDIR)$(pkglibdir)/pgraft/'
-	$(MKDIR_P) '$(DESTDIR)$(pkglibdir)/pgraft/tool' '$(DESTDIR)$(bindir)'
-	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
-	$(INSTALL_SCRIPT) tools/pgraft '$(DESTDIR)$(pkglibdir)/pgraft/tool/'
-	ln -sr '$(DESTDIR)$(pkglibdir)/pgraft/tool/pgraft' '$(DESTDIR)$(bindir)/pgraft'
-	ln -sr '$(DESTDIR)$(bindir)' '$(DESTDIR)$(pkglibdir)/pgraft/tool/bindir'
+ENGINE = $(DESTDIR)$(pkglibdir)/pgraft
+
+# Servers can run meanwhile, and each new session looks for pgraft.so. So the files are first copied to a temporary
+# directory, and then renamed. Old jars must not remain on the class path.
+install-engine:
+	rm -rf '$(ENGINE)/new'
+	$(MKDIR_P) '$(ENGINE)/new/tool' '$(ENGINE)/tool' '$(DESTDIR)$(datadir)/extension' '$(DESTDIR)$(bindir)'
+	cat $(SCRIPT_PARTS) >'$(INSTALLED_SCRIPT).new'
+	chmod 644 '$(INSTALLED_SCRIPT).new'
+	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(ENGINE).so.new'
+	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(ENGINE)/new/'
+	$(INSTALL_SCRIPT) tools/class_archive '$(ENGINE)/new/'
+	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(ENGINE)/new/tool/'
+	$(INSTALL_SCRIPT) tools/pgraft '$(ENGINE)/new/tool/'
+	cd '$(ENGINE)' && for file in *.jsa tool/*.jsa *.jar tool/*.jar; do \
+		[ -e "new/$$file" ] || rm -f "$$file" || exit; done
+	cd '$(ENGINE)' && mv -f new/tool/* tool && rmdir new/tool && mv -f new/* . && rmdir new
+	mv -f '$(ENGINE).so.new' '$(ENGINE).so'
+	mv -f '$(INSTALLED_SCRIPT).new' '$(INSTALLED_SCRIPT)'
+	ln -srfn '$(ENGINE)/tool/pgraft' '$(DESTDIR)$(bindir)/pgraft'
+	ln -srfn '$(DESTDIR)$(bindir)' '$(ENGINE)/tool/bindir'
 
 uninstall-engine:
 	rm -f '$(INSTALLED_SCRIPT)'

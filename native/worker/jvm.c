@@ -26,6 +26,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "failover/programs.h"
 #include "guc.h"
 #include "shmem/log_ring.h"
 #include "shmem/shared.h"
@@ -181,9 +182,8 @@ set_hook(JavaVMOption *option, char *hook, void *function)
 
 /* Creates the JVM. Returns NULL, or the reason why it failed. */
 static const char *
-create(CreateJavaVM create_vm, bool archive)
+create(CreateJavaVM create_vm, List *texts)
 {
-	List *texts = pgraft_jvm_option_texts(archive);
 	int count = list_length(texts);
 	JavaVMOption *options = palloc0(sizeof(*options) * (count + 3));
 	JavaVMInitArgs arguments;
@@ -251,6 +251,17 @@ pending_exception(void)
 	return copy;
 }
 
+/*
+ * The JVM opens a jar when it first searches it, and keeps it open. It searches
+ * all jars for a class that does not exist.
+ */
+static void
+open_jars(void)
+{
+	(void) (*env)->FindClass(env, "org/pgraft/Missing");
+	(*env)->ExceptionClear(env);
+}
+
 static const char *
 find_worker(void)
 {
@@ -258,7 +269,7 @@ find_worker(void)
 
 	if (class == NULL)
 		return psprintf("could not load class %s: %s; check that pgraft is installed completely and that the JVM is "
-						"version 17 or later",
+						"version 17 or later, then restart the server",
 						WORKER_CLASS, pending_exception());
 	worker_class = (*env)->NewGlobalRef(env, class);
 	boot_method = (*env)->GetStaticMethodID(env, worker_class, "boot", "(Ljava/nio/ByteBuffer;[[B)V");
@@ -277,12 +288,17 @@ find_worker(void)
 const char *
 pgraft_jvm_create(bool archive)
 {
+	bool copies = pgraft_programs_jars_replaced();
 	void *library;
 	CreateJavaVM create_vm;
 	const char *reason;
 	sigset_t before;
 
+	if (copies)
+		ereport(LOG, (errmsg("the files of pgraft were replaced"),
+					  errdetail("The server uses the previous version until it restarts.")));
 	pgraft_jvm_environment_prepare();
+	pgraft_programs_note_java();
 	library = dlopen(pgraft_libjvm, RTLD_NOW | RTLD_GLOBAL);
 	if (library == NULL)
 		return psprintf(
@@ -293,12 +309,15 @@ pgraft_jvm_create(bool archive)
 		return psprintf("\"%s\" is not the library of a Java virtual machine; set pgraft.libjvm to the libjvm.so of "
 						"Java 17 or later",
 						pgraft_libjvm);
-	reason = create(create_vm, archive);
+	reason = create(create_vm, pgraft_jvm_option_texts(archive, copies));
 	if (reason != NULL)
 		return reason;
 	enter_jvm(&before);
+	open_jars();
 	reason = find_worker();
 	leave_jvm(&before);
+	if (!copies && pgraft_programs_jars_replaced())
+		return "the files of pgraft were replaced while the engine was starting";
 	return reason;
 }
 

@@ -17,77 +17,9 @@
 #include "common/string.h"
 #include "storage/fd.h"
 
+#include "failover/programs.h"
 #include "guc.h"
 #include "worker/jvm_options.h"
-
-/*
- * Resolves symbolic links. Returns false if the file does not exist or the path
- * is too long.
- */
-static bool
-resolve(const char *name, char path[MAXPGPATH])
-{
-	char *resolved = realpath(name, NULL);
-	bool fits;
-
-	if (resolved == NULL)
-		return false;
-	fits = strlcpy(path, resolved, MAXPGPATH) < MAXPGPATH;
-	free(resolved);
-	return fits;
-}
-
-/* Returns the directory of the engine's jars: pgraft/, next to this library. */
-static char *
-engine_directory(void)
-{
-	Dl_info info;
-	char path[MAXPGPATH];
-
-	if (dladdr((void *) pgraft_jvm_option_texts, &info) == 0 || !resolve(info.dli_fname, path))
-		ereport(FATAL, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not determine the path of pgraft.so")));
-	get_parent_directory(path);
-	strlcat(path, "/pgraft", sizeof(path));
-	if (!resolve(pstrdup(path), path))
-		ereport(FATAL, (errcode_for_file_access(), errmsg("could not access directory \"%s\": %m", path)));
-	return pstrdup(path);
-}
-
-static int
-by_name(const ListCell *a, const ListCell *b)
-{
-	return strcmp(lfirst(a), lfirst(b));
-}
-
-/*
- * Lists all jars, because the JVM does not expand wildcards here. The order is
- * fixed, because the class archive is valid only for the class path with which
- * it was created (tools/class_archive).
- */
-static char *
-class_path(const char *directory)
-{
-	StringInfoData path;
-	List *jars = NIL;
-	ListCell *cell;
-	DIR *dir = AllocateDir(directory);
-	struct dirent *entry;
-
-	while ((entry = ReadDir(dir, directory)) != NULL)
-	{
-		int len = strlen(entry->d_name);
-
-		if (len > 4 && strcmp(entry->d_name + len - 4, ".jar") == 0)
-			jars = lappend(jars, pstrdup(entry->d_name));
-	}
-	FreeDir(dir);
-	list_sort(jars, by_name);
-
-	initStringInfo(&path);
-	foreach(cell, jars)
-		appendStringInfo(&path, "%s%s/%s", path.len > 0 ? ":" : "", directory, (char *) lfirst(cell));
-	return path.data;
-}
 
 /*
  * Returns the path of the liblmdb that sessions use, so that the engine uses
@@ -107,13 +39,13 @@ lmdb_library(void)
 static int
 java_release(void)
 {
-	char path[MAXPGPATH];
+	char path[PATH_MAX];
 	char line[256];
 	FILE *file;
 	int release = 0;
 
 	/* <home>/lib/server/libjvm.so and <home>/release */
-	if (!resolve(pgraft_libjvm, path))
+	if (realpath(pgraft_libjvm, path) == NULL)
 		return 0;
 	for (int i = 0; i < 3; i++)
 		get_parent_directory(path);
@@ -228,12 +160,12 @@ add_archive(List *options, const char *engine)
 
 /*
  * Returns the options in the current memory context. "archive" enables the
- * class archive, if it exists.
+ * class archive, if it exists. "copies" selects copies of the jars; see programs.c.
  */
 List *
-pgraft_jvm_option_texts(bool archive)
+pgraft_jvm_option_texts(bool archive, bool copies)
 {
-	char *engine = engine_directory();
+	const char *engine = pgraft_programs_directory();
 	const char *directory = pgraft_data_directory();
 	List *own = user_options();
 	List *options = NIL;
@@ -248,7 +180,7 @@ pgraft_jvm_option_texts(bool archive)
 	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
-	if (archive)
+	if (archive && !copies)
 		options = add_archive(options, engine);
 	options = list_concat(options, own);
 	options = add_all(options, fixed, lengthof(fixed));
@@ -262,5 +194,6 @@ pgraft_jvm_option_texts(bool archive)
 	options = lappend(options, psprintf("-Djna.tmpdir=%s/tmp", directory));
 	options = lappend(options, psprintf("-Djffi.extract.dir=%s/tmp", directory));
 	options = lappend(options, psprintf("-Dlmdbjava.native.lib=%s", lmdb_library()));
-	return lappend(options, psprintf("-Djava.class.path=%s", class_path(engine)));
+	options = lappend(options, psprintf("-Dpgraft.tool.directory=%s/tool", engine));
+	return lappend(options, psprintf("-Djava.class.path=%s", pgraft_programs_class_path(copies)));
 }

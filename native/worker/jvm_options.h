@@ -4,6 +4,6 @@
 
 #include "nodes/pg_list.h"
 
-extern List *pgraft_jvm_option_texts(bool archive);
+extern List *pgraft_jvm_option_texts(bool archive, bool copies);
 
 #endif /* PGRAFT_JVM_OPTIONS_H */

@@ -1,9 +1,7 @@
 package org.pgraft.membership;
 
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
@@ -165,11 +163,6 @@ public final class CredentialKeeper {
         if (!directory.needsCertificate(credentials, Instant.now())) {
             return false;
         }
-        final Path jar = Path.of(URI.create(CredentialKeeper.class
-                .getProtectionDomain()
-                .getCodeSource()
-                .getLocation()
-                .toString()));
         run(
                 System.getProperty("java.home") + "/bin/java",
                 "-Xmx64m",
@@ -177,7 +170,7 @@ public final class CredentialKeeper {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:-UsePerfData",
                 "-cp",
-                jar.resolveSibling("tool") + "/*",
+                System.getProperty("pgraft.tool.directory") + "/*",
                 CredentialsDirectory.class.getName(),
                 directory.path().toString(),
                 settings.name(),
