@@ -23,6 +23,7 @@
 bool pgraft_failover_enabled;
 bool pgraft_witness;
 bool pgraft_fence_reads;
+int pgraft_config_version;
 int pgraft_fence_wait_ms;
 int pgraft_pooler_timeout_ms;
 int pgraft_max_requests;
@@ -170,6 +171,9 @@ define_failover(void)
 	define_text("pgraft.tablespace_mapping", "Directories for tablespaces whose directories on other members differ.",
 				"The format is \"/old=/new, ...\". An entry also applies to directories below.",
 				&pgraft_tablespace_mapping, "", PGC_POSTMASTER, 0, pgraft_tablespace_check_mapping);
+	define_number("pgraft.config_version", "Shows the version of the cluster's configuration that this server uses.",
+				  NULL, &pgraft_config_version, 0, 0, INT_MAX, PGC_SIGHUP,
+				  GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_AUTO_FILE);
 	DefineCustomStringVariable(
 		"pgraft.problem", "Shows why this server has no primary, or does not follow it, and what to do.", NULL,
 		&problem, "", PGC_INTERNAL, GUC_SUPERUSER_ONLY | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL,
@@ -300,6 +304,18 @@ pgraft_data_directory(void)
 		return data_dir;
 	snprintf(path, sizeof(path), "%s.pgraft", DataDir);
 	return path;
+}
+
+/* Returns the settings of PostgreSQL and of all libraries. */
+struct config_generic **
+pgraft_all_settings(int *count)
+{
+#if PG_VERSION_NUM >= 160000
+	return get_guc_variables(count);
+#else
+	*count = GetNumConfigOptions();
+	return get_guc_variables();
+#endif
 }
 
 /* Returns a setting of PostgreSQL or of pgraft, which must exist. */

@@ -17,6 +17,7 @@ typedef enum PgraftOnCrash
 extern bool pgraft_failover_enabled;
 extern bool pgraft_witness;
 extern bool pgraft_fence_reads;
+extern int pgraft_config_version;
 extern int pgraft_fence_wait_ms;
 extern int pgraft_pooler_timeout_ms;
 extern int pgraft_max_requests;
@@ -38,6 +39,7 @@ extern char *pgraft_tablespace_mapping;
 
 extern void pgraft_define_settings(void);
 extern const char *pgraft_data_directory(void);
+extern struct config_generic **pgraft_all_settings(int *count);
 extern struct config_generic *pgraft_setting(const char *name);
 
 #endif /* PGRAFT_GUC_H */

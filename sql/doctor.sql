@@ -114,11 +114,28 @@ $$),
 -- A restart would not change the settings that pgraft overrides.
 ('the changed settings', true, 5, $restart$
     SELECT $1, $1 || ': changed settings have no effect yet: ' || string_agg(name, ', ' ORDER BY name),
-           'Restart PostgreSQL on ' || $1 || '.'
+           CASE current_setting('pgraft.failover') WHEN 'on' THEN 'Run pgraft restart --pending.'
+                ELSE 'Restart PostgreSQL on ' || $1 || '.' END
       FROM pg_settings
      WHERE pending_restart AND source <> 'override'
     HAVING count(*) > 0 AND current_setting('pgraft.problem') NOT LIKE '%would not start again%'
 $restart$),
+
+-- Values can be secrets, and the status page shows the findings.
+('the configuration of the cluster', failover AND has_leader, 5, $$
+    WITH found AS (SELECT * FROM pgraft_config() WHERE differs AND error IS NULL)
+    SELECT member, format('%s does not use the cluster''s value of %s', member, string_agg(name, ', ' ORDER BY name)),
+           CASE source WHEN 'ALTER SYSTEM' THEN format('On %s, run ALTER SYSTEM RESET, and reload.', member)
+                       ELSE 'SELECT * FROM pgraft.config shows the source of its value. Remove it there.' END
+      FROM found
+     WHERE cluster_value IS NOT NULL AND source <> 'pgraft'
+     GROUP BY member, source
+    UNION ALL
+    SELECT NULL, 'the members differ in ' || string_agg(DISTINCT name, ', ') || '; see pgraft config show', NULL
+      FROM found
+     WHERE cluster_value IS NULL
+    HAVING count(*) > 0
+$$),
 
 ('the configuration files', true, 5, $$
     WITH errors AS (

@@ -1462,7 +1462,9 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     detail text,
     hint text,
     host text,
-    port integer)
+    port integer,
+    restart text,
+    start_id bigint)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';
@@ -1504,7 +1506,8 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this server uses another value than configured';
 
 CREATE VIEW pgraft.failover_status AS
-SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint
+SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint,
+       s.restart
   FROM pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
@@ -1513,6 +1516,8 @@ COMMENT ON COLUMN pgraft.failover_status.state IS
 COMMENT ON COLUMN pgraft.failover_status.since IS 'since when the server has this state';
 COMMENT ON COLUMN pgraft.failover_status.detail IS 'explanation of the state; null if there is nothing to report';
 COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if there is nothing to do';
+COMMENT ON COLUMN pgraft.failover_status.restart IS
+    'pending if the server needs a restart; in a rolling restart: waiting, restarting or failed';
 
 CREATE VIEW pgraft.failover_history AS
 SELECT * FROM pgraft_failover_history();

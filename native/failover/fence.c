@@ -44,6 +44,14 @@ pgraft_is_client(void)
 	return MyProcPort != NULL && (!am_walsender || am_db_walsender);
 }
 
+/* See maintenance.c. */
+static bool
+awaits_configuration(const PgraftFailover *failover)
+{
+	return PGRAFT_READ(failover->maintenance.configured) == 0 &&
+		   pgraft_boottime() < PGRAFT_READ(failover->maintenance.closed_until_ns);
+}
+
 /* Returns true if a commit may be acknowledged now. */
 bool
 pgraft_fence_is_open(void)
@@ -55,7 +63,8 @@ pgraft_fence_is_open(void)
 	if (!PostmasterIsAlive())
 		return false;
 	if (RecoveryInProgress())
-		return PGRAFT_READ(failover->readable) != 0 && PGRAFT_READ(failover->evicting) == 0;
+		return PGRAFT_READ(failover->readable) != 0 && PGRAFT_READ(failover->evicting) == 0 &&
+			   !awaits_configuration(failover);
 	epoch = PGRAFT_READ(failover->lease_epoch);
 	return epoch != 0 && epoch == (int64) GetWALInsertionTimeLine() && epoch == PGRAFT_READ(failover->admitted_epoch) &&
 		   pgraft_boottime() < PGRAFT_READ(failover->lease_expiry_ns);
@@ -117,6 +126,8 @@ reason(void)
 
 	if (RecoveryInProgress() && PGRAFT_READ(failover->evicting) != 0)
 		return "A change of the primary waits for the replay of this standby, and sessions have blocked it.";
+	if (RecoveryInProgress() && PGRAFT_READ(failover->readable) != 0)
+		return "This standby has just started, and does not have the current configuration of the cluster yet.";
 	if (RecoveryInProgress())
 		return "This standby has not yet been compared with the primary, or does not have its data.";
 	if (PGRAFT_READ(failover->closing) != 0)

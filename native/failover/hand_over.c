@@ -143,6 +143,14 @@ flushed_by_standbys(const PgraftFailover *failover)
 	return end;
 }
 
+/* A switchover needs a standby that responds.  A shutdown does not, nor does a restart without a successor. */
+static bool
+awaits_standby(const PgraftFailover *failover)
+{
+	return failover->stopping == 0 && failover->maintenance.restart_wanted == 0 &&
+		   flushed_by_standbys(failover) <= flushed_before;
+}
+
 /* Ends the commits that other sessions or clients hold up; see pgraft_commit_yield(). */
 static void
 end_blocked_commits(void)
@@ -161,7 +169,7 @@ static const char *
 explain_late_commits(const PgraftFailover *failover)
 {
 	if (is_awaited(WAIT_EVENT_SYNC_REP) || pg_atomic_read_u32(&pgraft_failover()->committing) == 0 ||
-		(failover->stopping == 0 && flushed_by_standbys(failover) <= flushed_before))
+		awaits_standby(failover))
 		return "The standbys have not confirmed the latest WAL in time.";
 	return "Commits in progress have not ended in time. The disk of this server is slow, or a process is stopped.";
 }
@@ -215,7 +223,9 @@ pgraft_hand_over(void)
 				break;
 			/* FALLTHROUGH */
 		case NOT_STARTED:
-			ereport(LOG, (errmsg("another server is going to take over as the primary")));
+			ereport(LOG, (failover->maintenance.restart_wanted != 0 ?
+							  errmsg("restarting this server, as the cluster has requested") :
+							  errmsg("another server is going to take over as the primary")));
 			reopen();
 			checkpoint_start = GetXLogInsertRecPtr();
 			RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
@@ -244,8 +254,7 @@ pgraft_hand_over(void)
 			/* FALLTHROUGH */
 		case COMMITS:
 			wait_for_slow_disks(failover);
-			if (pg_atomic_read_u32(&failover->committing) > 0 ||
-				(failover->stopping == 0 && flushed_by_standbys(failover) <= flushed_before))
+			if (pg_atomic_read_u32(&failover->committing) > 0 || awaits_standby(failover))
 			{
 				end_blocked_commits();
 				if (pgraft_boottime() <= step_ends)

@@ -35,6 +35,7 @@
 #include "failover/overrides.h"
 #include "failover/settings.h"
 #include "failover/work_directory.h"
+#include "shmem/shared.h"
 
 /* The values for the next start, after replay has failed. */
 #define NEEDED_FILE PGRAFT_WORK_DIRECTORY "/limits"
@@ -122,7 +123,7 @@ pgraft_limits_raise(void)
 	for (int i = 0; i < LIMITS; i++)
 	{
 		raise_to(i, *minimum_in(control, i), "the primary allowed no less when this server started",
-				 "Set the same value on all servers, and restart them one after the other, the primary last.");
+				 "Set the same value on all servers with pgraft_config_set(), and run pgraft_restart().");
 		if (failed && limits[i].failure != NULL)
 			raise_to(i, Min(needed[i], NEEDED_MAX), "replay has failed with less",
 					 "The primary has used more than the configured value. Increase it on all servers, "
@@ -222,6 +223,26 @@ write_record(const ControlFileData *control)
 }
 
 /*
+ * Publishes how far a standby must replay before it can restart with the lower limits: beyond
+ * a checkpoint after the last change.  After a promotion, the first checkpoint would take minutes.
+ */
+static void
+publish_position(const ControlFileData *control, bool lowered, bool changed)
+{
+	static XLogRecPtr requested = InvalidXLogRecPtr;
+
+	if (changed || (lowered && requested == InvalidXLogRecPtr))
+	{
+		requested = GetXLogInsertRecPtr();
+		RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
+	}
+	pgraft_failover()->maintenance.limits_wal = !lowered ? 0 :
+												control->checkPointCopy.redo >= requested ?
+														   (int64) control->checkPoint + 1 :
+														   PG_INT64_MAX;
+}
+
+/*
  * Writes another minimum if the configuration files have changed.  Called once per second
  * on the primary.
  *
@@ -236,6 +257,7 @@ pgraft_limits_announce(int64 unused)
 	int wanted[LIMITS];
 	bool found = true;
 	bool changed = false;
+	bool lowered = false;
 
 	if (shared == NULL)
 		shared = ShmemInitStruct("Control File", sizeof(ControlFileData), &found);
@@ -248,14 +270,16 @@ pgraft_limits_announce(int64 unused)
 	for (int i = 0; i < LIMITS; i++)
 	{
 		changed |= *minimum_in(shared, i) != wanted[i];
+		lowered |= wanted[i] < *limits[i].value;
 		*minimum_in(shared, i) = wanted[i];
 	}
 	next = *shared;
 	LWLockRelease(ControlFileLock);
+	if (changed)
+		write_record(&next);
+	publish_position(&next, lowered, changed);
 	if (!changed)
 		return;
-	write_record(&next);
-	RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
 	ereport(LOG, (errmsg("the standbys can now restart with the limits in this server's configuration files"),
 				  errdetail("They need at least max_connections = %d, max_worker_processes = %d, max_wal_senders = %d, "
 							"max_prepared_transactions = %d and max_locks_per_transaction = %d.",

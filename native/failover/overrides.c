@@ -10,6 +10,7 @@
 #include "prelude.h"
 
 #include "nodes/pg_list.h"
+#include "utils/builtins.h"
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
 
@@ -18,8 +19,9 @@
 
 static List *overrides = NIL;
 
-static PgraftOverride *
-find(const char *name)
+/* Returns NULL if pgraft does not override a setting. */
+PgraftOverride *
+pgraft_override_find(const char *name)
 {
 	ListCell *cell;
 
@@ -33,7 +35,7 @@ find(const char *name)
 void
 pgraft_override_declare(const char *name, const char *reason, const char *hint)
 {
-	PgraftOverride *override = find(name);
+	PgraftOverride *override = pgraft_override_find(name);
 
 	if (override == NULL)
 	{
@@ -79,9 +81,26 @@ pgraft_override_at(int number)
 const char *
 pgraft_override_argument(const char *name)
 {
-	const PgraftOverride *override = find(name);
+	const PgraftOverride *override = pgraft_override_find(name);
 
 	if (override != NULL)
 		return override->argument;
 	return pgraft_setting(name)->source == PGC_S_ARGV ? pstrdup(GetConfigOption(name, false, false)) : NULL;
+}
+
+/* Returns 0 if the configured value is in use, 1 if it is higher, and -1 otherwise. */
+int
+pgraft_override_compare(const char *name, const char *configured)
+{
+	const char *used = GetConfigOption(name, false, false);
+	int number;
+	bool enabled;
+
+	if (pgraft_setting(name)->vartype == PGC_INT && parse_int(configured, &number, pgraft_setting(name)->flags, NULL))
+		return (number > atoi(used)) - (number < atoi(used));
+	if (pgraft_setting(name)->vartype == PGC_BOOL && parse_bool(configured, &enabled))
+		configured = enabled ? "on" : "off";
+	if (pg_strcasecmp(configured, used) == 0)
+		return 0;
+	return strcmp(name, "wal_level") == 0 && pg_strcasecmp(configured, "logical") == 0 ? 1 : -1;
 }

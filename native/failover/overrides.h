@@ -15,6 +15,8 @@ typedef struct PgraftOverride
 extern void pgraft_override_declare(const char *name, const char *reason, const char *hint);
 extern void pgraft_override(const char *name, const char *value, const char *reason, const char *hint);
 extern const PgraftOverride *pgraft_override_at(int number);
+extern PgraftOverride *pgraft_override_find(const char *name);
+extern int pgraft_override_compare(const char *name, const char *configured);
 extern const char *pgraft_override_argument(const char *name);
 
 #endif /* PGRAFT_OVERRIDES_H */

@@ -90,6 +90,8 @@ pgraft_poolers_drain(void)
 		page->closing_ns = pgraft_boottime();
 		pgraft_event_report(PGRAFT_EVENT_SERVER_CLOSING, pgraft_failover()->stopping != 0 ?
 															 "the server is being stopped" :
+														 pgraft_failover()->maintenance.restart_wanted != 0 ?
+															 "the server is going to restart" :
 															 "another server is going to take over");
 	}
 	busy = find_busy(page->closing_ns);
@@ -110,5 +112,7 @@ pgraft_poolers_resume(void)
 	if (pgraft_pooler_page()->closing_ns == 0)
 		return;
 	pgraft_pooler_page()->closing_ns = 0;
-	pgraft_event_report(PGRAFT_EVENT_SERVER_REOPENED, "the switchover was postponed or canceled");
+	pgraft_event_report(PGRAFT_EVENT_SERVER_REOPENED, RecoveryInProgress() ?
+														  "the restart was postponed or canceled" :
+														  "the switchover was postponed or canceled");
 }

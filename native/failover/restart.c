@@ -32,6 +32,7 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
+#include "failover/fallback.h"
 #include "failover/offline.h"
 #include "failover/poolers.h"
 #include "failover/recovery.h"
@@ -306,7 +307,11 @@ at_exit(int code, Datum argument)
 {
 	bool crashed = code != 0 && (PgStartTime != 0 || executed_again) && restart_after_crash && !restart_requested;
 
-	if (MyProcPid != PostmasterPid || stop_requested)
+	if (MyProcPid != PostmasterPid)
+		return;
+	if (pgraft_fallback_at_exit(code != 0 && PgStartTime == 0 && !stop_requested))
+		pgraft_restart_execute();
+	if (stop_requested)
 		return;
 	pgraft_recovery_prepare_start(crashed && PgStartTime != 0);
 	if (restart_requested || (crashed && pause_after_crash()))
@@ -341,7 +346,7 @@ pgraft_restart_install(void)
 	executed_again = getenv(AGAIN_VARIABLE) != NULL;
 	(void) unsetenv(AGAIN_VARIABLE);
 	/* This process has already read the control file. */
-	if (pgraft_offline_run())
+	if (pgraft_offline_run() || pgraft_fallback_install())
 		pgraft_restart_execute();
 
 	on_proc_exit(at_exit, (Datum) 0);

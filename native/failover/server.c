@@ -30,6 +30,7 @@
 #include "failover/guard.h"
 #include "failover/hand_over.h"
 #include "failover/limits.h"
+#include "failover/maintenance.h"
 #include "failover/offline.h"
 #include "failover/poolers.h"
 #include "failover/quorum.h"
@@ -83,6 +84,7 @@ start_as_standby(void)
 	pgraft_guard_suspend();
 	/* A former primary can have commits that no other server has, and a new server has no data. */
 	pgraft_failover()->readable = pgraft_offline_was_standby() && pgraft_failover()->own_wal == 0;
+	pgraft_maintenance_start();
 }
 
 /* Called while the library is preloaded. */
@@ -435,6 +437,7 @@ pgraft_server_round(void)
 {
 	static int64 slots_due = 0;
 	bool pending;
+	bool planned;
 	PgraftFailover *failover = pgraft_failover();
 	bool standby = RecoveryInProgress();
 	int64 promised = PGRAFT_READ(failover->promised);
@@ -445,7 +448,9 @@ pgraft_server_round(void)
 	if (promised == PGRAFT_NO_CLUSTER && pgraft_standby_own_primary() == NULL)
 		action = PGRAFT_FAILOVER_NONE;
 	pgraft_guard_maintain();
-	failover->problem = find_problem(standby, action == PGRAFT_FAILOVER_RESTART ||
+	pgraft_maintenance_round();
+	planned = PGRAFT_READ(failover->maintenance.restart_wanted) != 0;
+	failover->problem = find_problem(standby, planned || action == PGRAFT_FAILOVER_RESTART ||
 												  (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
 	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && !pgraft_delay_is_used() &&
@@ -483,7 +488,7 @@ pgraft_server_round(void)
 	/* A standby that waits for poolers must not be elected meanwhile. */
 	if (standby && failover->stopping != 0 && (action != PGRAFT_FAILOVER_FOLLOW || pgraft_poolers_drain()))
 		pgraft_restart_stop((int) failover->stopping);
-	pending |= standby && failover->stopping != 0;
+	pending |= standby && (failover->stopping != 0 || pgraft_maintenance_restart_standby(planned));
 	pgraft_poolers_round();
 	/* From the moment at which poolers pause, clients wait. */
 	return is_urgent(pending, word ^ failover->closing ^ pgraft_pooler_page()->closing_ns);

@@ -331,7 +331,16 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 			pgraft_fence_pass();
 	}
 	if (IsA(statement->utilityStmt, AlterSystemStmt))
-		pgraft_guard_check_change((const AlterSystemStmt *) statement->utilityStmt);
+	{
+		const AlterSystemStmt *change = (const AlterSystemStmt *) statement->utilityStmt;
+
+		pgraft_guard_check_change(change);
+		next(statement, text, read_only_tree, context, parameters, environment, receiver, completion);
+		if (change->setstmt->kind == VAR_SET_VALUE)
+			ereport(NOTICE, (errmsg("ALTER SYSTEM changes only this server"),
+							 errhint("To change a setting on all members, use pgraft_config_set().")));
+		return;
+	}
 	if (!pgraft_commits_user_data() || !ends_prepared_transaction(statement->utilityStmt))
 	{
 		next(statement, text, read_only_tree, context, parameters, environment, receiver, completion);

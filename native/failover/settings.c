@@ -145,16 +145,25 @@ pgraft_settings_default(void)
 #endif
 }
 
-/* Returns the last value of a setting in the files, which counts, or NULL. */
+/* Returns the last line with a setting in the files, which counts, or NULL.  A line with an error has no name. */
+const ConfigVariable *
+pgraft_settings_find_line(const ConfigVariable *settings, const char *name)
+{
+	const ConfigVariable *line = NULL;
+
+	for (; settings != NULL; settings = settings->next)
+		if (settings->name != NULL && pg_strcasecmp(settings->name, name) == 0)
+			line = settings;
+	return line;
+}
+
+/* Returns the value in that line, or NULL. */
 const char *
 pgraft_settings_find(const ConfigVariable *settings, const char *name)
 {
-	const char *value = NULL;
+	const ConfigVariable *line = pgraft_settings_find_line(settings, name);
 
-	for (; settings != NULL; settings = settings->next)
-		if (pg_strcasecmp(settings->name, name) == 0)
-			value = settings->value;
-	return value;
+	return line == NULL ? NULL : line->value;
 }
 
 /* Returns PostgreSQL's default of a setting whose value is an integer. */

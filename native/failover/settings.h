@@ -13,6 +13,7 @@
 #if PG_VERSION_NUM >= 170000
 extern bool pgraft_settings_accept_missing_slots(void);
 #endif
+extern const ConfigVariable *pgraft_settings_find_line(const ConfigVariable *settings, const char *name);
 extern const char *pgraft_settings_find(const ConfigVariable *settings, const char *name);
 extern void pgraft_settings_force(void);
 extern void pgraft_settings_default(void);

@@ -66,7 +66,7 @@ static const char script[] =
 	"cp \"$data/global/pg_control\" \"$trial/global\" || exit\n"
 	"output=$(" PGRAFT_TRIAL_VARIABLE "=$data timeout --foreground -s KILL 30 \"$@\" \\\n"
 	"  -c data_directory=\"$trial\" -c fsync=off -c log_destination=stderr -c log_line_prefix= \\\n"
-	"  -c log_min_messages=log -c log_error_verbosity=default -C shared_memory_size 2>&1)\n"
+	"  -c log_min_messages=log -c log_error_verbosity=default -C shared_memory_size 2>&1 >/dev/null)\n"
 	"case $? in\n"
 	"  0) echo + ;;\n"
 	"  125) echo \"$output\" ;;\n"
@@ -130,18 +130,41 @@ report_no_trial(const char *reason)
 	reported = true;
 }
 
+/* Returns the command line of a trial, followed by NULL. */
+static char **
+trial_arguments(void)
+{
+	char *shell[] = {
+		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())};
+	char **arguments = palloc(sizeof(shell) + PGRAFT_ARGUMENTS_MAX * sizeof(char *));
+
+	memcpy(arguments, shell, sizeof(shell));
+	pgraft_restart_arguments(&arguments[lengthof(shell)]);
+	arguments[lengthof(shell)] = my_exec_path;
+	return arguments;
+}
+
+/* The same for the engine, which tries new files with it; see TrialStart.java. */
+char *
+pgraft_start_check_command(void)
+{
+	char **argument = trial_arguments();
+	char *command = *argument;
+
+	while (*++argument != NULL)
+		command = psprintf("%s\x1f%s", command, *argument);
+	return command;
+}
+
 static void
 begin_trial(void)
 {
-	char *arguments[PGRAFT_ARGUMENTS_MAX + 7] = {
-		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())};
+	char **arguments = trial_arguments();
 	const char *directory = getenv("PWD");
 	int ends[2];
 	sigset_t all;
 	sigset_t before;
 
-	pgraft_restart_arguments(&arguments[7]);
-	arguments[7] = my_exec_path;
 	begun_ns = pgraft_boottime();
 	due_ns = begun_ns + INTERVAL_NS;
 	process = -1;

@@ -23,11 +23,14 @@
 #include <unistd.h>
 
 #include "common/file_perm.h"
+#include "common/string.h"
 #include "libpq/hba.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
+#include "failover/config_files.h"
+#include "failover/setting_list.h"
 #include "failover/start_check.h"
 #include "failover/start_needs.h"
 #include "guc.h"
@@ -228,6 +231,48 @@ check_addresses(void)
 								   value_of("listen_addresses"));
 }
 
+/* ---------- new files for the configuration of the cluster ---------- */
+
+/* A server would start with these errors, but ignore the line, or refuse each login. */
+static void
+check_cluster_line(const ConfigVariable *line)
+{
+	if ((GetConfigOptionFlags(line->name, true) & GUC_DISALLOW_IN_FILE) != 0)
+		ereport(FATAL, (errmsg("parameter \"%s\" cannot be changed", line->name)));
+	(void) set_config_option(line->name, line->value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, FATAL, false);
+	if (strcmp(line->name, "session_preload_libraries") == 0 || strcmp(line->name, "local_preload_libraries") == 0)
+		process_session_preload_libraries();
+	if (strcmp(line->name, "archive_library") == 0 && line->value[0] != '\0')
+		load_file(line->value, false);
+}
+
+/* In a trial of the engine, this also writes the resulting settings to the file that the engine names. */
+static const char *
+check_new_files(void)
+{
+	const char *result = getenv("PGRAFT_TRIAL_RESULT");
+	ConfigVariable *lines;
+	FILE *file;
+
+	if (result == NULL)
+		return NULL;
+	if (strstr(IdentFileName, "pgsql_tmp") != NULL && !load_ident())
+		return psprintf("could not load \"%s\"", IdentFileName);
+	if (!pgraft_config_read(&lines))
+		return "the configuration files contain errors";
+
+	/* The first pass loads libraries, which define further settings. */
+	for (int pass = 0; pass < 2; pass++)
+		for (const ConfigVariable *line = lines; line != NULL; line = line->next)
+			if (pg_str_endswith(line->filename, PGRAFT_CLUSTER_FILE))
+				check_cluster_line(line);
+
+	file = AllocateFile(result, "w");
+	if (file == NULL || fputs(pgraft_setting_list(), file) < 0 || FreeFile(file) != 0)
+		return psprintf("could not write file \"%s\": %m", result);
+	return NULL;
+}
+
 /* ---------- the trial ---------- */
 
 /* on_proc_exit callback.  With status 0, PostgreSQL has found no error. */
@@ -236,7 +281,7 @@ check_at_exit(int code, Datum argument)
 {
 	static const char *(*const checks[])(void) = {
 		check_data_directory, check_memory, check_huge_pages, check_sockets, check_log,
-		check_addresses,	  check_tls,	check_java,		  check_hba};
+		check_addresses,	  check_tls,	check_java,		  check_hba,	 check_new_files};
 
 	for (int i = 0; i < (int) lengthof(checks) && code == 0; i++)
 	{

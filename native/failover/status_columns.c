@@ -14,6 +14,7 @@
 #include "prelude.h"
 
 #include "failover/status_columns.h"
+#include "guc.h"
 #include "shmem/shared.h"
 
 static void add(char *columns, const char *name, const char *format, ...) pg_attribute_printf(3, 4);
@@ -38,7 +39,10 @@ void
 pgraft_status_columns(char *columns, TimeLineID timeline, XLogRecPtr wal_end)
 {
 	columns[0] = '\0';
-	if (timeline != 0)
+	add(columns, "start_id", "%lld", (long long) pgraft_failover()->maintenance.started);
+	if (pgraft_failover()->maintenance.restart_pending != 0)
+		add(columns, "restart", "pending");
+	if (timeline != 0 && !pgraft_witness)
 	{
 		add(columns, "timeline", "%u", timeline);
 		add(columns, "lsn", "%X/%X", LSN_FORMAT_ARGS(wal_end));

@@ -24,6 +24,22 @@ typedef struct PgraftDoctor
 	char findings[16384]; /* a line for each row, with tabs between the columns */
 } PgraftDoctor;
 
+/* Reloads and planned restarts; see failover/maintenance.c. */
+typedef struct PgraftMaintenance
+{
+	/* Written by the engine. */
+	int64 reloads_wanted;
+	int64 restart_wanted;
+	int64 configured;	   /* the server has caught up with the cluster's configuration since its start */
+	int64 closed_until_ns; /* before that, a standby serves no clients until this time; the postmaster sets it first */
+
+	/* Written by the worker. */
+	int64 reloads_done;
+	int64 started; /* identifies the start of the postmaster */
+	int64 restart_pending;
+	int64 limits_wal; /* primary: see limits.c; PG_INT64_MAX: not known yet */
+} PgraftMaintenance;
+
 /* What the server shall do.  Java: org.pgraft.failover.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
@@ -220,6 +236,7 @@ typedef struct PgraftFailover
 	char status_columns[PGRAFT_STATUS_COLUMNS_SIZE];
 
 	PgraftDoctor doctor;
+	PgraftMaintenance maintenance;
 
 	/* Not used by the engine. */
 	int64 probe_pid;

@@ -73,7 +73,10 @@
 	OP(RESTORE, "restore", 54) \
 	OP(REPLACE_NODE, "replace_node", 55) \
 	OP(ADD_LEARNER, "add_learner", 56) \
-	OP(SEND_CREDENTIALS, "send_credentials", 57)
+	OP(SEND_CREDENTIALS, "send_credentials", 57) \
+	OP(CONFIG_CHANGE, "config_change", 58) \
+	OP(CONFIG_STATUS, "config_status", 59) \
+	OP(CONFIG_HISTORY, "config_history", 60)
 
 typedef enum PgraftOp
 {
@@ -98,7 +101,10 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_SWITCHOVER = 2,
 	PGRAFT_ORDER_FAILOVER = 3,
 	PGRAFT_ORDER_COPY = 4,
-	PGRAFT_ORDER_DISABLE = 5
+	PGRAFT_ORDER_DISABLE = 5,
+	PGRAFT_ORDER_RESTART = 6,
+	PGRAFT_ORDER_RESTART_PENDING = 7,
+	PGRAFT_ORDER_CANCEL_RESTART = 8
 } PgraftFailoverOrder;
 
 /* States of a server that C needs.  org.pgraft.failover.condition.ServerState has all. */

@@ -390,6 +390,9 @@ timeout_ms(PgraftOp op, int flags)
 	/* A node listens for an existing cluster, and then elects itself.  Each takes up to two election timeouts. */
 	if (op == PGRAFT_OP_INIT || op == PGRAFT_OP_RESTORE)
 		return pgraft_command_timeout + 4 * pgraft_election_timeout;
+	/* The members check the change, store it, and then use it. */
+	if (op == PGRAFT_OP_CONFIG_CHANGE)
+		return 3 * pgraft_command_timeout;
 	return (flags & PGRAFT_CALL_BRIEF) ? Min(pgraft_command_timeout, PGRAFT_BRIEF_MS) : pgraft_command_timeout;
 }
 

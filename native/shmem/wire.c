@@ -148,6 +148,8 @@ pgraft_outcome_hint(PgraftOp op)
 			return "Run the same call again; this is safe. SELECT * FROM pgraft.kv_grants shows the grants.";
 		case PGRAFT_OP_LOG_APPEND:
 			return "SELECT * FROM pgraft_log_list() shows whether the entry is in the log.";
+		case PGRAFT_OP_CONFIG_CHANGE:
+			return "Run the same call again; this is safe. SELECT * FROM pgraft.config_history shows the changes.";
 		case PGRAFT_OP_FAILOVER_ORDER:
 			return "SELECT pgraft_primary() shows which server is the primary, and pgraft.failover_status what the "
 				   "servers do.";

@@ -36,6 +36,8 @@ PG_FUNCTION_INFO_V1(pgraft_failover_pause);
 PG_FUNCTION_INFO_V1(pgraft_failover_resume);
 PG_FUNCTION_INFO_V1(pgraft_failover_disable);
 PG_FUNCTION_INFO_V1(pgraft_reinit);
+PG_FUNCTION_INFO_V1(pgraft_restart);
+PG_FUNCTION_INFO_V1(pgraft_restart_cancel);
 PG_FUNCTION_INFO_V1(pgraft_primary);
 PG_FUNCTION_INFO_V1(pgraft_failover_status);
 PG_FUNCTION_INFO_V1(pgraft_failover_history);
@@ -130,6 +132,20 @@ Datum
 pgraft_reinit(PG_FUNCTION_ARGS)
 {
 	PG_RETURN_BOOL(order("pgraft_reinit()", PGRAFT_ORDER_COPY, server_argument(fcinfo, 0, "node"), false, NULL));
+}
+
+Datum
+pgraft_restart(PG_FUNCTION_ARGS)
+{
+	pgraft_not_null(fcinfo, 0, "pending_only");
+	PG_RETURN_BOOL(order("pgraft_restart()", PG_GETARG_BOOL(0) ? PGRAFT_ORDER_RESTART_PENDING : PGRAFT_ORDER_RESTART,
+						 PGRAFT_NO_BYTES, false, NULL));
+}
+
+Datum
+pgraft_restart_cancel(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_BOOL(order("pgraft_restart_cancel()", PGRAFT_ORDER_CANCEL_RESTART, PGRAFT_NO_BYTES, false, NULL));
 }
 
 /* ---------- status ---------- */

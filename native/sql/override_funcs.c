@@ -53,37 +53,12 @@ configured_value(const ConfigVariable *settings, const char *name)
 	return argument != NULL ? argument : pgraft_settings_find(settings, name);
 }
 
-static bool
-parse_number(const char *name, const char *text, int *number)
-{
-	const struct config_generic *setting = pgraft_setting(name);
-
-	return setting->vartype == PGC_INT && parse_int(text, number, setting->flags, NULL);
-}
-
-/* Returns 0 if the configured value is in use, 1 if it is higher, and -1 otherwise. */
-static int
-compare(const char *name, const char *configured)
-{
-	const char *used = GetConfigOption(name, false, false);
-	int number;
-	bool enabled;
-
-	if (parse_number(name, configured, &number))
-		return (number > atoi(used)) - (number < atoi(used));
-	if (pgraft_setting(name)->vartype == PGC_BOOL && parse_bool(configured, &enabled))
-		configured = enabled ? "on" : "off";
-	if (pg_strcasecmp(configured, used) == 0)
-		return 0;
-	return strcmp(name, "wal_level") == 0 && pg_strcasecmp(configured, "logical") == 0 ? 1 : -1;
-}
-
 static void
 emit_override(FunctionCallInfo fcinfo, const PgraftOverride *override, const char *configured)
 {
 	const char *name = override->name;
 	const char *used = GetConfigOptionByName(name, NULL, false);
-	int order = compare(name, configured);
+	int order = pgraft_override_compare(name, configured);
 
 	if (order == 0)
 		return;
@@ -233,7 +208,7 @@ pgraft_overridden_settings(PG_FUNCTION_ARGS)
 		emit_default(fcinfo, settings, "default_transaction_isolation", is_serializable, "repeatable read",
 					 "a standby would otherwise refuse all queries");
 	configured = configured_value(settings, "wal_sender_timeout");
-	if (configured != NULL && parse_number("wal_sender_timeout", configured, &timeout) &&
+	if (configured != NULL && parse_int(configured, &timeout, GUC_UNIT_MS, NULL) &&
 		(timeout == 0 || timeout > SENDER_TIMEOUT_MS))
 		emit(fcinfo, "wal_sender_timeout", configured, SENDER_TIMEOUT " (for members)",
 			 "a shutdown waits for each standby, also for one that does not respond", NULL);

@@ -14,6 +14,8 @@
 #include "utils/guc_tables.h"
 
 #include "failover/config_files.h"
+#include "failover/setting_list.h"
+#include "failover/start_check.h"
 #include "guc.h"
 #include "worker/engine_settings.h"
 
@@ -72,13 +74,7 @@ pgraft_engine_settings(void)
 	List *lines = NIL;
 	char programs[MAXPGPATH];
 	int count;
-#if PG_VERSION_NUM >= 160000
-	struct config_generic **settings = get_guc_variables(&count);
-#else
-	struct config_generic **settings = get_guc_variables();
-
-	count = GetNumConfigOptions();
-#endif
+	struct config_generic **settings = pgraft_all_settings(&count);
 
 	for (int i = 0; i < count; i++)
 		if (strncmp(settings[i]->name, PREFIX, strlen(PREFIX)) == 0)
@@ -96,6 +92,12 @@ pgraft_engine_settings(void)
 	lines = add_text(lines, "server_crl_dir", tls_file("ssl_crl_dir"));
 	lines = add_text(lines, "restore_command",
 					 pgraft_failover_enabled && XLogArchivingActive() ? pgraft_config_restore_command() : "");
+	if (pgraft_failover_enabled)
+	{
+		lines = add_text(lines, "server_settings", pgraft_setting_list());
+		lines = add_text(lines, "server_trial", pgraft_start_check_command());
+	}
+
 	/* Maximum number of processes that use LMDB's reader table. */
 	return add_number(lines, "max_processes", MaxBackends + NUM_AUXILIARY_PROCS);
 }

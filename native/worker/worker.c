@@ -26,9 +26,12 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
+#include "failover/fallback.h"
 #include "failover/guard.h"
 #include "failover/hand_over.h"
+#include "failover/maintenance.h"
 #include "failover/postmaster_status.h"
+#include "failover/restart.h"
 #include "failover/server.h"
 #include "failover/sessions.h"
 #include "failover/tls_reload.h"
@@ -251,6 +254,7 @@ reload(void)
 	if (pgraft_failover_enabled && hot_standby_feedback != feedback)
 		kill(PostmasterPid, SIGHUP);
 	pgraft_jvm_reload(pgraft_engine_settings());
+	pgraft_maintenance_reloaded();
 }
 
 /*
@@ -357,6 +361,8 @@ pgraft_worker_main(Datum argument)
 	worker_starts(starts);
 	if (reason != NULL)
 		fail(reason, starts);
+	if (pgraft_failover_enabled && pgraft_fallback_worker_starts(pgraft_status()->message))
+		pgraft_restart_demote();
 
 	pause = pgraft_backoff_pause_ms(starts);
 	if (pause > 0)

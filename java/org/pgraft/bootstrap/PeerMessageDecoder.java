@@ -69,6 +69,11 @@ public final class PeerMessageDecoder implements PeerService.Handler {
         default Answer credentials(int from, ByteBuffer body) {
             return Answer.refused("it is starting");
         }
+
+        /** Answers a question about the configuration of this server. */
+        default CompletionStage<Answer> config(int from, ByteBuffer body) throws PgraftException {
+            return CompletableFuture.completedFuture(Answer.refused("it is starting"));
+        }
     }
 
     private final UUID cluster;
@@ -128,6 +133,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
             case EXECUTE -> receiver.execute(message.from(), body);
             case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
             case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
+            case CONFIG -> receiver.config(message.from(), body);
             case SLOW_DISK -> {
                 receiver.slowDisk(message.from());
                 yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));

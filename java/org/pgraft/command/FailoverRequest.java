@@ -47,7 +47,12 @@ public sealed interface FailoverRequest extends Request {
         /** A server replaces its data by a copy of the primary. */
         COPY,
         /** Promote no other server, and let all servers start without pgraft. */
-        DISABLE
+        DISABLE,
+        /** The servers restart one after the other. */
+        RESTART,
+        /** The same for those that need a restart. */
+        RESTART_PENDING,
+        CANCEL_RESTART
     }
 
     /**

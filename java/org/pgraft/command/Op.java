@@ -36,7 +36,8 @@ public sealed interface Op {
         NODE_REMOVED(23, VERSION_1_0, Access.ENGINE, Request.NodeRemoved.class, Request.NodeRemoved::read),
         SET_QUOTA(24, VERSION_1_0, Access.ENGINE, Request.SetQuota.class, in -> new Request.SetQuota(in.i64())),
         LEASE_EXPIRE(25, VERSION_1_0, Access.ENGINE, LeaseRequest.Expire.class, LeaseRequest.Expire::read),
-        FAILOVER(26, VERSION_1_0, Access.ENGINE, FailoverRequest.Change.class, FailoverRequest.Change::read);
+        FAILOVER(26, VERSION_1_0, Access.ENGINE, FailoverRequest.Change.class, FailoverRequest.Change::read),
+        CONFIG(27, VERSION_1_0, Access.ENGINE, ConfigRequest.Replace.class, ConfigRequest.Replace::read);
 
         private final int featureLevel;
         private final Format format;
@@ -119,6 +120,9 @@ public sealed interface Op {
         LOG_WAIT(44, AdminRequest.LogWait.class, in -> new AdminRequest.LogWait(in.flag(), in.i64())),
         LOG_LIST(46, AdminRequest.LogList.class, in -> new AdminRequest.LogList(in.i64(), in.i32())),
         SEND_CREDENTIALS(57, AdminRequest.SendCredentials.class, in -> new AdminRequest.SendCredentials()),
+        CONFIG_CHANGE(58, ConfigRequest.Change.class, ConfigRequest.Change::read),
+        CONFIG_STATUS(59, ConfigRequest.Status.class, in -> new ConfigRequest.Status()),
+        CONFIG_HISTORY(60, ConfigRequest.History.class, in -> new ConfigRequest.History()),
         TEST(47, AdminRequest.Test.class, in -> new AdminRequest.Test()),
         SET_DEBUG(48, AdminRequest.SetDebug.class, in -> new AdminRequest.SetDebug(in.flag())),
         SNAPSHOT(50, AdminRequest.Snapshot.class, in -> new AdminRequest.Snapshot()),

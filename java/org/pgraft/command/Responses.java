@@ -68,6 +68,18 @@ public final class Responses {
                         .equals(state);
     }
 
+    /**
+     * Returns a response that is a result.
+     *
+     * @throws PgraftException with its error otherwise
+     */
+    public static ByteBuffer require(ByteBuffer response) throws PgraftException {
+        if (!isOk(response)) {
+            throw new PgraftException(failure(response));
+        }
+        return response;
+    }
+
     /** The body of a result, as a view. */
     public static ByteBuffer body(ByteBuffer response) {
         return response.slice(response.position() + HEADER_BYTES, response.remaining() - HEADER_BYTES);

@@ -127,7 +127,7 @@ public final class Errors {
     }
 
     /** An unexpected exception ended the request. */
-    static Failure requestFailed() {
+    public static Failure requestFailed() {
         return new Failure(
                 SqlState.OUTCOME_UNKNOWN,
                 "the outcome of the request is unknown",

@@ -36,5 +36,9 @@ public enum EventKind {
     FAILOVER_PAUSED,
     FAILOVER_RESUMED,
     /** Other servers count for commits. */
-    QUORUM_CHANGED
+    QUORUM_CHANGED,
+    /** This server uses another version of the configuration of the cluster. */
+    CONFIG_CHANGED,
+    /** A rolling restart has begun, has ended, or has stopped at a server. */
+    ROLLING_RESTART
 }

@@ -3,6 +3,7 @@ package org.pgraft.config;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The settings as {@code native/worker/engine_settings.c} passes them: {@code name=value}, without the prefix
@@ -17,6 +18,10 @@ final class RawSettings {
             final int equals = setting.indexOf('=');
             values.put(setting.substring(0, equals), setting.substring(equals + 1));
         }
+    }
+
+    Stream<String> lines() {
+        return values.keySet().stream().map(name -> name + "=" + values.get(name));
     }
 
     String text(String name) {

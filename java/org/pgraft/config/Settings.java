@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The settings of one node. {@code native/guc.c} defines them with their defaults and ranges;
@@ -231,6 +232,36 @@ public final class Settings {
         return Optional.of(raw.text("credentials_dir"))
                 .filter(text -> !text.isEmpty())
                 .map(pgdata()::resolve);
+    }
+
+    /** The version of the cluster's configuration that the server has read; 0 for none. */
+    public long configVersion() {
+        return raw.number("config_version");
+    }
+
+    /** With failover: all settings of the server, see {@code native/failover/setting_list.c}. */
+    public List<String> serverSettings() {
+        return fields(raw.text("server_settings"));
+    }
+
+    /** With failover: the command line of a trial start, see {@code native/failover/start_check.c}. */
+    public List<String> trialCommand() {
+        return fields(raw.text("server_trial"));
+    }
+
+    /** Splits a list of the C code. */
+    public static List<String> fields(String list) {
+        return List.of(list.split("\037", -1));
+    }
+
+    /**
+     * The same settings with another value of {@code pgraft.tls_enabled}.
+     *
+     * @throws ConfigException if it contradicts another setting
+     */
+    public Settings withTls(String mode) throws ConfigException {
+        return parse(
+                Stream.concat(raw.lines(), Stream.of("tls_enabled=" + mode)).toList());
     }
 
     /** TLS between members. */

@@ -21,6 +21,7 @@ import org.pgraft.bootstrap.HandshakeOnlyServer;
 import org.pgraft.bootstrap.JoinVerifier;
 import org.pgraft.bootstrap.RemovedException;
 import org.pgraft.bootstrap.StartFailure;
+import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.command.Incarnations;
 import org.pgraft.command.Limits;
 import org.pgraft.command.Responses;
@@ -345,6 +346,11 @@ public final class Engine {
         return current != null
                 ? current.serverHealth()
                 : settings.failover().enabled() ? Optional.of(ServerHealth.STARTING) : Optional.empty();
+    }
+
+    /** What keeps the configuration of the server; empty before the node participates. */
+    public Optional<ConfigKeeper> config() {
+        return Optional.ofNullable(replica).map(Replica::config);
     }
 
     /** The name of the primary that this node's server follows; empty if there is none. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.common.EventKind;
 import org.pgraft.failover.service.FailoverService;
 import org.pgraft.identity.IdentityFiles;
@@ -43,6 +44,7 @@ final class EngineEvents implements RaftEvents {
     private final AutoCompactor autoCompactor;
     private final Lessor lessor;
     private final FailoverService failover;
+    private final ConfigKeeper config;
 
     EngineEvents(
             Replica.Parts parts,
@@ -56,7 +58,8 @@ final class EngineEvents implements RaftEvents {
             MemberRegistration memberRegistration,
             AutoCompactor autoCompactor,
             Lessor lessor,
-            FailoverService failover) {
+            FailoverService failover,
+            ConfigKeeper config) {
         this.raft = raft;
         this.store = store;
         this.identity = parts.run().identity();
@@ -71,6 +74,7 @@ final class EngineEvents implements RaftEvents {
         this.autoCompactor = autoCompactor;
         this.lessor = lessor;
         this.failover = failover;
+        this.config = config;
     }
 
     /** Hides the rebuilt store of a member, which may lack entries. The store of a new cluster is complete. */
@@ -150,6 +154,7 @@ final class EngineEvents implements RaftEvents {
         host.storeChanged().run();
         lessor.scheduleCheck();
         failover.applied();
+        config.applied();
         store.get().ifPresent(autoCompactor::consider);
     }
 

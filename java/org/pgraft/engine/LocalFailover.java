@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.command.Request;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.config.HostPort;
@@ -39,7 +40,8 @@ record LocalFailover(
         NodeNames names,
         ServerRebuild rebuild,
         ArchivedTimelines archive,
-        RestoreWatch restores)
+        RestoreWatch restores,
+        ClusterAccess group)
         implements AutoCloseable {
     /** Sends a request that the leader answers, which may be this node. */
     @FunctionalInterface
@@ -55,6 +57,7 @@ record LocalFailover(
             KnownPeers knownPeers,
             SlowDisks slowDisks,
             MemberView members,
+            ConfigKeeper config,
             Leader leader,
             IntConsumer transferLeadership)
             throws IOException {
@@ -65,6 +68,14 @@ record LocalFailover(
         final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
         final RestoreWatch restores = new RestoreWatch(settings.pgdata(), settings.dataDir());
         final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
+        final Group group = new Group(
+                raft,
+                access,
+                knownPeers,
+                slowDisks,
+                members,
+                leader,
+                parts.network().keeper());
         final FailoverService service = new FailoverService(
                 new ServerReport.Member(
                         settings.nodeId(),
@@ -76,22 +87,16 @@ record LocalFailover(
                 rebuild,
                 archive,
                 restores,
+                config,
                 store,
                 access.lease(),
-                new Group(
-                        raft,
-                        access,
-                        knownPeers,
-                        slowDisks,
-                        members,
-                        leader,
-                        parts.network().keeper()),
+                group,
                 transferLeadership,
                 parts.host().clock(),
                 settings.leaseMillis(),
                 settings.electionTimeoutMillis(),
                 parts.host().eventSink());
-        return new LocalFailover(service, names, rebuild, archive, restores);
+        return new LocalFailover(service, names, rebuild, archive, restores, group);
     }
 
     private record Group(

@@ -2,6 +2,7 @@ package org.pgraft.engine;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -36,12 +37,15 @@ final class OperatorRequestHandler {
     private final FailoverService failover;
     private final IntFunction<String> names;
     private final OperatorRequests requests;
+    private final Supplier<Set<Integer>> voters;
 
     /**
      * @param enabled whether failover is turned on
      * @param names the names of the nodes
      */
-    OperatorRequestHandler(boolean enabled, FailoverService failover, IntFunction<String> names) {
+    OperatorRequestHandler(
+            boolean enabled, FailoverService failover, IntFunction<String> names, Supplier<Set<Integer>> voters) {
+        this.voters = voters;
         this.enabled = enabled;
         this.failover = failover;
         this.names = names;
@@ -98,7 +102,8 @@ final class OperatorRequestHandler {
         }
         try {
             final FailoverState state = failover.stateOf(open);
-            final OperatorRequests.Accepted accepted = requests.check(order, state, failover.cluster(state));
+            final OperatorRequests.Accepted accepted =
+                    requests.check(order, state, failover.cluster(state), voters.get());
             final boolean changes = !accepted.orders().equals(state.orders());
             final Answer done = new Answer(
                     Verdict.ANSWERED,

@@ -14,7 +14,9 @@ import org.apache.ratis.thirdparty.io.grpc.Deadline;
 import org.pgraft.bootstrap.ExistingCluster;
 import org.pgraft.bootstrap.HandshakeServer;
 import org.pgraft.bootstrap.PeerMessageDecoder;
+import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.command.Op;
+import org.pgraft.command.PgraftException;
 import org.pgraft.command.Requests;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.Errors;
@@ -58,6 +60,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private final LeaderRequestHandler leaderRequests;
     private final MemberRegistration memberRegistration;
     private final CredentialExchange credentials;
+    private final ConfigKeeper config;
 
     /** The response to the last join request that started this node's Raft group, which takes a moment. */
     private CompletableFuture<Answer> joining = CompletableFuture.completedFuture(null);
@@ -71,7 +74,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             LeaderAccess access,
             LeaderRequestHandler leaderRequests,
             MemberRegistration memberRegistration,
-            CredentialExchange credentials) {
+            CredentialExchange credentials,
+            ConfigKeeper config) {
         this.self = parts.settings().nodeId();
         this.clusterId = parts.settings().clusterId();
         this.clock = parts.host().clock();
@@ -86,6 +90,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         this.leaderRequests = leaderRequests;
         this.memberRegistration = memberRegistration;
         this.credentials = credentials;
+        this.config = config;
     }
 
     @Override
@@ -215,6 +220,13 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     @Override
     public Answer credentials(int from, ByteBuffer body) {
         return isMember(from) ? credentials.receive(body) : Answer.refused("the sender is not a member");
+    }
+
+    @Override
+    public CompletionStage<Answer> config(int from, ByteBuffer body) throws PgraftException {
+        return isMember(from)
+                ? config.answer(body).thenApply(response -> new Answer(Verdict.ANSWERED, response))
+                : answered(Answer.refused("the sender is not a member"));
     }
 
     /** Rejects removed nodes, which may not know yet that they were removed. */

@@ -13,6 +13,9 @@ import java.util.function.IntFunction;
 import org.pgraft.backup.Backups;
 import org.pgraft.bootstrap.DirectoryProbe;
 import org.pgraft.bootstrap.PeerMessageDecoder;
+import org.pgraft.clusterconfig.ConfigKeeper;
+import org.pgraft.clusterconfig.ConfigRequests;
+import org.pgraft.clusterconfig.ConfigStore;
 import org.pgraft.command.Request;
 import org.pgraft.common.AppliedIndex;
 import org.pgraft.common.BootClock;
@@ -98,6 +101,7 @@ final class Replica {
     private final LeaderAccess access;
     private final Membership membership;
     private final MemberRegistration memberRegistration;
+    private final ConfigKeeper config;
     private final LocalFailover failover;
     private final LeaderClient leaderClient;
     private final ReadBarrier barrier;
@@ -179,6 +183,8 @@ final class Replica {
                 parts.failed());
 
         // failover, and what only the leader does
+        final ConfigStore configStore = new ConfigStore(store::get, this::catchUp, access::propose);
+        config = new ConfigKeeper(settings, configStore, host.server(), host.eventSink(), clock);
         failover = LocalFailover.create(
                 parts,
                 raft,
@@ -187,6 +193,7 @@ final class Replica {
                 knownPeers,
                 slowDisks,
                 members,
+                config,
                 this::askLeader,
                 this::transferIfLeader);
         final Lessor lessor = new Lessor(
@@ -201,8 +208,8 @@ final class Replica {
                 settings.compactionThreshold(),
                 settings.compactionAgeMillis(),
                 settings.maxStoreBytes());
-        final OperatorRequestHandler operators =
-                new OperatorRequestHandler(settings.failover().enabled(), failover.service(), failover.names());
+        final OperatorRequestHandler operators = new OperatorRequestHandler(
+                settings.failover().enabled(), failover.service(), failover.names(), failover.group()::voters);
         final LeaderRequestHandler leaderRequests = new LeaderRequestHandler(
                 store::get, applied, members, membership, lessor, failover.service(), operators, access.log());
 
@@ -222,10 +229,24 @@ final class Replica {
                 operators,
                 memberRegistration,
                 credentials,
+                new ConfigRequests(
+                        settings.failover().enabled(),
+                        configStore,
+                        new ConfigPeers(self, cluster, raft, clients, this::askLeader, config),
+                        clock),
                 waiter,
                 barrier);
         peerRequests = new PeerRequestHandler(
-                parts, raft, store, knownPeers, slowDisks, access, leaderRequests, memberRegistration, credentials);
+                parts,
+                raft,
+                store,
+                knownPeers,
+                slowDisks,
+                access,
+                leaderRequests,
+                memberRegistration,
+                credentials,
+                config);
         final NodeLabels labels = new NodeLabels(failover.names());
         leaders = new LeaderEvents(host.eventSink(), labels);
         reporter = new StatusReporter(
@@ -250,13 +271,18 @@ final class Replica {
                 memberRegistration,
                 autoCompactor,
                 lessor,
-                failover.service());
+                failover.service(),
+                config);
     }
 
     /** The leader can be this node. Then its own failover answers, so the two refer to each other. */
     private CompletableFuture<ByteBuffer> askLeader(Request request, long timeoutNanos) {
         return leaderClient.execute(
                 request.encode(), parts.host().clock().nanos() + timeoutNanos, LeaderClient.Policy.read());
+    }
+
+    private CompletableFuture<ByteBuffer> catchUp(long deadlineNanos) {
+        return barrier.pass(deadlineNanos);
     }
 
     private void leaveSlowDisk(int node) {
@@ -362,6 +388,10 @@ final class Replica {
         return access;
     }
 
+    ConfigKeeper config() {
+        return config;
+    }
+
     StatusReporter reporter() {
         return reporter;
     }
@@ -403,6 +433,7 @@ final class Replica {
         access.lease().setInterval(changed.heartbeatIntervalMillis());
         autoCompactor.setHistory(changed.compactionThreshold(), changed.compactionAgeMillis());
         failover.archive().setCommand(changed.restoreCommand());
+        config.reload(changed);
     }
 
     /**
@@ -416,6 +447,7 @@ final class Replica {
         }
         access.lease().lost("the engine stops");
         failover.close();
+        config.close();
         access.queue().close();
         parts.network().port().connectionLimiter().closeUnidentified();
         server.close();

@@ -5,7 +5,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.pgraft.backup.ClusterInit;
+import org.pgraft.clusterconfig.ConfigRequests;
 import org.pgraft.command.AdminRequest;
+import org.pgraft.command.ConfigRequest;
 import org.pgraft.command.Op;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Request;
@@ -41,6 +43,7 @@ final class RequestRouter {
     private final LocalReads reads;
     private final SelfTest selfTest;
     private final CredentialExchange credentials;
+    private final ConfigRequests config;
     private final RequestCounters counters;
 
     /** Creates the handlers of the requests that this node carries out itself. */
@@ -54,6 +57,7 @@ final class RequestRouter {
             OperatorRequestHandler operators,
             MemberRegistration memberRegistration,
             CredentialExchange credentials,
+            ConfigRequests config,
             ConditionWaiter waiter,
             ReadBarrier barrier) {
         final Executor slow = parts.threads().slow();
@@ -77,6 +81,7 @@ final class RequestRouter {
                 new LocalReads(raft, applied, store, waiter, slow, clusterInit::notMember),
                 new SelfTest(parts.settings().dataDir(), store::get, leader, slow),
                 credentials,
+                config,
                 access.requestCounters());
     }
 
@@ -91,6 +96,7 @@ final class RequestRouter {
             LocalReads reads,
             SelfTest selfTest,
             CredentialExchange credentials,
+            ConfigRequests config,
             RequestCounters counters) {
         this.raft = raft;
         this.proposals = proposals;
@@ -102,6 +108,7 @@ final class RequestRouter {
         this.reads = reads;
         this.selfTest = selfTest;
         this.credentials = credentials;
+        this.config = config;
         this.counters = counters;
     }
 
@@ -178,6 +185,7 @@ final class RequestRouter {
             case BACKUP -> backups.backup((AdminRequest.Backup) request, deadlineNanos);
             case BACKUP_VERIFY -> backups.verify((AdminRequest.BackupVerify) request, deadlineNanos);
             case SEND_CREDENTIALS -> credentials.send();
+            case CONFIG_CHANGE, CONFIG_STATUS, CONFIG_HISTORY -> config.submit((ConfigRequest) request, deadlineNanos);
             case TEST -> selfTest.run(deadlineNanos);
             // The worker carries it out: only the worker knows the server log.
             case SET_DEBUG ->

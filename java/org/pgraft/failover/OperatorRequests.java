@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -57,15 +58,21 @@ public final class OperatorRequests {
      *
      * @throws PgraftException if it is refused, with the reason
      */
-    public Accepted check(Order order, FailoverState state, Cluster cluster) throws PgraftException {
+    public Accepted check(Order order, FailoverState state, Cluster cluster, Set<Integer> voters)
+            throws PgraftException {
         final Orders orders = state.orders();
         return switch (order.kind()) {
             case PAUSE -> new Accepted(pause(orders), 0);
             case RESUME -> new Accepted(resume(orders), 0);
-            case DISABLE -> new Accepted(orders.withMode(Mode.DISABLED).withSuccessor(0, false), 0);
+            case DISABLE ->
+                new Accepted(
+                        orders.withMode(Mode.DISABLED).withSuccessor(0, false).withRestart(RollingRestart.NONE), 0);
             case SWITCHOVER -> switchover(order.server(), state, cluster);
             case FAILOVER -> failover(member(order.server(), cluster), order.acceptLoss(), state, cluster);
             case COPY -> copy(member(order.server(), cluster), state, cluster);
+            case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
+            case RESTART_PENDING -> new Accepted(restart(true, state, cluster, voters), 0);
+            case CANCEL_RESTART -> new Accepted(RestartDecision.end(state, RollingRestart.NONE), 0);
         };
     }
 
@@ -73,7 +80,7 @@ public final class OperatorRequests {
 
     private static Orders pause(Orders orders) throws PgraftException {
         return switch (orders.mode()) {
-            case ACTIVE -> orders.withMode(Mode.PAUSED).withSuccessor(0, false);
+            case ACTIVE -> orders.withMode(Mode.PAUSED).withSuccessor(0, false).withRestart(RollingRestart.NONE);
             case PAUSED, DISABLED -> orders;
             case RESUMING ->
                 throw refused(
@@ -294,6 +301,37 @@ public final class OperatorRequests {
             throw refused("server \"" + names.apply(node) + "\" is a witness", "It has no copy of the data.", "");
         }
         return new Accepted(state.orders().withCopy(node, true), node);
+    }
+
+    /* ---------- rolling restart ---------- */
+
+    /** A member that is down needs no restart. It gets the configuration when it starts. */
+    private Orders restart(boolean pendingOnly, FailoverState state, Cluster cluster, Set<Integer> voters)
+            throws PgraftException {
+        if (state.orders().restart().isActive()) {
+            return state.orders();
+        }
+        requirePrimary(state, cluster, "Retry when there is a primary.");
+        if (state.orders().paused()) {
+            throw refused("failover is paused", "", "Run SELECT pgraft_failover_resume() before a rolling restart.");
+        }
+        final Set<Integer> running = cluster.members().stream()
+                .filter(cluster.reports()::containsKey)
+                .collect(Collectors.toSet());
+        if (!RestartDecision.canSpare(state.primary(), voters, running::contains)) {
+            final String missing = voters.stream()
+                    .filter(node -> !running.contains(node))
+                    .sorted()
+                    .map(names::apply)
+                    .collect(Collectors.joining(", "));
+            throw refused(
+                    "a restart would cost the cluster its majority",
+                    missing.isEmpty()
+                            ? "Only two members have a vote."
+                            : "These members do not respond: " + missing + ".",
+                    missing.isEmpty() ? "Add a third member, which can be a witness." : "Start them first.");
+        }
+        return state.orders().withRestart(RollingRestart.begin(state.version() + 1, pendingOnly, running));
     }
 
     /* ---------- removal of a member ---------- */

@@ -11,7 +11,7 @@ import java.util.Set;
  * @param acceptLoss whether the successor may lack acknowledged commits
  * @param copies node ids of the servers that shall replace their data by a copy of the primary
  */
-public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> copies) {
+public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> copies, RollingRestart restart) {
     /** Whether another server may be promoted if the primary fails. */
     public enum Mode {
         ACTIVE,
@@ -27,7 +27,7 @@ public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> 
     }
 
     /** No requests. */
-    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of());
+    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of(), RollingRestart.NONE);
 
     public Orders {
         copies = Set.copyOf(copies);
@@ -39,11 +39,15 @@ public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> 
     }
 
     public Orders withMode(Mode wanted) {
-        return new Orders(wanted, successor, acceptLoss, copies);
+        return new Orders(wanted, successor, acceptLoss, copies, restart);
     }
 
     public Orders withSuccessor(int node, boolean mayLose) {
-        return new Orders(mode, node, mayLose, copies);
+        return new Orders(mode, node, mayLose, copies, restart);
+    }
+
+    public Orders withRestart(RollingRestart wanted) {
+        return new Orders(mode, successor, acceptLoss, copies, wanted);
     }
 
     public Orders withCopy(int node, boolean wanted) {
@@ -53,6 +57,6 @@ public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> 
         } else {
             changed.remove(node);
         }
-        return new Orders(mode, successor, acceptLoss, changed);
+        return new Orders(mode, successor, acceptLoss, changed, restart);
     }
 }

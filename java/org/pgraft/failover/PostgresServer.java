@@ -138,6 +138,9 @@ public interface PostgresServer {
      */
     Optional<ServerReport> report(ServerReport.Member member);
 
+    /** Its reloads and planned restarts. Any thread may call this. */
+    ServerMaintenance maintenance();
+
     /** What the server needs help with. */
     Problem problem();
 

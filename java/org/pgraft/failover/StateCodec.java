@@ -10,6 +10,7 @@ import org.pgraft.proto.FailoverProtos.CommitQuorumProto;
 import org.pgraft.proto.FailoverProtos.FailoverStateProto;
 import org.pgraft.proto.FailoverProtos.OrdersProto;
 import org.pgraft.proto.FailoverProtos.PromotionProto;
+import org.pgraft.proto.FailoverProtos.RollingRestartProto;
 import org.pgraft.proto.FailoverProtos.WalEndProto;
 
 /** Converts the replicated state to and from its messages in {@code failover.proto}. Stateless. */
@@ -88,11 +89,12 @@ final class StateCodec {
     }
 
     private static OrdersProto.Builder write(Orders orders) {
-        return OrdersProto.newBuilder()
+        final OrdersProto.Builder out = OrdersProto.newBuilder()
                 .setMode(OrdersProto.Mode.valueOf(orders.mode().name()))
                 .setSuccessor(orders.successor())
                 .setAcceptLoss(orders.acceptLoss())
                 .addAllCopies(sorted(orders.copies()));
+        return orders.restart().id() == 0 ? out : out.setRestart(write(orders.restart()));
     }
 
     private static Orders read(OrdersProto in) {
@@ -100,7 +102,35 @@ final class StateCodec {
                 Orders.Mode.valueOf(in.getMode().name()),
                 in.getSuccessor(),
                 in.getAcceptLoss(),
-                Set.copyOf(in.getCopiesList()));
+                Set.copyOf(in.getCopiesList()),
+                in.hasRestart() ? read(in.getRestart()) : RollingRestart.NONE);
+    }
+
+    private static RollingRestartProto.Builder write(RollingRestart restart) {
+        return RollingRestartProto.newBuilder()
+                .setId(restart.id())
+                .setPendingOnly(restart.pendingOnly())
+                .addAllServers(sorted(restart.servers()))
+                .setPreparedVersion(restart.prepared().configVersion())
+                .setPreparedWal(write(restart.prepared().wal()))
+                .setTurnNode(restart.turn().node())
+                .setTurnStart(restart.turn().start())
+                .setTurnMethod(RollingRestartProto.Method.valueOf(
+                        restart.turn().method().name()))
+                .setFailed(restart.failed());
+    }
+
+    private static RollingRestart read(RollingRestartProto in) {
+        return new RollingRestart(
+                in.getId(),
+                in.getPendingOnly(),
+                Set.copyOf(in.getServersList()),
+                new RollingRestart.Prepared(in.getPreparedVersion(), read(in.getPreparedWal())),
+                new RollingRestart.Turn(
+                        in.getTurnNode(),
+                        in.getTurnStart(),
+                        RollingRestart.Method.valueOf(in.getTurnMethod().name())),
+                in.getFailed());
     }
 
     static WalEndProto.Builder write(WalEnd end) {

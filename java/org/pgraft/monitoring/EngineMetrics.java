@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.common.BootClock;
 import org.pgraft.common.EngineStatus;
 import org.pgraft.common.EngineStatus.Counters;
@@ -65,6 +66,7 @@ final class EngineMetrics extends Collector {
         engine.serverHealth().ifPresent(server -> {
             addServer(metrics, server);
             addPoolers(metrics);
+            addConfig(metrics);
         });
         addGauge(
                 metrics,
@@ -106,6 +108,26 @@ final class EngineMetrics extends Collector {
                 "pgraft_lease_rounds",
                 "Rounds in which the leader renewed its lease since the worker started.",
                 status.counters().leaseRounds());
+    }
+
+    private void addConfig(List<MetricFamilySamples> metrics) {
+        addGauge(
+                metrics,
+                "pgraft_config_version",
+                "Version of the cluster's configuration that this server uses; NaN if unknown.",
+                ifKnown(engine.config().map(ConfigKeeper::usedVersion).orElse(-1L)));
+        addGauge(
+                metrics,
+                "pgraft_config_differences",
+                "Settings of the cluster that this server does not use, and those of ALTER SYSTEM; NaN if unknown.",
+                ifKnown(engine.config()
+                        .map(config -> config.differences().orElse(-1))
+                        .orElse(-1L)));
+        addGauge(
+                metrics,
+                "pgraft_restart_pending",
+                "1 if a change has no effect until this server restarts.",
+                failover.maintenance().needsRestart() ? 1 : 0);
     }
 
     private void addRequests(List<MetricFamilySamples> metrics, Counters counters) {

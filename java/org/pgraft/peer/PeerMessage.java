@@ -44,7 +44,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         /** Reports that the disk of the sender is slow. */
         SLOW_DISK(7),
         /** Offers the shared credentials of the sender. */
-        CREDENTIALS(8);
+        CREDENTIALS(8),
+        /** Asks the receiver to check a configuration, or for its settings; see {@code config.proto}. */
+        CONFIG(9);
 
         private final byte code;
 

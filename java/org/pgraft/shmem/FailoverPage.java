@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.PrimaryQuorum;
+import org.pgraft.failover.ServerMaintenance;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
@@ -21,6 +22,7 @@ import org.pgraft.failover.status.UnusedSlot;
 import org.pgraft.shmem.Headers.PgraftFailover;
 import org.pgraft.shmem.Headers.PgraftFailoverAction;
 import org.pgraft.shmem.Headers.PgraftGuard;
+import org.pgraft.shmem.Headers.PgraftMaintenance;
 import org.pgraft.shmem.Headers.PgraftPeerServer;
 import org.pgraft.shmem.Headers.PgraftProbeStep;
 import org.pgraft.shmem.Headers.PgraftServerProblem;
@@ -58,7 +60,8 @@ public final class FailoverPage implements PostgresServer {
         PgraftFailover.STANDBYS_COUNT,
         PgraftFailover.REPLAYING,
         PgraftFailover.READABLE,
-        PgraftFailover.PROBLEM
+        PgraftFailover.PROBLEM,
+        PgraftFailover.MAINTENANCE + PgraftMaintenance.RESTART_PENDING
     };
 
     private final SharedMemory memory;
@@ -88,6 +91,11 @@ public final class FailoverPage implements PostgresServer {
 
     private void write(int offset, long value) {
         memory.writeAndFence(page + offset, value);
+    }
+
+    @Override
+    public ServerMaintenance maintenance() {
+        return new MaintenancePage(memory, page + PgraftFailover.MAINTENANCE, wakeWorker);
     }
 
     /** The part with the findings of the doctor. Any thread may call this. */

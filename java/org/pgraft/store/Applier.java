@@ -6,6 +6,7 @@ import java.util.List;
 import org.lmdbjava.Txn;
 import org.pgraft.command.Batch;
 import org.pgraft.command.BatchResult;
+import org.pgraft.command.ConfigRequest;
 import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.Failure;
 import org.pgraft.command.GrantRequest;
@@ -44,7 +45,8 @@ final class Applier {
     private final Dedupe dedupe;
     private final MemberTable members;
     private final LeaderLeaseTable leaderLease;
-    private final FailoverTable failover;
+    private final RecordTable failover;
+    private final RecordTable configuration;
     private final TtlLeases ttlLeases;
     private final KeyGrants keyGrants;
     private final Scratch scratch = new Scratch();
@@ -55,7 +57,8 @@ final class Applier {
             Dedupe dedupe,
             MemberTable members,
             LeaderLeaseTable leaderLease,
-            FailoverTable failover,
+            RecordTable failover,
+            RecordTable configuration,
             TtlLeases ttlLeases,
             KeyGrants keyGrants) {
         this.tables = tables;
@@ -64,6 +67,7 @@ final class Applier {
         this.members = members;
         this.leaderLease = leaderLease;
         this.failover = failover;
+        this.configuration = configuration;
         this.ttlLeases = ttlLeases;
         this.keyGrants = keyGrants;
     }
@@ -193,7 +197,14 @@ final class Applier {
                 case NODE_REMOVED -> internal(() -> removeNode((Request.NodeRemoved) request));
                 case SET_QUOTA -> internal(() -> setQuota(((Request.SetQuota) request).bytes()));
                 case LEASE_EXPIRE -> internal(() -> ttlLeaseChanges.expire((LeaseRequest.Expire) request, at.term()));
-                case FAILOVER -> internal(() -> failover.change(txn, (FailoverRequest.Change) request));
+                case FAILOVER -> {
+                    final FailoverRequest.Change change = (FailoverRequest.Change) request;
+                    yield internal(() -> failover.change(txn, change.version(), change.state()));
+                }
+                case CONFIG -> {
+                    final ConfigRequest.Replace replace = (ConfigRequest.Replace) request;
+                    yield internal(() -> configuration.change(txn, replace.version(), replace.state()));
+                }
             };
         }
 

@@ -70,11 +70,11 @@ public final class DetachedStore {
     /**
      * Prepares a copy as the initial state of a new cluster.
      *
-     * <p>Keys keep their values, create revisions, mod revisions and versions. TTL leases and grants are kept. Members,
-     * the leader lease, results of batches and the quota of the old cluster are deleted. The revision is increased by
-     * {@link #REVISIONS_SKIPPED} and older revisions are compacted, so reading a revision of the old cluster is an
-     * error and never returns another state. Lease ids are skipped, because the old cluster may have granted more
-     * leases after the backup.
+     * <p>Keys keep their values, create revisions, mod revisions and versions. TTL leases, grants and the configuration
+     * are kept. Members, the leader lease, results of batches and the quota of the old cluster are deleted. The
+     * revision is increased by {@link #REVISIONS_SKIPPED} and older revisions are compacted, so reading a revision of
+     * the old cluster is an error and never returns another state. Lease ids are skipped, because the old cluster may
+     * have granted more leases after the backup.
      *
      * @throws StoreFailedException if the copy cannot be changed
      */
@@ -84,7 +84,7 @@ public final class DetachedStore {
                 tables.dedupe().drop(txn);
                 tables.members().drop(txn);
                 new LeaderLeaseTable(tables.meta()).clear(txn);
-                new FailoverTable(tables.meta()).clear(txn);
+                RecordTable.failover(tables.meta()).clear(txn);
                 final Counters counters = new Counters();
                 counters.load(txn, tables.meta());
                 counters.add(Counter.REVISION, REVISIONS_SKIPPED);

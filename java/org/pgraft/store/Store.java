@@ -74,7 +74,11 @@ public final class Store implements AutoCloseable {
 
     /** The published state after one entry. */
     private record Published(
-            StoreStats stats, Optional<LeaderLeaseRecord> lease, FailoverRecord failover, List<MemberRecord> members) {}
+            StoreStats stats,
+            Optional<LeaderLeaseRecord> lease,
+            VersionedRecord failover,
+            VersionedRecord configuration,
+            List<MemberRecord> members) {}
 
     private final Tables tables;
     private final long generation;
@@ -85,7 +89,8 @@ public final class Store implements AutoCloseable {
     private final Dedupe dedupe;
     private final MemberTable members;
     private final LeaderLeaseTable leaderLease;
-    private final FailoverTable failover;
+    private final RecordTable failover;
+    private final RecordTable configuration;
     private final TtlLeases ttlLeases;
     private final KeyGrants keyGrants;
     private final Applier applier;
@@ -105,10 +110,12 @@ public final class Store implements AutoCloseable {
         this.dedupe = new Dedupe(tables.dedupe());
         this.members = new MemberTable(tables.members());
         this.leaderLease = new LeaderLeaseTable(tables.meta());
-        this.failover = new FailoverTable(tables.meta());
+        this.failover = RecordTable.failover(tables.meta());
+        this.configuration = RecordTable.configuration(tables.meta());
         this.ttlLeases = new TtlLeases(tables);
         this.keyGrants = new KeyGrants(tables);
-        this.applier = new Applier(tables, counters, dedupe, members, leaderLease, failover, ttlLeases, keyGrants);
+        this.applier = new Applier(
+                tables, counters, dedupe, members, leaderLease, failover, configuration, ttlLeases, keyGrants);
         this.reader = new StoreReader(
                 tables, gate, cause -> failed("could not read the store in \"" + directory + "\"", cause));
     }
@@ -148,6 +155,7 @@ public final class Store implements AutoCloseable {
             members.load(txn);
             leaderLease.load(txn);
             failover.load(txn);
+            configuration.load(txn);
             ttlLeases.load(txn);
             keyGrants.load(txn);
         }
@@ -170,6 +178,7 @@ public final class Store implements AutoCloseable {
                         counters.get(Counter.DELETES)),
                 leaderLease.last(),
                 failover.current(),
+                configuration.current(),
                 all);
     }
 
@@ -394,8 +403,13 @@ public final class Store implements AutoCloseable {
     }
 
     /** The state of failover. */
-    public FailoverRecord failover() {
+    public VersionedRecord failover() {
         return published.failover();
+    }
+
+    /** The configuration of the cluster. */
+    public VersionedRecord configuration() {
+        return published.configuration();
     }
 
     /**

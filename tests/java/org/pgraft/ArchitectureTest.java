@@ -51,6 +51,7 @@ final class ArchitectureTest {
             "failover.status",
             "failover.offline",
             "failover.rebuild",
+            "clusterconfig",
             "failover.service",
             "ratis.storage",
             "ratis.transport",

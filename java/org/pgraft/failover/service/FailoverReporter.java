@@ -10,6 +10,7 @@ import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
+import org.pgraft.failover.RollingRestart;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +68,7 @@ final class FailoverReporter {
                     now.orders().paused() ? EventKind.FAILOVER_PAUSED : EventKind.FAILOVER_RESUMED,
                     now.orders().paused() ? "no other server takes over" : "another server can take over");
         }
+        reportRestart(before.orders().restart(), now.orders().restart());
         // During a change, several quorums are recorded.
         if (now.quorums().size() == 1 && !now.quorums().equals(before.quorums())) {
             events.report(
@@ -75,6 +77,15 @@ final class FailoverReporter {
         final int successor = before.orders().successor();
         if (successor != 0 && now.orders().successor() == 0 && now.promotions().equals(before.promotions())) {
             LOG.warn("the order to make {} the primary was canceled", names.apply(successor));
+        }
+    }
+
+    private void reportRestart(RollingRestart before, RollingRestart now) {
+        if (now.failed() != 0 && (now.id() != before.id() || before.failed() == 0)) {
+            events.report(EventKind.ROLLING_RESTART, "stopped at " + names.apply(now.failed()));
+            LOG.warn("the rolling restart has stopped at {}", names.apply(now.failed()));
+        } else if (now.isActive() != before.isActive()) {
+            events.report(EventKind.ROLLING_RESTART, now.isActive() ? "begun" : "ended");
         }
     }
 

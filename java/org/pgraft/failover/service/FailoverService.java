@@ -11,6 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
+import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
@@ -32,14 +33,15 @@ import org.pgraft.failover.ServerDecision;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.SlotName;
+import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.failover.status.ServerStatus;
 import org.pgraft.lease.LeaderLease;
-import org.pgraft.store.FailoverRecord;
 import org.pgraft.store.Store;
+import org.pgraft.store.VersionedRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -90,6 +92,7 @@ public final class FailoverService {
     private final FailoverPrimary primary;
     private final FailoverLeader leader;
     private final ServerControl control;
+    private final PlannedRestarts restarts;
     private final LeaderPlacement placement;
     private final OutageMeter outages = new OutageMeter();
     private final ClientProbe probe = new ClientProbe();
@@ -125,6 +128,7 @@ public final class FailoverService {
             ServerRebuild rebuild,
             ArchivedTimelines archive,
             RestoreWatch restores,
+            ConfigKeeper config,
             Supplier<Optional<Store>> store,
             LeaderLease lease,
             ClusterAccess group,
@@ -176,6 +180,8 @@ public final class FailoverService {
                 this::isBehind,
                 this::propose,
                 clock);
+        restarts = new PlannedRestarts(server, config, group, this::propose);
+        config.onChange(rounds::request);
         placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
         leader = new FailoverLeader(
                 new PrimaryDecision(rules, settings.afterShutdown()),
@@ -214,8 +220,8 @@ public final class FailoverService {
         }
     }
 
-    private FailoverRecord stored() {
-        return store.get().map(Store::failover).orElse(FailoverRecord.NONE);
+    private VersionedRecord stored() {
+        return store.get().map(Store::failover).orElse(VersionedRecord.NONE);
     }
 
     /** Called when the leader lease was extended. After a change of the state, the next round renews the lease. */
@@ -239,7 +245,9 @@ public final class FailoverService {
         try {
             final long now = clock.nanos();
             final Fault fault = probe.check(server.probe(), rounds.plannedMillis(), now);
-            if (probe.isLate() || now - group.heardNanos(now) > Pace.LATE_NANOS) {
+            if (probe.isLate()
+                    || now - group.heardNanos(now) > Pace.LATE_NANOS
+                    || state.orders().restart().isActive()) {
                 rounds.changed();
             }
             final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
@@ -262,7 +270,8 @@ public final class FailoverService {
         readState();
         final ServerReport own = restores.check(found, state);
         final LeaderView seen = view;
-        observed = new Observed(own, server.isReplaying() && server.isReadable(), state);
+        final boolean open = server.isReadable() && !server.maintenance().isClosed(clock.nanos());
+        observed = new Observed(own, server.isReplaying() && open, state);
         reportChange(seen);
         reporter.rebuilt(rebuild.copied());
         outages.see(seen, state, group.heardNanos(clock.nanos()), clock.nanos());
@@ -276,8 +285,8 @@ public final class FailoverService {
             archive.report(state.epoch());
             act(own, seen);
         }
-        final ServerReport described =
-                own.withCondition(explainer.condition(own, control.desired().activity(), state, primary.condition()));
+        final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
+        final ServerReport described = own.withCondition(restarts.explain(condition, self.node(), state));
         report(described);
         coordinate(own);
         if (knowsServers()) {
@@ -295,7 +304,7 @@ public final class FailoverService {
     }
 
     private void readState() throws PgraftException {
-        final FailoverRecord record = stored();
+        final VersionedRecord record = stored();
         if (record.version() > state.version()) {
             state = FailoverState.decode(record.state());
         }
@@ -323,7 +332,10 @@ public final class FailoverService {
             server.peers(ownSlot, peers(seen));
         }
         server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
-        control.apply(own, state, current, seen);
+        final boolean planned =
+                restarts.round(own, state, seen, control.desired().action(), clock.nanos());
+        // Without a leader, its last answer can be outdated.
+        control.apply(own, state, current, seen, planned && (lease.isHeld() || isLedElsewhere()));
         if (control.desired().action() == Desired.Action.PROMOTE) {
             primary.prepare(current, self.node(), group.voters());
         }
@@ -437,7 +449,7 @@ public final class FailoverService {
 
     /** The replicated state. */
     public FailoverState stateOf(Store open) throws PgraftException {
-        final FailoverRecord record = open.failover();
+        final VersionedRecord record = open.failover();
         final FailoverState decoded = record.version() == 0 ? FailoverState.INITIAL : state;
         return record.version() == decoded.version() ? decoded : FailoverState.decode(record.state());
     }

@@ -107,8 +107,9 @@ final class ServerControl {
      * @param state the replicated state
      * @param current the same state, without the order for a copy that this server has finished
      * @param seen the leader's last answer
+     * @param planned whether a {@link PlannedRestarts planned restart} is due
      */
-    void apply(ServerReport own, FailoverState state, FailoverState current, LeaderView seen) {
+    void apply(ServerReport own, FailoverState state, FailoverState current, LeaderView seen, boolean planned) {
         final boolean correct = isHistoryCorrect(own, state, seen);
         server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
         final Desired next =
@@ -118,7 +119,9 @@ final class ServerControl {
             desired = next;
         }
         final boolean proceeds = correct && !awaitsFiles(next, state) && isLossCounted(current, own);
-        final Action action = proceeds ? action(next, state, current, own) : Action.FENCE;
+        final boolean inPlace = planned && own.role() == Role.PRIMARY && next.action() == Desired.Action.NONE;
+        final Action action = !proceeds ? Action.FENCE : inPlace ? Action.HAND_OVER : action(next, state, current, own);
+        server.maintenance().restart(inPlace || (planned && own.role() == Role.STANDBY && restartInTurn(true)));
         final boolean restart = server.problem().needsRestart() && restartInTurn(true);
         final String upstream =
                 primaryHost.connection(current.address(), own.upstream().receiving());
@@ -185,7 +188,10 @@ final class ServerControl {
                 yield Action.FOLLOW;
             }
             // Otherwise a later start would replace the data of the primary.
-            case PROMOTE -> rebuild.cancel() && restores.preparePromotion() ? Action.PROMOTE : Action.NONE;
+            case PROMOTE ->
+                server.maintenance().isConfigured() && rebuild.cancel() && restores.preparePromotion()
+                        ? Action.PROMOTE
+                        : Action.NONE;
             case DEMOTE -> {
                 // A server that hangs does not restart, and its sessions would wait for the lease in vain.
                 server.giveUpLease(clock.nanos());

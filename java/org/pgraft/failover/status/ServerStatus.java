@@ -84,6 +84,10 @@ public record ServerStatus(
         final ServerReport server = cluster.reports().get(node);
         final String name = names.apply(node);
         final boolean counts = state.isSynchronous(node);
+        final String restart = state.orders().restart().word(node);
+        // The last line with a name counts.
+        final String columns =
+                (server == null ? "" : server.columns()) + (restart.isEmpty() ? "" : "restart=" + restart + "\n");
         if (server == null) {
             final Obstacle silence = silent(failures.apply(node), node == state.primary() && noPrimary.isNone());
             return new ServerStatus(
@@ -93,7 +97,7 @@ public record ServerStatus(
                     Role.UNKNOWN,
                     new Condition(ServerState.UNREACHABLE, silence.of(name)),
                     UNKNOWN,
-                    "",
+                    columns,
                     UNKNOWN,
                     Optional.of(counts),
                     UNKNOWN);
@@ -106,7 +110,7 @@ public record ServerStatus(
                     Role.WITNESS,
                     server.condition().of(name),
                     UNKNOWN,
-                    "",
+                    columns,
                     UNKNOWN,
                     Optional.of(counts),
                     UNKNOWN);
@@ -124,7 +128,7 @@ public record ServerStatus(
                 leads ? Role.PRIMARY : Role.STANDBY,
                 condition,
                 UNKNOWN,
-                server.columns(),
+                columns,
                 primary == null || !state.contains(server)
                         ? UNKNOWN
                         : Math.max(0, primary.end().position() - server.end().position()),

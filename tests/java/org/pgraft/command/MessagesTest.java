@@ -26,6 +26,7 @@ import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
+import org.pgraft.failover.RollingRestart;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Flushed;
@@ -203,7 +204,18 @@ final class MessagesTest {
                 number(),
                 number(),
                 flag(),
-                new Orders(any(Orders.Mode.values()), id(), flag(), Set.of(id())),
+                new Orders(
+                        any(Orders.Mode.values()),
+                        id(),
+                        flag(),
+                        Set.of(id()),
+                        new RollingRestart(
+                                number() | 1,
+                                flag(),
+                                Set.of(id()),
+                                new RollingRestart.Prepared(number(), new WalEnd(number(), number())),
+                                new RollingRestart.Turn(id(), number(), any(RollingRestart.Method.values())),
+                                id())),
                 number());
     }
 

@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 
 /** A request of each kind, with the bytes that the C code or the engine sends for it. */
@@ -113,6 +114,24 @@ final class Samples {
         all.put(
                 new FailoverRequest.Order(FailoverRequest.Kind.FAILOVER, "n2", true),
                 op(36).u8(3).text("n2").u8(1).done());
+        all.put(
+                new ConfigRequest.Replace(7, ByteBuffer.allocate(3)),
+                op(27).i64(7).bytes(ByteBuffer.allocate(3)).done());
+        all.put(
+                new ConfigRequest.Change("ann", -1, 4, Map.of("jit", Optional.empty(), "work_mem", Optional.of("1MB"))),
+                op(58).text("ann")
+                        .i64(-1)
+                        .i64(4)
+                        .u16(2)
+                        .text("JIT")
+                        .u8(0)
+                        .text("")
+                        .text("work_mem")
+                        .u8(1)
+                        .text("1MB")
+                        .done());
+        all.put(new ConfigRequest.Status(), op(59).done());
+        all.put(new ConfigRequest.History(), op(60).done());
         all.put(new Request.SetQuota(1L << 34), op(24).i64(1L << 34).done());
         all.put(new Request.Barrier(), op(40).done());
         all.put(new AdminRequest.Init(), op(41).done());

@@ -94,8 +94,8 @@ final class OperatorRequestsTest {
     }
 
     private int accept(Kind kind, String server, boolean acceptLoss) throws PgraftException {
-        final OperatorRequests.Accepted accepted =
-                requests.check(new Order(kind, server, acceptLoss), state, cluster());
+        final OperatorRequests.Accepted accepted = requests.check(
+                new Order(kind, server, acceptLoss), state, cluster(), cluster().members());
         state = state.withOrders(accepted.orders());
         return accepted.node();
     }
@@ -110,7 +110,7 @@ final class OperatorRequestsTest {
         standby(3, 499 * MB, 200);
 
         assertEquals(3, accept(Kind.SWITCHOVER, "", false), "priority");
-        assertEquals(new Orders(Mode.ACTIVE, 3, false, Set.of()), state.orders());
+        assertEquals(Orders.NONE.withSuccessor(3, false), state.orders());
         assertEquals(3, accept(Kind.SWITCHOVER, "", false), "the same switchover");
         assertEquals(
                 "a switchover to server \"n3\" is in progress",

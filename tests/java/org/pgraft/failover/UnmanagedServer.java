@@ -5,9 +5,15 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.tool.cli.Action;
 
 /** A server that pgraft does not control. */
 public final class UnmanagedServer implements PostgresServer {
+    @Override
+    public ServerMaintenance maintenance() {
+        throw new UnsupportedOperationException("pgraft does not control this server");
+    }
+
     @Override
     public Optional<ServerReport> report(ServerReport.Member member) {
         return Optional.empty();

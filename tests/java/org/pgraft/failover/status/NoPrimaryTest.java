@@ -52,7 +52,8 @@ final class NoPrimaryTest {
                 .check(
                         new Order(Kind.FAILOVER, call.group(1), call.group(2) != null),
                         servers.state,
-                        servers.cluster());
+                        servers.cluster(),
+                        ThreeServers.ALL);
     }
 
     @Test

@@ -1,0 +1,186 @@
+package org.pgraft.clusterconfig;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.pgraft.command.Row;
+import org.pgraft.config.ConfigException;
+import org.pgraft.config.FailoverSettings;
+import org.pgraft.config.Settings;
+import org.pgraft.tls.Credentials;
+
+/**
+ * Checks configurations on this server, and puts them in place. No file changes before a {@link TrialStart} has passed,
+ * because PostgreSQL exits at an invalid value before it loads pgraft.
+ *
+ * <p>An instance serves one task of the thread of {@link ConfigKeeper}. The methods block.
+ */
+final class Installer {
+    private final Settings settings;
+    private final Map<String, ServerSetting> server;
+    private final ManagedFiles files;
+    private final Fallback fallback;
+    private boolean written;
+
+    Installer(Settings settings) {
+        this.settings = settings;
+        server = ServerSetting.parse(settings.serverSettings());
+        files = ManagedFiles.of(settings, server);
+        fallback = new Fallback(settings.pgdata());
+    }
+
+    boolean isWitness() {
+        return settings.failover().priority() == FailoverSettings.WITNESS;
+    }
+
+    /** The part of a configuration that applies to this server. */
+    <T> Map<String, T> own(Map<String, T> values) {
+        final Map<String, T> own = new TreeMap<>(values);
+        own.keySet().removeIf(name -> isWitness() && !SharedSettings.appliesToWitness(name));
+        return own;
+    }
+
+    ManagedFiles files() {
+        return files;
+    }
+
+    /** The settings in use, and the access rules. */
+    Map<String, ServerSetting> inUse() throws IOException {
+        final Map<String, ServerSetting> all = new TreeMap<>(server);
+        all.putAll(files.accessRules());
+        return own(all);
+    }
+
+    /** Whether this instance has changed a file. */
+    boolean hasWritten() {
+        return written;
+    }
+
+    /**
+     * Checks a change before it is stored, and returns messages for the session.
+     *
+     * @throws ConfigException if this server would not work with it
+     */
+    List<Row> check(Map<String, String> all) throws ConfigException, IOException, InterruptedException {
+        final Map<String, String> values = own(all);
+        final List<String> changed = Configuration.differences(files.installed(), values);
+        final List<Row> messages = new ArrayList<>();
+        if (changed.contains(SharedSettings.HBA)) {
+            checkAccess(values.getOrDefault(SharedSettings.HBA, "")).ifPresent(messages::add);
+        }
+        final Map<String, ServerSetting> next =
+                new TrialStart(settings, files).run(files.drafts(settings.configVersion() + 1, values));
+        if (changed.contains(SharedSettings.TLS)) {
+            checkTls(settings.withTls(next.get(SharedSettings.TLS).value()));
+        }
+        for (String name : changed) {
+            if (values.containsKey(name)
+                    && next.containsKey(name)
+                    && next.get(name).effect() == ServerSetting.Effect.UNDEFINED) {
+                messages.add(new Row()
+                        .value("warning", "no preloaded library defines \"" + name + "\"")
+                        .value(
+                                "hint",
+                                "Its value was not checked. If the name is misspelled, use pgraft_config_reset()."));
+            }
+        }
+        return messages;
+    }
+
+    private Optional<Row> checkAccess(String shared) throws ConfigException, IOException {
+        final List<String> file = ManagedFiles.read(files.hba());
+        final Optional<String> dependence = files.rules().dependence(file, shared);
+        if (dependence.isPresent()) {
+            throw new ConfigException(dependence.get(), "");
+        }
+        return Optional.of(files.rules().preceding(file, shared).stream()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(", ")))
+                .filter(lines -> !lines.isEmpty())
+                .map(lines -> new Row()
+                        .value("warning", "lines for all roles in pg_hba.conf (" + lines + ") take precedence")
+                        .value(
+                                "hint",
+                                "Lines that can admit the members or the local superuser stay first."
+                                        + " Restrict them to these roles."));
+    }
+
+    /** Members reach each other only if they are at most one step apart. */
+    private void checkTls(Settings next) throws ConfigException {
+        if (Math.abs(next.tls().mode().ordinal() - settings.tls().mode().ordinal()) > 1) {
+            throw new ConfigException(
+                    "pgraft.tls_enabled can change only by one step with each restart: off, accept, prefer, on", "");
+        }
+        Credentials.load(next.tls(), next.advertisedHost());
+    }
+
+    /**
+     * Writes a configuration to the files. If the server does not start with it, only the part that needs no restart is
+     * written.
+     *
+     * @param verify whether to run a trial even if the files do not change
+     * @return why the server does not start with it; empty if it does
+     */
+    String install(Configuration wanted, boolean verify) throws IOException, InterruptedException {
+        final Map<String, String> values = own(wanted.values());
+        final Map<String, String> safe = withProvenStart(values);
+        final String earlier = fallback.failure(wanted.version());
+        final String error = earlier.isEmpty() ? write(wanted.version(), values, safe, verify) : earlier;
+        if (!error.isEmpty() && !write(wanted.version(), safe, safe, false).isEmpty()) {
+            // A client that was locked out must not stay admitted because of another setting.
+            final Map<String, String> access = ManagedFiles.values(files.cluster());
+            values.keySet().stream().filter(SharedSettings::isFile).forEach(name -> access.put(name, values.get(name)));
+            write(wanted.version(), access, withProvenStart(access), false);
+        }
+        return error;
+    }
+
+    /** Replaces the settings that need a restart by the values with which the server has started. */
+    private Map<String, String> withProvenStart(Map<String, String> values) throws IOException {
+        final Map<String, String> proven =
+                ManagedFiles.values(Files.exists(fallback.settings()) ? fallback.settings() : files.cluster());
+        final Map<String, String> safe = new TreeMap<>(values);
+        server.forEach((name, setting) -> {
+            if (setting.needsStart()) {
+                safe.compute(name, (same, value) -> proven.get(name));
+            }
+        });
+        return safe;
+    }
+
+    private String write(long version, Map<String, String> values, Map<String, String> safe, boolean verify)
+            throws IOException, InterruptedException {
+        final Map<Path, List<String>> drafts = version == 0 ? Map.of() : files.drafts(version, values);
+        try {
+            if (verify || !drafts.isEmpty()) {
+                new TrialStart(settings, files).run(drafts);
+            }
+        } catch (ConfigException e) {
+            return e.getMessage();
+        }
+        if (drafts.isEmpty()) {
+            return "";
+        }
+        if (!drafts.equals(files.drafts(version, values))) {
+            // The operator has edited a file during the trial.
+            return write(version, values, safe, verify);
+        }
+        if (!safe.equals(values)) {
+            fallback.keep(ManagedFiles.render(version, safe));
+        }
+        written = true;
+        for (Map.Entry<Path, List<String>> draft : drafts.entrySet()) {
+            ManagedFiles.write(draft.getKey(), draft.getValue());
+        }
+        if (safe.equals(values)) {
+            fallback.discard();
+        }
+        return "";
+    }
+}
