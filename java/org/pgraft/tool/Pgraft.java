@@ -22,12 +22,14 @@ import org.pgraft.tool.cluster.PauseCommand;
 import org.pgraft.tool.cluster.ReinitCommand;
 import org.pgraft.tool.cluster.RemoveCommand;
 import org.pgraft.tool.cluster.ReplaceCommand;
+import org.pgraft.tool.cluster.RestartCommand;
 import org.pgraft.tool.cluster.ResumeCommand;
 import org.pgraft.tool.cluster.SnapshotCommand;
 import org.pgraft.tool.cluster.StatusCommand;
 import org.pgraft.tool.cluster.SwitchoverCommand;
 import org.pgraft.tool.cluster.TransferCommand;
 import org.pgraft.tool.cluster.WatchCommand;
+import org.pgraft.tool.config.ConfigCommand;
 import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.ToolFiles;
@@ -92,6 +94,8 @@ public final class Pgraft {
         commands.put("doctor", DoctorCommand.class);
 
         // operation
+        commands.put("config", ConfigCommand.class);
+        commands.put("restart", RestartCommand.class);
         commands.put("switchover", SwitchoverCommand.class);
         commands.put("failover", FailoverCommand.class);
         commands.put("pause", PauseCommand.class);

@@ -1,8 +1,10 @@
 package org.pgraft.tool.cluster;
 
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.pgraft.tool.sql.Session;
 
@@ -25,7 +27,17 @@ public record Servers(List<Server> all) {
             Boolean synchronous,
             boolean eligible,
             String detail,
-            String hint) {
+            String hint,
+            String restart,
+            String startId) {
+        boolean works() {
+            return Stream.of("running", "streaming", "delayed", "voting").anyMatch(this::is);
+        }
+
+        boolean isInRestart() {
+            return "waiting".equals(restart) || "restarting".equals(restart);
+        }
+
         boolean is(String wanted) {
             return wanted.equals(state);
         }
@@ -49,7 +61,9 @@ public record Servers(List<Server> all) {
                         (Boolean) row.values().get("synchronous"),
                         row.is("eligible"),
                         row.text("detail"),
-                        row.text("hint")))
+                        row.text("hint"),
+                        row.text("restart"),
+                        row.text("start_id")))
                 .toList());
     }
 
@@ -64,7 +78,7 @@ public record Servers(List<Server> all) {
         return all.stream()
                 .filter(server -> server.name().equals(name))
                 .findFirst()
-                .orElse(new Server(name, null, null, null, null, false, null, null));
+                .orElse(new Server(name, null, null, null, null, false, null, null, null, null));
     }
 
     /** The name of the primary. */
@@ -73,6 +87,19 @@ public record Servers(List<Server> all) {
                 .filter(server -> "primary".equals(server.role()))
                 .map(Server::name)
                 .findFirst();
+    }
+
+    List<String> names(Predicate<Server> condition) {
+        return all.stream().filter(condition).map(Server::name).toList();
+    }
+
+    List<String> withRestart(String... words) {
+        return names(server -> Arrays.asList(words).contains(server.restart()));
+    }
+
+    /** Whether the leader has reported the states of all servers. */
+    boolean areKnown() {
+        return !all.isEmpty() && all.stream().allMatch(server -> server.state() != null && !server.is("unknown"));
     }
 
     boolean isPrimary(String name) {
@@ -96,9 +123,7 @@ public record Servers(List<Server> all) {
      */
     List<String> activities(String restarting) {
         return all.stream()
-                .filter(server -> server.state() != null
-                        && Stream.of("running", "streaming", "delayed", "voting")
-                                .noneMatch(server::is))
+                .filter(server -> server.state() != null && !server.works())
                 .filter(server -> !(server.is("unreachable") && server.name().equals(restarting)))
                 // Without a primary, all wait for the same.
                 .map(server -> (server.is("waiting") && primary().isEmpty() ? "" : server.name() + ": ")

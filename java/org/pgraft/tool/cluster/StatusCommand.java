@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.machine.Target;
@@ -49,7 +51,20 @@ public final class StatusCommand implements Action {
                     .forEach(member ->
                             out.say(member.name() + " has no vote yet; if pgraft join was interrupted, repeat it"));
         }
+        showRestart(cluster.servers(), out);
         FaultTolerance.of(cluster).report(out);
+    }
+
+    private static void showRestart(Servers servers, Output out) {
+        final BiConsumer<String, UnaryOperator<String>> show = (word, line) -> {
+            if (!servers.withRestart(word).isEmpty()) {
+                out.say(line.apply(String.join(", ", servers.withRestart(word))));
+            }
+        };
+        show.accept("restarting", names -> "rolling restart: restarting " + names);
+        show.accept("waiting", names -> "rolling restart: still to restart " + names);
+        show.accept("failed", names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
+        show.accept("pending", names -> "a restart is pending on " + names + "; run pgraft restart --pending");
     }
 
     private static Map<String, Object> row(ClusterState cluster, Members.Member member, boolean complete) {
@@ -72,6 +87,7 @@ public final class StatusCommand implements Action {
             row.put("synchronous", server.synchronous());
             row.put("detail", server.detail());
             row.put("hint", server.hint());
+            row.put("restart", server.restart());
         }
         return row;
     }

@@ -16,8 +16,8 @@ public final class TimeLimit {
             names = "--timeout",
             paramLabel = "SECONDS",
             converter = Seconds.class,
-            description = "Time limit of each step, 1 to 3600. Default: 60; for a switchover 100, for snapshots 600,"
-                    + " for reinit a week.")
+            description = "Time limit of each step, 1 to 3600. Default: 60; for a switchover 100, for snapshots and"
+                    + " restarts 600, for reinit a week.")
     private Duration chosen;
 
     /** The limit that the user has chosen, or else this one. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.pgraft.tool.cli.ExitStatus;
@@ -64,9 +65,15 @@ public final class Session implements AutoCloseable {
     private boolean outcomeUnknown;
     private Duration limit = Duration.ofSeconds(10);
 
+    private Consumer<Notice> receiver;
+
+    /** A message of the server with the level "notice" or "warning". The hint can be null. */
+    public record Notice(String level, String message, String hint) {}
+
     private Session(Endpoint endpoint, Pointer connection) {
         this.endpoint = endpoint;
         this.connection = connection;
+        printWarnings();
     }
 
     /** Connects, by default within 5 seconds. */
@@ -125,10 +132,30 @@ public final class Session implements AutoCloseable {
 
     /** Sets the time limit of later calls, also for the functions of pgraft; at most one hour. */
     public Session limit(Duration time) {
+        return limit(time, 1);
+    }
+
+    /** The same for functions that can take a multiple of {@code pgraft.command_timeout}. */
+    public Session limit(Duration time, int multiple) {
         // SET has no parameters, and a fenced server refuses set_config().
-        rows("SET pgraft.command_timeout = " + time.toMillis());
+        rows("SET pgraft.command_timeout = " + time.toMillis() / multiple);
         limit = time;
         return this;
+    }
+
+    /** Passes on the notices and warnings of later calls. */
+    public void onNotice(Consumer<Notice> other) {
+        rows("SET client_min_messages = notice");
+        receiver = other;
+    }
+
+    /** Prints the warnings of later calls, which is the default. */
+    public void printWarnings() {
+        receiver = notice -> {
+            if (!notice.level().equals("notice")) {
+                Output.warn(notice.message());
+            }
+        };
     }
 
     /** Lets a superuser read the catalog of a fenced server. Functions of pgraft always work. */
@@ -264,7 +291,10 @@ public final class Session implements AutoCloseable {
         if ("08007".equals(field(notice, 'C'))) {
             outcomeUnknown = true;
         } else {
-            Output.warn(field(notice, 'M'));
+            receiver.accept(new Notice(
+                    "NOTICE".equals(field(notice, 'V')) ? "notice" : "warning",
+                    field(notice, 'M'),
+                    field(notice, 'H')));
         }
     }
 

@@ -77,6 +77,8 @@ final class FaultToleranceTest {
                     machine.synchronous(),
                     machine.eligible(),
                     null,
+                    null,
+                    null,
                     null));
         }
         return FaultTolerance.of(new ClusterState(new Members(members), new Servers(servers), durability));

@@ -1,0 +1,124 @@
+package org.pgraft.tool.config;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.tool.cli.ToolException;
+
+/** The configuration as text: settings as in {@code postgresql.conf}, and a section for each list. */
+public final class ConfigText {
+    private static final Pattern SETTING = Pattern.compile(
+            "([\\w.]+)\\s*=\\s*(?:'((?:[^'\\\\]++|''|\\\\.)*+)'|([^\\s'#]+))\\s*(#.*)?", Pattern.DOTALL);
+    private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*+\"|\\S)++");
+    private static final Pattern ESCAPE = Pattern.compile("['\\\\](.)");
+
+    private ConfigText() {}
+
+    /** The lines of a list as the server stores them; none for null. */
+    static List<String> lines(String list) {
+        return Stream.ofNullable(list)
+                .flatMap(String::lines)
+                .map(String::strip)
+                .filter(line -> !line.isEmpty())
+                .toList();
+    }
+
+    /** An access rule with single spaces between its fields. */
+    public static String compact(String rule) {
+        return FIELD.matcher(rule).results().map(MatchResult::group).collect(Collectors.joining(" "));
+    }
+
+    static String quote(String value) {
+        return "'"
+                + value.replace("\\", "\\\\")
+                        .replace("'", "''")
+                        .replace("\n", "\\n")
+                        .replace("\r", "\\r") + "'";
+    }
+
+    static String write(Map<String, String> values) {
+        final List<String> lines = new ArrayList<>(
+                List.of("# Settings of all members, as in postgresql.conf. To reset one, remove its line."));
+        values.forEach((name, value) -> {
+            if (!ClusterConfig.LISTS.contains(name)) {
+                lines.add(name + " = " + quote(value));
+            }
+        });
+        for (String list : ClusterConfig.LISTS) {
+            lines.add("\n[" + list + "]");
+            lines.addAll(lines(values.get(list)));
+        }
+        return String.join("\n", lines) + "\n";
+    }
+
+    static Map<String, String> parse(String text) {
+        if (text.isBlank()) {
+            throw ToolException.failed("the text is empty; nothing was changed", null);
+        }
+        final Map<String, String> values = new TreeMap<>();
+        final List<String> lines = text.lines().map(String::strip).toList();
+        String list = null;
+        for (int i = 0; i < lines.size(); i++) {
+            final String line = lines.get(i);
+            final Matcher setting = SETTING.matcher(line);
+            if (line.isEmpty() || (list == null && line.startsWith("#"))) {
+                continue;
+            }
+            if (line.matches("\\[pg_(hba|ident)\\.conf]")) {
+                list = line.substring(1, line.length() - 1);
+            } else if (list != null && !setting.matches()) {
+                values.merge(list, line, (earlier, later) -> earlier + "\n" + later);
+            } else if (list == null && setting.matches()) {
+                values.put(
+                        setting.group(1).toLowerCase(Locale.ROOT),
+                        setting.group(2) == null ? setting.group(3) : unescape(setting.group(2)));
+            } else {
+                throw ToolException.failed(
+                        "syntax error in line " + (i + 1),
+                        "Write each setting as name = 'value', above [pg_hba.conf].");
+            }
+        }
+        return values;
+    }
+
+    private static String unescape(String value) {
+        return ESCAPE.matcher(value)
+                .replaceAll(escape -> Matcher.quoteReplacement(
+                        escape.group(1).replace('n', '\n').replace('r', '\r').replace('t', '\t')));
+    }
+
+    /** Null is no value. The order of a list matters, so a line that has moved is removed and added. */
+    static List<String> difference(String name, String before, String after) {
+        if (!ClusterConfig.LISTS.contains(name)) {
+            return Objects.equals(before, after)
+                    ? List.of()
+                    : Stream.concat(
+                                    Stream.ofNullable(before).map(value -> "- " + name + " = " + quote(value)),
+                                    Stream.ofNullable(after).map(value -> "+ " + name + " = " + quote(value)))
+                            .toList();
+        }
+        final List<String> difference = new ArrayList<>();
+        final Deque<String> rest = new ArrayDeque<>(lines(after));
+        for (String line : lines(before)) {
+            if (!rest.contains(line)) {
+                difference.add("- " + name + ": " + line);
+                continue;
+            }
+            for (String next = rest.remove(); !next.equals(line); next = rest.remove()) {
+                difference.add("+ " + name + ": " + next);
+            }
+        }
+        rest.forEach(line -> difference.add("+ " + name + ": " + line));
+        return difference;
+    }
+}
