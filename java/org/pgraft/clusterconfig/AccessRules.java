@@ -10,6 +10,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.SqlState;
+import org.pgraft.config.Sharing;
 
 /**
  * Places the lines of the cluster in {@code pg_hba.conf}. The first matching line counts. So they follow the server's
@@ -25,7 +26,7 @@ record AccessRules(String memberRole, String systemUser) {
     /** Stands for the roles that {@code pgraft init} and {@code pgraft rotate} create. */
     static final String MEMBER_GROUP = "+pgraft_members";
 
-    private static final String MARK = "  # set by pgraft config";
+    private static final String MARK = Sharing.MARK;
     private static final Pattern FIELD = Pattern.compile("\\G\\s*((?:\"[^\"]*+\"|,\\s*+|[^\\s\"#,]++)++)");
 
     /** @param end the number of lines up to the end of the rule */

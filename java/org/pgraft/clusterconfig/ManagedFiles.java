@@ -15,6 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.pgraft.config.Settings;
+import org.pgraft.config.Sharing;
 import org.pgraft.disk.DirectorySync;
 import org.pgraft.disk.DurableFile;
 
@@ -28,7 +29,7 @@ import org.pgraft.disk.DurableFile;
  * @param cluster the file with the settings of the cluster
  */
 record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules rules) {
-    private static final String CLUSTER_FILE = "pgraft.cluster.conf";
+    private static final String CLUSTER_FILE = Sharing.FILE;
     private static final Pattern SETTING =
             Pattern.compile("([\\w.]+) = '((?:[^'\\\\]++|''|\\\\.)*+)'.*", Pattern.DOTALL);
     private static final Pattern ESCAPE = Pattern.compile("['\\\\](.)");
@@ -68,11 +69,7 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
         lines.replaceAll(line ->
                 line.stripLeading().startsWith("include") && line.contains(CLUSTER_FILE + "'") ? include : line);
         if (!lines.contains(include)) {
-            lines.addAll(List.of(
-                    "",
-                    "# The settings of the cluster (pgraft config) replace those above. Lines below apply to"
-                            + " this server.",
-                    include));
+            lines.addAll(List.of("", Sharing.COMMENT, include));
         }
         return lines;
     }
