@@ -16,6 +16,7 @@
 
 #include "failover/maintenance.h"
 #include "failover/poolers.h"
+#include "failover/programs.h"
 #include "failover/restart.h"
 #include "failover/setting_list.h"
 #include "failover/start_check.h"
@@ -44,6 +45,22 @@ pgraft_maintenance_start(void)
 			pgraft_boottime() + (pgraft_config_version > 0 ? CLOSED_NS : CLOSED_WITHOUT_CONFIG_NS);
 }
 
+/* Looks at the installed programs once per second, or at once. */
+static bool
+needs_restart(bool at_once)
+{
+	static int64 due_ns = 0;
+	static bool replaced = false;
+	int64 now = pgraft_boottime();
+
+	if (at_once || now >= due_ns)
+	{
+		replaced = pgraft_programs_replaced();
+		due_ns = now + PGRAFT_NS_PER_S;
+	}
+	return replaced || pgraft_setting_list_needs_restart();
+}
+
 /* Called in each round of the worker, before its report. */
 void
 pgraft_maintenance_round(void)
@@ -59,7 +76,7 @@ pgraft_maintenance_round(void)
 	first = false;
 
 	maintenance->started = PgStartTime;
-	maintenance->restart_pending = pgraft_setting_list_needs_restart();
+	maintenance->restart_pending = needs_restart(false);
 	if (wanted != reloads_begun && wanted != maintenance->reloads_done && kill(PostmasterPid, SIGHUP) == 0)
 		reloads_begun = wanted;
 }
@@ -72,7 +89,7 @@ pgraft_maintenance_reloaded(void)
 
 	if (reloads_begun <= maintenance->reloads_done)
 		return;
-	maintenance->restart_pending |= pgraft_setting_list_needs_restart();
+	maintenance->restart_pending |= needs_restart(true);
 	maintenance->limits_wal = PG_INT64_MAX;
 	pg_write_barrier();
 	maintenance->reloads_done = reloads_begun;

@@ -226,6 +226,10 @@ public final class ConfigKeeper implements AutoCloseable {
                 events.report(EventKind.CONFIG_CHANGED, "version " + wanted.version());
             }
         }
+        // With a reload, the server also notices programs that were replaced within the last second.
+        if (ordered && error.isEmpty() && !installer.hasWritten() && !reloadServer()) {
+            error = "the server has not reloaded its configuration files";
+        }
         // The new values can be those that the server uses already.
         if (error.isEmpty()
                 && !fallback.isTrying()

@@ -12,7 +12,7 @@ import org.pgraft.harness.TestNode;
 /** A package manager replaces Java while the servers run. The servers use a private copy of Java. */
 final class JavaUpdateTest extends ClusterTest {
     /** Java finds its directory by the real paths of these files. Links suffice for the others. */
-    private static final String COPY = """
+    static final String COPY = """
         home=$(dirname "$(dirname "$(realpath "$(command -v java)")")")
         mkdir -p "$1/lib/server" "$1/bin"
         cp "$home"/bin/java "$1/bin"

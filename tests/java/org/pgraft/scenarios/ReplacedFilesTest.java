@@ -1,6 +1,9 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.Command;
+import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PatchedBuild;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
@@ -41,6 +47,10 @@ final class ReplacedFilesTest extends ClusterTest {
         for jar in "$PGRAFT_TARGET"/lib/*.jar; do ln -s "$jar" "$target/lib/next-${jar##*/}"; done
         make -s -C "$3" -f native/pgxs.mk srcdir=. TARGET="$target" DESTDIR="$1" install
         """;
+
+    private static final String ENGINE_CHECKSUM = "cksum <$(find /proc/$1/fd -lname '*pgraft.jar*' | head -n 1)";
+
+    private static final String RESTARTS = "SELECT count(restart) FROM pgraft_failover_status()";
 
     private String root;
     private String libraries;
@@ -91,6 +101,82 @@ final class ReplacedFilesTest extends ClusterTest {
                 "the node is added",
                 () -> cluster.node(1).truth("SELECT pgraft_add_node(" + node.sqlArguments() + ")"));
         Await.until("the node has caught up", () -> node.truth("SELECT pgraft_log_sync_with_leader()"));
+    }
+
+    @Test
+    @Tag("long")
+    void when_pgraft_is_upgraded_under_load_then_the_old_version_runs_until_a_rolling_restart() throws Exception {
+        Build newer = PatchedBuild.of(RollingUpgradeTest.NEXT_VERSION, Build.plain());
+        FailoverCluster cluster = FailoverCluster.started(Map.of(), build);
+        closeAfterTest(cluster.cluster());
+        String older = installedEngine();
+        TableLoad.during(cluster, 2, 20, load -> {
+                    install(newer);
+                    assertNotEquals(older, installedEngine());
+                    load.awaitMore(20);
+                    assertEquals(List.of(), load.errors());
+
+                    // After SIGKILL, the postmaster restarts all processes.
+                    crashWorker(cluster.standbys().get(0), "KILL");
+                    cluster.awaitStreaming();
+                    crashWorker(cluster.standbys().get(1), "ABRT");
+                    assertEngines(cluster, older);
+
+                    Await.until(
+                            "the restarts are pending",
+                            () -> cluster.primary().number(RESTARTS + " WHERE restart = 'pending'") == 3);
+                    restartPending(cluster);
+                    assertEngines(cluster, installedEngine());
+                    Await.until("new features work", () -> cluster.primary().truth("SELECT pgraft_kv_compact(0)"));
+                    load.awaitMore(20);
+                })
+                .assertKept();
+    }
+
+    @Test
+    @Tag("long")
+    void when_postgres_or_java_is_replaced_on_a_server_then_only_this_server_restarts() throws Exception {
+        FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
+        closeAfterTest(cluster.cluster());
+        TestNode updated = cluster.nodes().get(2);
+        String libjvm = root + "/java/lib/server/libjvm.so";
+        shell(JavaUpdateTest.COPY, root + "/java");
+        updated.setBuild(build);
+        updated.set("pgraft.libjvm", libjvm);
+        cluster.form();
+        TestNode other = cluster.nodes().get(0);
+        cluster.makePrimary(other);
+        cluster.awaitStreaming();
+        long worker = other.worker();
+        for (String file : List.of(build.binaries() + "/postgres", libjvm)) {
+            shell("cp -p \"$1\" \"$1.new\"; mv \"$1.new\" \"$1\"", file);
+            assertTrue(mapsDeleted(updated, file));
+            long outdated = updated.worker();
+            restartPending(cluster);
+            assertNotEquals(outdated, updated.worker());
+            assertFalse(mapsDeleted(updated, file));
+        }
+        assertEquals(worker, other.worker());
+    }
+
+    private static void restartPending(FailoverCluster cluster) throws Exception {
+        cluster.primary().rows("SELECT pgraft_restart(pending_only => true)");
+        Await.until("the servers have restarted", () -> cluster.primary().number(RESTARTS) == 0);
+        cluster.awaitStreaming();
+    }
+
+    private static boolean mapsDeleted(TestNode node, String file) throws Exception {
+        return shell("cat /proc/$1/maps", Long.toString(node.worker())).contains(file + " (deleted)");
+    }
+
+    private String installedEngine() {
+        return shell("cksum <\"$1\"/pgraft/pgraft.jar", libraries);
+    }
+
+    private static void assertEngines(FailoverCluster cluster, String checksum) throws Exception {
+        for (TestNode node : cluster.nodes()) {
+            assertEquals(checksum, shell(ENGINE_CHECKSUM, Long.toString(node.worker())), node.name());
+        }
     }
 
     private void install(Build source) {
