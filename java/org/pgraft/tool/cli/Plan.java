@@ -18,6 +18,11 @@ public final class Plan {
         steps.add(step);
     }
 
+    /** Adds a step that only records the progress of the command. */
+    public void addUnlisted(Step step) {
+        steps.add(step);
+    }
+
     /** Adds a line that explains a change. */
     public void note(String line) {
         lines.add(line);

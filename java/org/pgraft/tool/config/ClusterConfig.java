@@ -20,7 +20,8 @@ public record ClusterConfig(long version, Map<String, String> values) {
     /** The name of the list of user name maps. */
     public static final String IDENT = "pg_ident.conf";
 
-    static final List<String> LISTS = List.of(HBA, IDENT);
+    /** Both names. */
+    public static final List<String> LISTS = List.of(HBA, IDENT);
 
     private static final String WRONG_STATE = "55000";
 
@@ -33,7 +34,8 @@ public record ClusterConfig(long version, Map<String, String> values) {
         return new ClusterConfig(version, values(session.rows("SELECT name, cluster_value FROM pgraft_config()")));
     }
 
-    static long latestVersion(Session session) {
+    /** The number of changes so far. */
+    public static long latestVersion(Session session) {
         if (!session.text("SHOW pgraft.failover").equals("on")) {
             throw ToolException.failed(
                     "failover is turned off",

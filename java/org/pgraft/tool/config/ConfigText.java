@@ -1,5 +1,6 @@
 package org.pgraft.tool.config;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -7,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
@@ -18,9 +20,9 @@ import org.pgraft.tool.cli.ToolException;
 /** The configuration as text: settings as in {@code postgresql.conf}, and a section for each list. */
 public final class ConfigText {
     private static final Pattern SETTING = Pattern.compile(
-            "([\\w.]+)\\s*=\\s*(?:'((?:[^'\\\\]++|''|\\\\.)*+)'|([^\\s'#]+))\\s*(#.*)?", Pattern.DOTALL);
+            "\\s*([\\w.]++)\\s*=?\\s*(?:'((?:[^'\\\\]++|''|\\\\.)*+)'|([^\\s'#=]+))\\s*(#.*)?", Pattern.DOTALL);
     private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*+\"|\\S)++");
-    private static final Pattern ESCAPE = Pattern.compile("['\\\\](.)");
+    private static final Pattern ESCAPE = Pattern.compile("['\\\\](?:([0-7]{1,3})|(.))");
 
     private ConfigText() {}
 
@@ -38,7 +40,8 @@ public final class ConfigText {
         return FIELD.matcher(rule).results().map(MatchResult::group).collect(Collectors.joining(" "));
     }
 
-    static String quote(String value) {
+    /** A value as in a configuration file. */
+    public static String quote(String value) {
         return "'"
                 + value.replace("\\", "\\\\")
                         .replace("'", "''")
@@ -70,18 +73,16 @@ public final class ConfigText {
         String list = null;
         for (int i = 0; i < lines.size(); i++) {
             final String line = lines.get(i);
-            final Matcher setting = SETTING.matcher(line);
+            final Optional<Map.Entry<String, String>> setting = setting(line);
             if (line.isEmpty() || (list == null && line.startsWith("#"))) {
                 continue;
             }
             if (line.matches("\\[pg_(hba|ident)\\.conf]")) {
                 list = line.substring(1, line.length() - 1);
-            } else if (list != null && !setting.matches()) {
+            } else if (list != null && setting.isEmpty()) {
                 values.merge(list, line, (earlier, later) -> earlier + "\n" + later);
-            } else if (list == null && setting.matches()) {
-                values.put(
-                        setting.group(1).toLowerCase(Locale.ROOT),
-                        setting.group(2) == null ? setting.group(3) : unescape(setting.group(2)));
+            } else if (list == null && setting.isPresent()) {
+                values.put(setting.get().getKey(), setting.get().getValue());
             } else {
                 throw ToolException.failed(
                         "syntax error in line " + (i + 1),
@@ -91,10 +92,26 @@ public final class ConfigText {
         return values;
     }
 
+    /** The name in lower case and the value, if a line of a configuration file has them. */
+    public static Optional<Map.Entry<String, String>> setting(String line) {
+        return Optional.of(SETTING.matcher(line))
+                .filter(Matcher::matches)
+                .map(found -> Map.entry(
+                        found.group(1).toLowerCase(Locale.ROOT),
+                        found.group(2) == null ? found.group(3) : unescape(found.group(2))));
+    }
+
+    /** An octal escape is one byte. */
     private static String unescape(String value) {
-        return ESCAPE.matcher(value)
+        final String bytes = ESCAPE.matcher(
+                        new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))
                 .replaceAll(escape -> Matcher.quoteReplacement(
-                        escape.group(1).replace('n', '\n').replace('r', '\r').replace('t', '\t')));
+                        escape.group(1) != null
+                                ? Character.toString(Integer.parseInt(escape.group(1), 8) & 0xff)
+                                : "bfnrt".contains(escape.group(2))
+                                        ? escape.group().translateEscapes()
+                                        : escape.group(2)));
+        return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
     /** Null is no value. The order of a list matters, so a line that has moved is removed and added. */

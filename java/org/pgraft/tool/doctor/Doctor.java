@@ -205,8 +205,8 @@ final class Doctor {
                 .filter(server -> server.hasFailover() && server.isSuperuser())
                 .ifPresent(server -> jobs.start("the libraries", new ServerChecks(queries, server)::libraries));
         findings.addAll(jobs.finish());
-        findings.addAll(SameSettings.compare(
-                servers.values().stream().filter(Server::isPreloaded).toList()));
+        SameSettings.compare(
+                servers.values().stream().filter(Server::isPreloaded).toList(), findings);
         comparePoolers(poolers);
         final Set<List<String>> seen = new HashSet<>();
         return findings.stream().filter(finding -> seen.add(finding.identity())).toList();

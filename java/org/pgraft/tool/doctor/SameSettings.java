@@ -1,9 +1,13 @@
 package org.pgraft.tool.doctor;
 
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.config.Sharing;
 
 /** Compares the settings of the servers. */
 final class SameSettings {
@@ -29,18 +33,33 @@ final class SameSettings {
             "data_checksums",
             "pgraft.pooler_timeout");
 
+    /** Two findings of {@code sql/doctor.sql} that list settings. */
+    private static final Pattern OVERRIDDEN = Pattern.compile(".* does not use the cluster's value of (.*)");
+
+    private static final Pattern UNEQUAL = Pattern.compile("the members differ in ([^;]*);.*");
+
     private SameSettings() {}
 
-    static List<Finding> compare(List<Server> servers) {
+    /** Adds the differences to the findings of the servers, so that each setting is reported once. */
+    static void compare(List<Server> servers, List<Finding> findings) {
         final List<Server> withData =
                 servers.stream().filter(server -> !server.isWitness()).toList();
         final List<Server> candidates =
                 withData.stream().filter(Server::hasFailover).toList();
-        final List<Finding> found = new ArrayList<>();
-        ON_ALL.forEach(setting -> found.addAll(differences(setting, servers)));
-        found.addAll(differences("server_version", withData));
-        WITH_FAILOVER.forEach(setting -> found.addAll(differences(setting, candidates)));
-        return found;
+        final Map<String, List<Finding>> found = new LinkedHashMap<>();
+        ON_ALL.forEach(setting -> found.put(setting, differences(setting, servers)));
+        found.put("server_version", differences("server_version", withData));
+        WITH_FAILOVER.forEach(setting -> found.put(setting, differences(setting, candidates)));
+        found.values().removeIf(List::isEmpty);
+        findings.forEach(finding -> listed(OVERRIDDEN, finding).forEach(found::remove));
+        findings.removeIf(
+                finding -> !listed(UNEQUAL, finding).isEmpty() && found.keySet().containsAll(listed(UNEQUAL, finding)));
+        found.values().forEach(findings::addAll);
+    }
+
+    private static List<String> listed(Pattern pattern, Finding finding) {
+        final Matcher list = pattern.matcher(finding.what());
+        return list.matches() ? List.of(list.group(1).split(", ", -1)) : List.of();
     }
 
     private static List<Finding> differences(String setting, List<Server> servers) {
@@ -54,6 +73,10 @@ final class SameSettings {
     }
 
     private static Finding difference(String setting, Server first, Server other) {
+        final boolean shareable = first.hasFailover()
+                && other.hasFailover()
+                && Sharing.of(setting) == Sharing.POSSIBLE
+                && !List.of("server_version", "data_checksums").contains(setting);
         return new Finding(
                 null,
                 "%s is %s on %s, but %s on %s"
@@ -61,7 +84,15 @@ final class SameSettings {
                                 setting, first.setting(setting), first.title(), other.setting(setting), other.title()),
                 Stream.of(other, first)
                         .filter(server -> server.altered().contains(setting))
-                        .map(server -> " On " + server.name() + ", use ALTER SYSTEM, which has set it there.")
-                        .collect(Collectors.joining("", "Set it to the same value on all nodes.", "")));
+                        .map(server -> " On " + server.name()
+                                + (shareable
+                                        ? ", also run ALTER SYSTEM RESET, and reload."
+                                        : ", use ALTER SYSTEM, which has set it there."))
+                        .collect(Collectors.joining(
+                                "",
+                                shareable
+                                        ? "Run pgraft config set " + setting + "=VALUE."
+                                        : "Set it to the same value on all nodes.",
+                                "")));
     }
 }

@@ -65,8 +65,8 @@ record PoolerRole(PoolerOptions options) {
         if (address.find()) {
             return ToolException.failed(
                     message,
-                    "On each server, add this line to pg_hba.conf, and reload: host all all " + address.group(1)
-                            + (address.group(1).contains(":") ? "/128" : "/32") + " scram-sha-256");
+                    "Admit this machine. On any server, run: pgraft config set --append pg_hba.conf='host all all "
+                            + address.group(1) + (address.group(1).contains(":") ? "/128" : "/32") + " scram-sha-256'");
         }
         if (message.contains("password")) {
             return ToolException.failed(

@@ -19,6 +19,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         service.reload();
         primary.run(this::add);
         await(Member::isReady);
+        final ReceivedConfig config = ReceivedConfig.awaitRestart(machine, node.name(), primary);
+        await(Member::isReady);
         // Another learner can be restarting just now.
         Wait.until(Duration.ofSeconds(10), () -> {
             try (Session session = primary.connect()) {
@@ -33,6 +35,9 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
                 + (own.votes() ? "" : "; it gets its vote when three members are ready"));
         out.field("member", node.name());
         out.field("votes", own.votes());
+        config.requireUsable();
+        new TakeOver(machine).removeCopies(out);
+        config.report(primary.ask(session -> session.text("SHOW pgraft.name")), out);
         primary.ask(FaultTolerance::of).report(out);
     }
 

@@ -13,12 +13,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.pgraft.config.Sharing;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.config.ConfigText;
+import org.pgraft.tool.machine.Account;
 
 /**
  * Prepares changes of the configuration files of a server. The settings of pgraft are in {@code pgraft.conf}. In other
@@ -26,6 +33,9 @@ import org.pgraft.tool.cli.ToolException;
  * undone.
  */
 final class ConfigFiles {
+    /** Stands for bytes that are not UTF-8. */
+    static final String UNREADABLE = "\uFFFD";
+
     private static final String ADDED = "  # pgraft";
     private static final String REPLACED = "#pgraft# ";
     private static final String OWN_FILE = "pgraft.conf";
@@ -37,23 +47,34 @@ final class ConfigFiles {
 
     private record Place(Path file, int line) {}
 
+    record Setting(Path file, String name, String value) {}
+
     private final Path main;
     private final Path auto;
     private final Path access;
+    private final Path maps;
+    private final Path cluster;
     private final Map<Path, List<String>> drafts = new LinkedHashMap<>();
 
-    /** The arguments are {@code postgresql.conf}, {@code postgresql.auto.conf} and {@code pg_hba.conf}. */
-    ConfigFiles(Path main, Path auto, Path access) {
+    /**
+     * The arguments are {@code postgresql.conf}, {@code postgresql.auto.conf}, {@code pg_hba.conf} and
+     * {@code pg_ident.conf}.
+     */
+    ConfigFiles(Path main, Path auto, Path access, Path maps) {
         this.main = main;
         this.auto = auto;
         this.access = access;
+        this.maps = maps;
+        cluster = auto.resolveSibling(Sharing.FILE);
     }
 
     /** Sets a parameter in {@code pgraft.conf}, or removes it if the value is empty, and disables it in other files. */
     void setOwn(String name, String value) throws IOException {
         final Path own = ownFile();
         for (Place place : find(name)) {
-            if (!place.file().equals(own)) {
+            // The engine would restore its file.
+            if (!place.file().equals(own)
+                    && !(place.file().endsWith(Sharing.FILE) && text(place).equals(line(name, value)))) {
                 disable(place);
             }
         }
@@ -120,6 +141,74 @@ final class ConfigFiles {
         }
     }
 
+    /** All settings, in the order in which PostgreSQL reads them. */
+    List<Setting> settings() throws IOException {
+        return places().stream()
+                .flatMap(place -> ConfigText.setting(decode(text(place)))
+                        .map(found -> new Setting(place.file(), found.getKey(), found.getValue()))
+                        .stream())
+                .toList();
+    }
+
+    Map<String, String> valuesIn(String file) throws IOException {
+        return values(setting -> setting.file().endsWith(file));
+    }
+
+    private Map<String, String> values(Predicate<Setting> condition) throws IOException {
+        return settings().stream()
+                .filter(condition)
+                .collect(Collectors.toMap(Setting::name, Setting::value, (earlier, later) -> later, TreeMap::new));
+    }
+
+    AccessLines access() throws IOException {
+        return new AccessLines(
+                List.copyOf(draft(access)),
+                List.copyOf(draft(maps)),
+                Account.current().name());
+    }
+
+    /** Writes the access rules at once, without a plan. */
+    void replace(AccessLines lines) throws IOException {
+        for (Map.Entry<Path, List<String>> file :
+                List.of(Map.entry(access, lines.hba()), Map.entry(maps, lines.ident()))) {
+            if (!draft(file.getKey()).equals(file.getValue())) {
+                write(file.getKey().toRealPath(), draft(file.getKey()), file.getValue());
+            }
+        }
+    }
+
+    /**
+     * Makes the configuration of the cluster that of this server. Settings that it would lose go to
+     * {@code postgresql.auto.conf}, which other users cannot read.
+     *
+     * @param libraries replaces the cluster's value of {@code shared_preload_libraries}
+     */
+    void keepShared(String libraries) throws IOException {
+        final Map<String, String> shared = valuesIn(Sharing.FILE);
+        shared.entrySet()
+                .retainAll(
+                        values(setting -> !setting.name().startsWith("pgraft.")).entrySet());
+        shared.replace("shared_preload_libraries", libraries);
+        final List<String> lines = draft(main);
+        final int comment = lines.indexOf(Sharing.COMMENT);
+        if (comment > 0 && lines.get(comment - 1).isEmpty()) {
+            lines.remove(comment - 1);
+        }
+        lines.removeIf(line -> line.equals(Sharing.COMMENT)
+                || included(main, line)
+                        .filter(file -> file.endsWith(Sharing.FILE))
+                        .isPresent());
+        draft(cluster).clear();
+        values(setting -> true).forEach(shared::remove);
+        draft(auto)
+                .addAll(shared.keySet().stream()
+                        .map(name -> line(name, shared.get(name)))
+                        .toList());
+        for (Path file : List.of(access, maps)) {
+            draft(file).replaceAll(line -> line.replace(Sharing.MARK, ""));
+        }
+    }
+
     /** Removes all changes, and the settings of pgraft in {@code pgraft.conf}. */
     void undo() throws IOException {
         final Path own = ownFile();
@@ -138,9 +227,7 @@ final class ConfigFiles {
     boolean addTo(Plan plan) throws IOException {
         boolean settings = false;
         final List<Path> files = new ArrayList<>(drafts.keySet());
-        // After an interruption, the server must not load the library without its settings.
-        files.sort(Comparator.comparing(
-                file -> !file.endsWith(OWN_FILE) ? 0 : drafts.get(file).isEmpty() ? 1 : -1));
+        files.sort(Comparator.comparing(this::order));
         for (Path file : files) {
             final List<String> before = read(file);
             final List<String> after = drafts.get(file);
@@ -151,30 +238,61 @@ final class ConfigFiles {
             if (!Files.isWritable(real.getParent())) {
                 throw new AccessDeniedException(real.getParent().toString());
             }
-            plan.add("change " + file, () -> write(real, before, after));
-            before.stream()
-                    .filter(line -> !after.contains(line) && !line.startsWith(REPLACED))
-                    .forEach(line -> plan.note("  - " + line));
-            after.stream()
-                    .filter(line -> !before.contains(line) && !line.startsWith(REPLACED))
-                    .forEach(line -> plan.note("  + " + line));
+            plan.add((isObsolete(file, after) ? "delete " : "change ") + file, () -> write(real, before, after));
+            if (!file.equals(cluster)) {
+                show(file, before, after).forEach(line -> plan.note("  - " + line));
+                show(file, after, before).forEach(line -> plan.note("  + " + line));
+            }
             settings |= !file.equals(access);
         }
         return settings;
+    }
+
+    /** After an interruption, the server must not load the library without its settings, nor lose shared settings. */
+    private int order(Path file) {
+        if (isObsolete(file, drafts.get(file))) {
+            return 1;
+        }
+        return file.endsWith(OWN_FILE)
+                        || (file.equals(auto)
+                                && Files.exists(cluster)
+                                && List.of().equals(drafts.get(cluster)))
+                ? -1
+                : 0;
+    }
+
+    private static boolean isObsolete(Path file, List<String> lines) {
+        return lines.isEmpty() && (file.endsWith(OWN_FILE) || file.endsWith(Sharing.FILE));
+    }
+
+    private Stream<String> show(Path file, List<String> lines, List<String> except) {
+        return lines.stream()
+                .filter(line -> !except.contains(line) && !line.startsWith(REPLACED))
+                .map(line -> file.equals(auto) ? line.replaceFirst("(?s)=.*", "= ...") : withoutSecrets(line));
+    }
+
+    /** Hides the passwords for LDAP and RADIUS in an access rule. */
+    static String withoutSecrets(String rule) {
+        return rule.replaceFirst("(?s)(ldapbindpasswd|radiussecrets)=.*", "$1=...");
+    }
+
+    static String decode(String line) {
+        return new String(line.getBytes(BYTES), StandardCharsets.UTF_8);
     }
 
     private void write(Path file, List<String> before, List<String> after) throws IOException {
         if (!read(file).equals(before)) {
             throw ToolException.failed(file + " has changed meanwhile", "Repeat the command.");
         }
-        if (after.isEmpty() && file.endsWith(OWN_FILE)) {
+        if (isObsolete(file, after)) {
             Files.delete(file);
             return;
         }
         DurableFile.replace(
                 file,
                 (String.join("\n", after) + "\n").getBytes(BYTES),
-                PosixFilePermissions.toString(Files.getPosixFilePermissions(Files.exists(file) ? file : main)));
+                PosixFilePermissions.toString(
+                        Files.getPosixFilePermissions(Files.exists(file) ? file : file.equals(auto) ? cluster : main)));
     }
 
     /** A new file is in the last directory that {@code postgresql.conf} includes, or else next to that. */
@@ -227,7 +345,7 @@ final class ConfigFiles {
     }
 
     private static Optional<Path> included(Path file, String line) {
-        return Optional.of(INCLUDE.matcher(new String(line.getBytes(BYTES), StandardCharsets.UTF_8)))
+        return Optional.of(INCLUDE.matcher(decode(line)))
                 .filter(Matcher::matches)
                 .map(found -> file.resolveSibling(found.group(found.group(2) == null ? 3 : 2))
                         .normalize());
@@ -260,8 +378,6 @@ final class ConfigFiles {
     }
 
     private static String line(String name, String value) {
-        return new String(
-                (name + " = '" + value.replace("\\", "\\\\").replace("'", "''") + "'").getBytes(StandardCharsets.UTF_8),
-                BYTES);
+        return new String((name + " = " + ConfigText.quote(value)).getBytes(StandardCharsets.UTF_8), BYTES);
     }
 }

@@ -15,17 +15,28 @@ import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Makes the server of this machine the first member. */
 @Command(
         name = "init",
         header = "Make the server of this machine a new cluster, and print a token.",
-        description = "The server can be empty, or have a database. The command shows its changes, asks, and restarts"
-                + " the server once. The cluster survives a failure when two more servers have joined."
-                + " Run it as root.")
+        description = {
+            "The server can be empty, or have a database. The command shows its changes, asks, and restarts"
+                    + " the server once. The cluster survives a failure when two more servers have joined."
+                    + " Run it as root.",
+            "Its settings and access rules become the configuration of the cluster; see pgraft config. Settings"
+                    + " of one machine, defaults of initdb, and the rule for the local superuser stay in its files."
+        })
 public final class InitCommand implements Action {
     /** An address for documentation (RFC 5737), to which the default route leads. */
     private static final String FAR_AWAY = "203.0.113.1";
+
+    @Option(
+            names = "--no-share",
+            description = "Keep the settings and access rules of this server in its own files. Other members do not"
+                    + " get them.")
+    private boolean noShare;
 
     @Mixin
     private NodeOptions options;
@@ -60,7 +71,14 @@ public final class InitCommand implements Action {
 
         final Plan plan = new Plan();
         final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
-        setup.addTo(plan, machine.configFiles(), out);
+        final TakeOver takeOver = new TakeOver(machine);
+        final boolean share = !noShare && (isNew || takeOver.wasInterrupted());
+        plan.addUnlisted(share ? takeOver::begin : takeOver::end);
+        final ConfigFiles config = machine.configFiles();
+        setup.addTo(plan, config, out);
+        if (share) {
+            TakeOver.describe(config, plan);
+        }
         if (isNew) {
             plan.note("create the extension in the database postgres, and superuser roles for members and tokens");
         }
@@ -72,7 +90,12 @@ public final class InitCommand implements Action {
                 out.say(node.name() + " is a member already; no new cluster was created");
                 service.reload();
             }
-            setup.open(out);
+            setup.open(out, () -> {
+                if (share) {
+                    takeOver.run(node.name(), out);
+                    takeOver.end();
+                }
+            });
         }
     }
 

@@ -7,10 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.pgraft.config.HostPort;
 import org.pgraft.credentials.CredentialsDirectory;
@@ -21,6 +19,7 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
@@ -114,33 +113,13 @@ public final class JoinCommand implements Action {
         if (!earlier.equals(Optional.of(node))) {
             plan.note("add " + node.name() + " to the cluster, as a "
                     + (node.witness() ? "witness" : "standby with a copy of the primary"));
+            if (!node.witness() && primary.ask(ClusterConfig::latestVersion) > 0) {
+                plan.note("use the settings and access rules of the cluster, and remove this server's copies of them");
+            }
         }
         if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
             new Admission(machine, service, node, primary, out).run();
             setup.showStatusPage(out);
-            if (!node.witness()) {
-                compareAccess(machine, primary, out);
-            }
-        }
-    }
-
-    /** libpq tries no other host after such a refusal, so clients would fail although the primary works. */
-    private static void compareAccess(Machine machine, Primary primary, Output out)
-            throws IOException, InterruptedException {
-        final Function<Session, List<String>> rules = session ->
-                session.rows("""
-    SELECT concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','),
-        address, netmask, auth_method) AS rule FROM pg_hba_file_rules WHERE type <> 'local'
-    """).stream().map(row -> row.text("rule")).toList();
-        final List<String> missing = new ArrayList<>(primary.ask(rules));
-        try (Session session = machine.connect()) {
-            missing.removeAll(rules.apply(session));
-        }
-        out.field("missing_hba_rules", missing);
-        if (!missing.isEmpty()) {
-            out.say("warning: this server can refuse clients of the primary. Add these rules to "
-                    + machine.server().setting("hba_file") + ", and reload:");
-            missing.forEach(rule -> out.say("  " + rule));
         }
     }
 

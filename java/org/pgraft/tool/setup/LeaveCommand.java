@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "leave",
         header = "Remove the server of this machine from its cluster, and undo init or join.",
-        description = "No data is deleted. A primary first hands over. The server then keeps its copy, and is"
+        description = "No data is deleted, and the server keeps the settings and access rules of the cluster."
+                + " A primary first hands over. The server then keeps its copy, and is"
                 + " stopped. The last member continues as a normal PostgreSQL server. Run this command"
                 + " as root.")
 public final class LeaveCommand implements Action {
@@ -153,6 +154,7 @@ public final class LeaveCommand implements Action {
         config.undo();
         // The operator can have added libraries since.
         final String libraries = RecoverySettings.otherLibraries(server);
+        config.keepShared(libraries);
         if (!config.has("shared_preload_libraries", libraries)) {
             config.setForGood("shared_preload_libraries", libraries);
         }

@@ -131,7 +131,8 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
         return new ConfigFiles(
                 server.config().resolve("postgresql.conf"),
                 server.data().resolve("postgresql.auto.conf"),
-                Path.of(server.setting("hba_file")));
+                Path.of(server.setting("hba_file")),
+                Path.of(server.setting("ident_file")));
     }
 
     /** Creates the directories next to the data directory. Its parent can belong to root. */

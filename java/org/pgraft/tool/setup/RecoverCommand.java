@@ -96,7 +96,7 @@ public final class RecoverCommand implements Action {
                 out,
                 confirmation,
                 "If the others are only disconnected, there will be two databases. Are they off for good?")) {
-            setup.open(out);
+            setup.open(out, () -> {});
             Files.delete(machine.recovering());
             Files.deleteIfExists(keys);
         }

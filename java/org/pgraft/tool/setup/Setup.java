@@ -177,8 +177,10 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         }
     }
 
-    /** Waits for the primary, creates the extension and the role of the members, and prints a token. */
-    void open(Output out) throws IOException, InterruptedException {
+    /**
+     * Waits for the primary, creates the extension and the role of the members, runs a last step, and prints a token.
+     */
+    void open(Output out, Plan.Step last) throws IOException, InterruptedException {
         out.say("waiting for the primary");
         final Set<String> current =
                 shared.accepted().stream().map(Generation::role).collect(Collectors.toSet());
@@ -198,6 +200,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         out.say(primary.ask(session -> session.text("SELECT coalesce(pgraft_primary(), $1)", node.name()))
                 + " is the primary");
         out.field("member", node.name());
+        last.run();
         showStatusPage(out);
         primary.ask(FaultTolerance::of).report(out);
         TokenCommand.create(primary, Token.DEFAULT_VALIDITY, out);

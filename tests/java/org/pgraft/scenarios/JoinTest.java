@@ -1,6 +1,7 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,6 +23,8 @@ import org.pgraft.harness.TestNode;
 
 /** The life of a cluster with {@code pgraft init}, {@code join}, {@code leave} and {@code recover}. */
 final class JoinTest extends MachinesFixture {
+    private static final String RULES_FOR_APP = "SELECT count(*) FROM pg_hba_file_rules WHERE database = '{app}'";
+
     @Test
     @Tag("core")
     void when_two_servers_join_a_database_then_it_survives_the_replacement_of_a_machine() throws Exception {
@@ -29,19 +32,28 @@ final class JoinTest extends MachinesFixture {
         n1.host()
                 .run("sh", "-c", "echo host app app all md5 >>$0/pg_hba.conf", n1.data())
                 .orFail("sh");
+        n1.rows("ALTER SYSTEM SET work_mem = '7MB'");
+        n1.rows("ALTER SYSTEM SET max_files_per_process = 900");
         String output = pgraft(n1, "init", "--yes");
+        assertContains(output, "work_mem", "pg_hba.conf: host app app all md5");
         assertContains(output, "n1 is the primary", "cannot yet survive");
         String before = configuration(n1);
         TestNode n2 = joined(token(output));
         assertEquals("n1", voters(n1));
         TestNode n3 = machines.add();
-        assertContains(
-                pgraft(n3, join(n3, n2, token(output))), "n2 has a vote", "n3 has a vote", "host app app all md5");
+        assertContains(pgraft(n3, join(n3, n2, token(output))), "n2 has a vote", "n3 has a vote");
+        assertEquals("900", n3.text("SHOW max_files_per_process"));
+        assertEquals(1, n3.number(RULES_FOR_APP));
 
         assertEquals(before, configuration(n1), "nothing changes on the other machines");
         assertEquals(1, n3.number("TABLE earlier"));
         assertEquals(2, n1.number("SELECT count(*) FROM pg_stat_replication WHERE usename ~ '^pgraft_member_'"));
         assertNull(n1.text("SELECT rolpassword FROM pg_authid WHERE rolname = 'postgres'"));
+
+        pgraft(n3, "config", "set", "work_mem=8MB", "pg_hba.conf=host all,replication all all trust");
+        Await.until(
+                "no original hides the change", () -> n1.text("SHOW work_mem").equals("8MB"));
+        assertEquals(0, n1.number(RULES_FOR_APP));
 
         FailoverCluster database = machines.database();
         database.awaitRecordedQuorum();
@@ -73,6 +85,7 @@ final class JoinTest extends MachinesFixture {
         awaitWrite(n1);
         n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
         n1.put("key", "kept");
+        pgraft(n1, "config", "set", "work_mem=9MB", "shared_preload_libraries=pgraft");
         n2.startServer();
         Await.until("n2 has caught up", () -> n2.number("TABLE kept") == 1 && "kept".equals(n2.localGet("key")));
 
@@ -84,6 +97,7 @@ final class JoinTest extends MachinesFixture {
         awaitWrite(n2);
         assertEquals(1, n2.number("TABLE kept"));
         assertEquals("kept", n2.get("key"));
+        assertContains(pgraft(n2, "config", "show"), "work_mem = '9MB'");
     }
 
     @Test
@@ -195,7 +209,7 @@ final class JoinTest extends MachinesFixture {
         assertRefused("pgraft has not created", n1, "init", "--yes");
         n1.rows("DROP ROLE pgraft_members");
 
-        init();
+        pgraft(n1, "init", "--yes", "--no-share");
         assertEquals("pg_stat_statements, pgraft", n1.text("SHOW shared_preload_libraries"));
         String state = configuration(n1) + n1.text("SELECT pg_postmaster_start_time()");
         init();
@@ -207,6 +221,60 @@ final class JoinTest extends MachinesFixture {
         assertEquals("pg_stat_statements", n1.text("SHOW shared_preload_libraries"));
         assertEquals(0, n1.number("SELECT count(*) FROM pg_roles WHERE rolname ~ '^pgraft'"));
         n1.rows("INSERT INTO cache DEFAULT VALUES");
+    }
+
+    @Test
+    void when_the_last_member_leaves_then_it_keeps_the_configuration_of_the_cluster() throws Exception {
+        n1.rows("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
+        n1.rows("ALTER SYSTEM SET archive_command = 'true old-secret'");
+        assertFalse(pgraft(n1, "init", "--yes").contains("secret"));
+        pgraft(
+                n1,
+                "config",
+                "set",
+                "archive_command=true 'new-secret'",
+                "archive_mode=on",
+                "pgraft.tls_enabled=on",
+                "shared_preload_libraries=pgraft, auto_explain");
+        pgraft(n1, "config", "set", "--append", "pg_hba.conf=host app app all md5");
+        assertFalse(pgraft(n1, "init", "--yes").contains("restart"));
+
+        assertFalse(pgraft(n1, "leave", "--yes").contains("secret"));
+        assertEquals("auto_explain", n1.text("SHOW shared_preload_libraries"));
+        assertEquals("true 'new-secret'", n1.text("SHOW archive_command"));
+        assertEquals(1, n1.number(RULES_FOR_APP));
+        assertEquals(
+                "postgresql.auto.conf",
+                n1.host()
+                        .run(
+                                "sh",
+                                "-c",
+                                "cd $0 && grep -lE -e '-secret|pgraft config|pgraft.cluster' *.conf",
+                                n1.data())
+                        .text()
+                        .strip());
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_new_member_cannot_use_the_configuration_then_join_fails_with_the_reason() throws Exception {
+        String token = init();
+        String library = n1.host().directory() + "/only_here.so";
+        n1.host()
+                .run(
+                        "cp",
+                        n1.text("SELECT setting || '/auto_explain.so' FROM pg_config WHERE name = 'PKGLIBDIR'"),
+                        library)
+                .orFail("cp");
+        pgraft(n1, "config", "set", "shared_preload_libraries=pgraft," + library);
+        assertContains(pgraft(n1, "restart", "--pending"), "n1 has restarted", "has finished");
+        n1.host().run("rm", library).orFail("rm");
+
+        TestNode n2 = machines.add();
+        assertContains(Machines.run(n2, join(n2, n1, token)).text(), "n2 is a member, but cannot use", "only_here");
+        assertContains(Machines.run(n1, "restart").text(), "has stopped at");
+        pgraft(n1, "config", "reset", "shared_preload_libraries");
+        pgraft(n2, join(n2, n1, token));
     }
 
     @Test

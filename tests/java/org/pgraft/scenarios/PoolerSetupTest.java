@@ -95,7 +95,7 @@ final class PoolerSetupTest extends ClusterTest {
                     .orFail("sed");
             standby.reload();
             pooler.await(
-                    "setup notices the standby", () -> pooler.setUp().text().contains("add this line to pg_hba.conf"));
+                    "setup notices the standby", () -> pooler.setUp().text().contains("pgraft config set --append"));
             standby.host().run("sed", "-i", "1d", rules).orFail("sed");
             standby.reload();
         }

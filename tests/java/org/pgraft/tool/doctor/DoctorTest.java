@@ -131,7 +131,7 @@ final class DoctorTest {
     service
       Edit.
     pgraft.fence_wait is 5s on db1, but 3s on the witness n3
-      Set it to the same value on all nodes.
+      Run pgraft config set pgraft.fence_wait=VALUE.
     """, examine("db1", "n3"));
     }
 
@@ -141,7 +141,27 @@ final class DoctorTest {
         server("n3", "archive_command=altered");
         assertEquals("""
     archive_command is a on n1, but altered on n3
-      Set it to the same value on all nodes. On n3, use ALTER SYSTEM, which has set it there.
+      Run pgraft config set archive_command=VALUE. On n3, also run ALTER SYSTEM RESET, and reload.
+    """, examine("n1", "n3"));
+    }
+
+    @Test
+    void when_a_server_reports_a_different_setting_then_the_doctor_shows_it_once() throws Exception {
+        server("n1", "archive_command=a;archive_mode=on");
+        server("n3", "archive_command=b;archive_mode=off");
+        answer(
+                "n1",
+                "pgraft_doctor",
+                row("member problem hint", "n3", "n3 does not use the cluster's value of archive_command", "Reset."));
+        answer(
+                "n3",
+                "pgraft_doctor",
+                row("member problem hint", null, "the members differ in archive_mode; see pgraft config show", null));
+        assertEquals("""
+    n3 does not use the cluster's value of archive_command
+      Reset.
+    archive_mode is on on n1, but off on n3
+      Run pgraft config set archive_mode=VALUE.
     """, examine("n1", "n3"));
     }
 

@@ -80,7 +80,8 @@ final class ConfigFilesTest {
         ConfigFiles files = new ConfigFiles(
                 directory.resolve("postgresql.conf"),
                 directory.resolve("postgresql.auto.conf"),
-                directory.resolve("pg_hba.conf"));
+                directory.resolve("pg_hba.conf"),
+                directory.resolve("pg_ident.conf"));
         edit.on(files);
         Plan plan = new Plan();
         files.addTo(plan);
