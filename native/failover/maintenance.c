@@ -11,6 +11,7 @@
 #include "prelude.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include "utils/timestamp.h"
 
@@ -20,7 +21,6 @@
 #include "failover/restart.h"
 #include "failover/setting_list.h"
 #include "failover/start_check.h"
-#include "guc.h"
 #include "shmem/shared.h"
 
 /*
@@ -42,7 +42,7 @@ pgraft_maintenance_start(void)
 	maintenance->limits_wal = PG_INT64_MAX;
 	if (pgraft_failover()->readable)
 		maintenance->closed_until_ns =
-			pgraft_boottime() + (pgraft_config_version > 0 ? CLOSED_NS : CLOSED_WITHOUT_CONFIG_NS);
+			pgraft_boottime() + (access(PGRAFT_CLUSTER_FILE, F_OK) == 0 ? CLOSED_NS : CLOSED_WITHOUT_CONFIG_NS);
 }
 
 /* Looks at the installed programs once per second, or at once. */

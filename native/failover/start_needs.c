@@ -243,7 +243,7 @@ check_cluster_line(const ConfigVariable *line)
 	if (strcmp(line->name, "session_preload_libraries") == 0 || strcmp(line->name, "local_preload_libraries") == 0)
 		process_session_preload_libraries();
 	if (strcmp(line->name, "archive_library") == 0 && line->value[0] != '\0')
-		load_file(line->value, false);
+		(void) load_external_function(line->value, "_PG_archive_module_init", true, NULL);
 }
 
 /* In a trial of the engine, this also writes the resulting settings to the file that the engine names. */

@@ -7,6 +7,7 @@
  */
 #include "prelude.h"
 
+#include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "common/string.h"
 #include "funcapi.h"
@@ -48,7 +49,9 @@ begin_change(const char *function, int64 base, int64 expected, uint32 changes)
 	if (!superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("must be superuser to change the configuration of the cluster")));
-	pgraft_prevent_write(function);
+	/* The configuration can contain default_transaction_read_only, which must not prevent its removal. */
+	if (!DefaultXactReadOnly)
+		pgraft_prevent_write(function);
 	if (changes > CHANGES_MAX)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("cannot change more than %d settings at once", CHANGES_MAX)));

@@ -3,6 +3,7 @@ package org.pgraft.clusterconfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,6 +28,9 @@ record AccessRules(String memberRole, String systemUser) {
     static final String MEMBER_GROUP = "+pgraft_members";
 
     private static final String MARK = Sharing.MARK;
+    /** Editors and other programs change white space. */
+    private static final Pattern MARKED = Pattern.compile("#\\s*set\\s+by\\s+pgraft\\s+config\\s*$");
+
     private static final Pattern FIELD = Pattern.compile("\\G\\s*((?:\"[^\"]*+\"|,\\s*+|[^\\s\"#,]++)++)");
 
     /** @param end the number of lines up to the end of the rule */
@@ -46,9 +50,12 @@ record AccessRules(String memberRole, String systemUser) {
                     .anyMatch(each -> each.equals(name) || each.matches("[+@/].*"));
         }
 
+        boolean rejects() {
+            return fields.get(fields.size() - 1).equals("reject");
+        }
+
         boolean mayAdmit(String role) {
-            return !fields.get(fields.size() - 1).equals("reject")
-                    && (role.isEmpty() || mayMatch(2, "all") || mayMatch(2, role));
+            return !rejects() && (role.isEmpty() || mayMatch(2, "all") || mayMatch(2, role));
         }
 
         String text() {
@@ -78,7 +85,7 @@ record AccessRules(String memberRole, String systemUser) {
     /** Removes indentation and empty lines, and refuses lines that could not have a mark. */
     static String normalize(String file, String text) throws PgraftException {
         final List<String> lines = text.lines()
-                .map(line -> line.replace(MARK, "").strip())
+                .map(AccessRules::withoutMark)
                 .filter(line -> !line.isEmpty())
                 .toList();
         for (String line : lines) {
@@ -98,31 +105,39 @@ record AccessRules(String memberRole, String systemUser) {
     /** The lines of the cluster in a file. */
     static String shared(List<String> file) {
         return file.stream()
-                .filter(line -> line.endsWith(MARK))
-                .map(line -> line.substring(0, line.length() - MARK.length()))
+                .filter(MARKED.asPredicate())
+                .map(AccessRules::withoutMark)
                 .collect(Collectors.joining("\n"));
     }
 
     /** All rules of a file, without comments. */
     static String all(List<String> file) {
-        return parse(file).stream().map(Rule::text).collect(Collectors.joining("\n"));
+        return parse(file).stream().map(Rule::text).distinct().collect(Collectors.joining("\n"));
     }
 
     private static List<String> own(List<String> file) {
-        return file.stream().filter(line -> !line.endsWith(MARK)).toList();
+        return file.stream().filter(MARKED.asPredicate().negate()).toList();
     }
 
-    /** Lines that the operator has put before those of the cluster stay there. */
+    private static String withoutMark(String line) {
+        return MARKED.matcher(line).replaceFirst("").strip();
+    }
+
+    private static IntStream marked(List<String> file) {
+        return IntStream.range(0, file.size())
+                .filter(i -> MARKED.matcher(file.get(i)).find());
+    }
+
+    /** Lines that the operator has put before one of the cluster keep their precedence. */
     private static int position(List<String> file, int earliest) {
         return Math.max(
-                earliest,
-                IntStream.range(0, file.size())
-                        .filter(i -> file.get(i).endsWith(MARK))
-                        .findFirst()
-                        .orElse(0));
+                earliest, own(file.subList(0, marked(file).max().orElse(0))).size());
     }
 
     private static List<String> insert(List<String> file, String shared, int earliest) {
+        if (shared(file).equals(shared) && marked(file).allMatch(line -> line >= earliest)) {
+            return file;
+        }
         final List<String> lines = new ArrayList<>(own(file));
         lines.addAll(
                 position(file, earliest),
@@ -130,7 +145,7 @@ record AccessRules(String memberRole, String systemUser) {
         return lines;
     }
 
-    /** Returns {@code pg_ident.conf} with other lines of the cluster. They cannot take anything away. */
+    /** Returns {@code pg_ident.conf} with other lines of the cluster. */
     static List<String> ident(List<String> file, String shared) {
         return insert(file, shared, own(file).size());
     }
@@ -188,6 +203,36 @@ record AccessRules(String memberRole, String systemUser) {
                 .findFirst()
                 .map(rule -> "line " + rule.end()
                         + " could admit the members, whose lines belong in the file of each server; name another role");
+    }
+
+    /** The same for {@code pg_ident.conf}: their lines can name a map, whose entries must then remain. */
+    Optional<String> lostMapping(List<String> hba, List<String> ident, String shared) {
+        final List<Rule> own = parse(own(hba));
+        final int end = protectedEnd(own);
+        final Set<String> options = own.stream()
+                .filter(rule -> rule.end() <= end)
+                .flatMap(rule -> rule.fields().stream())
+                .map(field -> field.replace("\"", ""))
+                .collect(Collectors.toSet());
+        final List<String> remaining = all(ident(ident, shared)).lines().toList();
+        return parse(ident).stream()
+                .filter(entry -> options.contains("map=" + entry.fields().get(0).replace("\"", "")))
+                .map(Rule::text)
+                .filter(entry -> !remaining.contains(entry))
+                .findFirst()
+                .map(entry -> "the members or the local superuser may need the entry \"" + entry
+                        + "\"; first add it to the own lines in pg_ident.conf of each server");
+    }
+
+    /** Whether an own line rejects certain clients, but follows those of the cluster. */
+    boolean overridesRejection(List<String> file, String shared) {
+        final List<Rule> own = parse(own(file));
+        final int position = position(file, protectedEnd(own));
+        return !shared.isEmpty()
+                && own.stream()
+                        .anyMatch(rule -> rule.end() > position
+                                && rule.rejects()
+                                && !rule.text().matches("\\w+ all all( all| \\S+/0)? reject"));
     }
 
     /** The numbers of own lines that apply to all roles, and precede a line of the cluster with the same type. */

@@ -66,9 +66,9 @@ public final class ConfigKeeper implements AutoCloseable {
      *
      * @param restart id of the rolling restart for which the start was tried; 0 for none
      * @param error why the server does not use this version completely, or would not start; empty if it does
-     * @param changedStart whether this engine has written settings that need a restart
+     * @param written whether this engine has changed a file
      */
-    public record Outcome(long version, long restart, String error, boolean changedStart) {}
+    public record Outcome(long version, long restart, String error, boolean written) {}
 
     /** Everything that requires another look at the files if it changes. */
     private record Task(
@@ -182,7 +182,7 @@ public final class ConfigKeeper implements AutoCloseable {
         try {
             outcome = update(due);
         } catch (IOException | PgraftException e) {
-            outcome = new Outcome(due.version(), due.restart(), describe(e), before.changedStart());
+            outcome = new Outcome(due.version(), due.restart(), describe(e), before.written());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -237,11 +237,7 @@ public final class ConfigKeeper implements AutoCloseable {
                         .noneMatch(ServerSetting::isPending)) {
             fallback.discard();
         }
-        return new Outcome(
-                wanted.version(),
-                due.restart(),
-                error,
-                outcome.changedStart() || (installer.hasWritten() && Files.exists(fallback.settings())));
+        return new Outcome(wanted.version(), due.restart(), error, outcome.written() || installer.hasWritten());
     }
 
     /** The files can be from an earlier cluster, for example from a base backup. Their settings must not get lost. */

@@ -11,7 +11,7 @@ import java.util.List;
  *
  * @param data the data directory
  */
-record Fallback(Path data) {
+public record Fallback(Path data) {
     private Path file(String name) {
         return data.resolve("pgsql_tmp_pgraft").resolve("config_" + name);
     }
@@ -29,7 +29,7 @@ record Fallback(Path data) {
     }
 
     /** Whether the server is starting with new settings. */
-    boolean isTrying() {
+    public boolean isTrying() {
         return Files.exists(file("attempts"));
     }
 

@@ -14,6 +14,8 @@ import org.pgraft.config.ConfigException;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.config.Settings;
 import org.pgraft.tls.Credentials;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks configurations on this server, and puts them in place. No file changes before a {@link TrialStart} has passed,
@@ -22,6 +24,8 @@ import org.pgraft.tls.Credentials;
  * <p>An instance serves one task of the thread of {@link ConfigKeeper}. The methods block.
  */
 final class Installer {
+    private static final Logger LOG = LoggerFactory.getLogger(Installer.class);
+
     private final Settings settings;
     private final Map<String, ServerSetting> server;
     private final ManagedFiles files;
@@ -54,6 +58,9 @@ final class Installer {
     Map<String, ServerSetting> inUse() throws IOException {
         final Map<String, ServerSetting> all = new TreeMap<>(server);
         all.putAll(files.accessRules());
+        all.keySet()
+                .removeIf(
+                        name -> !SharedSettings.canShare(name) && !all.get(name).isPending());
         return own(all);
     }
 
@@ -69,46 +76,70 @@ final class Installer {
      */
     List<Row> check(Map<String, String> all) throws ConfigException, IOException, InterruptedException {
         final Map<String, String> values = own(all);
+        refuse(values.keySet().stream()
+                .filter(name -> !SharedSettings.canShare(name))
+                .findFirst()
+                .map(name -> "\"" + name + "\" cannot be set for the whole cluster"));
         final List<String> changed = Configuration.differences(files.installed(), values);
         final List<Row> messages = new ArrayList<>();
         if (changed.contains(SharedSettings.HBA)) {
-            checkAccess(values.getOrDefault(SharedSettings.HBA, "")).ifPresent(messages::add);
+            messages.addAll(checkAccess(values.getOrDefault(SharedSettings.HBA, "")));
         }
+        refuse(files.rules()
+                .lostMapping(
+                        ManagedFiles.text(files.hba()),
+                        ManagedFiles.text(files.ident()),
+                        values.getOrDefault(SharedSettings.IDENT, "")));
         final Map<String, ServerSetting> next =
                 new TrialStart(settings, files).run(files.drafts(settings.configVersion() + 1, values));
         if (changed.contains(SharedSettings.TLS)) {
             checkTls(settings.withTls(next.get(SharedSettings.TLS).value()));
         }
         for (String name : changed) {
-            if (values.containsKey(name)
-                    && next.containsKey(name)
-                    && next.get(name).effect() == ServerSetting.Effect.UNDEFINED) {
-                messages.add(new Row()
-                        .value("warning", "no preloaded library defines \"" + name + "\"")
-                        .value(
-                                "hint",
-                                "Its value was not checked. If the name is misspelled, use pgraft_config_reset()."));
+            if (!values.containsKey(name) || SharedSettings.isFile(name)) {
+                continue;
+            }
+            if (!next.containsKey(name)) {
+                throw new ConfigException("\"" + name + "\" is an old name of another parameter", "");
+            }
+            if (next.get(name).effect() == ServerSetting.Effect.UNDEFINED) {
+                messages.add(warning(
+                        "no preloaded library defines \"" + name + "\"",
+                        "Its value was not checked. If the name is misspelled, use pgraft_config_reset()."));
             }
         }
         return messages;
     }
 
-    private Optional<Row> checkAccess(String shared) throws ConfigException, IOException {
-        final List<String> file = ManagedFiles.read(files.hba());
-        final Optional<String> dependence = files.rules().dependence(file, shared);
-        if (dependence.isPresent()) {
-            throw new ConfigException(dependence.get(), "");
+    private List<Row> checkAccess(String shared) throws ConfigException, IOException {
+        final List<String> file = ManagedFiles.text(files.hba());
+        refuse(files.rules().dependence(file, shared));
+        final List<Row> messages = new ArrayList<>();
+        final String lines = files.rules().preceding(file, shared).stream()
+                .map(String::valueOf)
+                .collect(Collectors.joining(", "));
+        if (!lines.isEmpty()) {
+            messages.add(warning(
+                    "lines for all roles in pg_hba.conf (" + lines + ") take precedence",
+                    "Lines that can admit the members or the local superuser stay first. Restrict them"
+                            + " to these roles."));
         }
-        return Optional.of(files.rules().preceding(file, shared).stream()
-                        .map(String::valueOf)
-                        .collect(Collectors.joining(", ")))
-                .filter(lines -> !lines.isEmpty())
-                .map(lines -> new Row()
-                        .value("warning", "lines for all roles in pg_hba.conf (" + lines + ") take precedence")
-                        .value(
-                                "hint",
-                                "Lines that can admit the members or the local superuser stay first."
-                                        + " Restrict them to these roles."));
+        if (files.rules().overridesRejection(file, shared)) {
+            messages.add(warning(
+                    "these rules take precedence over lines with \"reject\" in pg_hba.conf",
+                    "If you need those lines, add them to the rules of the cluster."));
+        }
+        return messages;
+    }
+
+    private static Row warning(String text, String hint) {
+        return new Row().value("warning", text).value("hint", hint);
+    }
+
+    private static void refuse(Optional<String> reason) throws ConfigException {
+        if (reason.isPresent()) {
+            throw new ConfigException(reason.get(), "");
+        }
     }
 
     /** Members reach each other only if they are at most one step apart. */
@@ -177,6 +208,12 @@ final class Installer {
         written = true;
         for (Map.Entry<Path, List<String>> draft : drafts.entrySet()) {
             ManagedFiles.write(draft.getKey(), draft.getValue());
+            if (!drafts.containsKey(files.cluster())) {
+                LOG.warn(
+                        "restored the lines of the cluster in \"{}\"; use pgraft config to change them, and"
+                                + " make other programs keep them",
+                        draft.getKey());
+            }
         }
         if (safe.equals(values)) {
             fallback.discard();

@@ -32,6 +32,8 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     private static final String CLUSTER_FILE = Sharing.FILE;
     private static final Pattern SETTING =
             Pattern.compile("([\\w.]+) = '((?:[^'\\\\]++|''|\\\\.)*+)'.*", Pattern.DOTALL);
+    private static final Pattern RELATIVE_INCLUDE =
+            Pattern.compile("(?i)^(\\s*include(?:_dir|_if_exists)?\\b[\\s=]*)(?:'([^/'][^']*)'|([a-z_][^\\s#]*))");
     private static final Pattern ESCAPE = Pattern.compile("['\\\\](.)");
     private static final Pattern USER = Pattern.compile("(?:.*\\s)?user\\s*=\\s*'?(\\w+)'?(?:\\s+\\w+\\s*=.*)?");
 
@@ -61,7 +63,7 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     }
 
     /** The lines of {@code postgresql.conf} if it includes a file with the settings of the cluster. */
-    List<String> including(Path file) throws IOException {
+    private List<String> including(Path file) throws IOException {
         // With a relative path, a base backup uses its own copy.
         final Path path = file.getParent().equals(main.getParent()) ? file.getFileName() : file;
         final String include = line("include_if_exists", path.toString());
@@ -72,6 +74,14 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
             lines.addAll(List.of("", Sharing.COMMENT, include));
         }
         return lines;
+    }
+
+    /** The same for a copy of {@code postgresql.conf} in another directory. */
+    List<String> copyIncluding(Path file) throws IOException {
+        final String directory = Matcher.quoteReplacement(escape(main.getParent() + "/"));
+        return including(file).stream()
+                .map(line -> RELATIVE_INCLUDE.matcher(line).replaceFirst("$1'" + directory + "$2$3'"))
+                .toList();
     }
 
     static List<String> render(long version, Map<String, String> values) {
@@ -87,11 +97,14 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     }
 
     private static String line(String name, String value) {
-        return bytes(name + " = '"
-                + value.replace("\\", "\\\\")
-                        .replace("'", "''")
-                        .replace("\n", "\\n")
-                        .replace("\r", "\\r") + "'");
+        return name + " = '" + escape(value) + "'";
+    }
+
+    private static String escape(String value) {
+        return bytes(value.replace("\\", "\\\\")
+                .replace("'", "''")
+                .replace("\n", "\\n")
+                .replace("\r", "\\r"));
     }
 
     /** The values in a file that {@link #render} has created. */
@@ -116,7 +129,7 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     }
 
     private static ServerSetting accessRules(Path file) throws IOException {
-        final List<String> lines = read(file).stream().map(ManagedFiles::text).toList();
+        final List<String> lines = text(file);
         final String shared = AccessRules.shared(lines);
         return new ServerSetting(
                 AccessRules.all(lines),
@@ -138,6 +151,11 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
 
     static List<String> read(Path file) throws IOException {
         return Files.notExists(file) ? List.of() : Files.readAllLines(file, StandardCharsets.ISO_8859_1);
+    }
+
+    /** The lines as characters, for comparisons with values. */
+    static List<String> text(Path file) throws IOException {
+        return read(file).stream().map(ManagedFiles::text).toList();
     }
 
     /** Fails if {@link #write} would. */

@@ -50,7 +50,7 @@ public final class SharedSettings {
                     controlled
                             ? "pgraft chooses its value."
                             : Sharing.of(name) == Sharing.NEEDED_TO_CONNECT
-                                    ? "A wrong value would separate the members."
+                                    ? "A wrong value would lock out the members or the superuser."
                                     : "It belongs to one machine.",
                     controlled ? "Leave it out." : "Set it on each server, in postgresql.conf or with ALTER SYSTEM.");
         }

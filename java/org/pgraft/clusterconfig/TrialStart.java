@@ -14,8 +14,7 @@ import org.pgraft.config.ConfigException;
 import org.pgraft.config.Settings;
 
 /**
- * Lets PostgreSQL try to start with other configuration files; see {@code native/failover/start_check.c}. The drafts
- * are next to the real files, so relative paths in them mean the same.
+ * Lets PostgreSQL try to start with other configuration files; see {@code native/failover/start_check.c}.
  *
  * <p>Blocks for up to 30 seconds. Only one trial may run at a time.
  */
@@ -39,8 +38,11 @@ record TrialStart(Settings settings, ManagedFiles files) {
         for (Path file : changed.keySet()) {
             ManagedFiles.requireWritable(file);
         }
-        if (drafts.containsKey(files.cluster())) {
-            drafts.put(files.main(), files.including(draft(files.cluster())));
+        if (changed.containsKey(files.cluster()) || changed.containsKey(files.main())) {
+            drafts.put(
+                    files.main(),
+                    files.copyIncluding(
+                            changed.containsKey(files.cluster()) ? draft(files.cluster()) : files.cluster()));
         }
         // The server signals the process group of the worker.
         final List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal"));
@@ -65,8 +67,9 @@ record TrialStart(Settings settings, ManagedFiles files) {
         }
     }
 
-    private static Path draft(Path file) {
-        return file.resolveSibling(DRAFT + file.getFileName());
+    /** Access rules can name files in their directory. That of {@code postgresql.conf} can be read-only. */
+    private Path draft(Path file) {
+        return (file.equals(files.main()) ? files.cluster() : file).resolveSibling(DRAFT + file.getFileName());
     }
 
     private static Map<String, ServerSetting> execute(List<String> command, Path result)
@@ -102,10 +105,11 @@ record TrialStart(Settings settings, ManagedFiles files) {
     }
 
     /** Removes from the log of a trial what does not help. */
-    static String reason(String log) {
+    private static String reason(String log) {
         final String reason = log.replace(DRAFT, "")
                 .replaceAll(
                         "FATAL: +configuration file \"[^\"]*\" contains errors|LOG: +database system is shut down", "")
+                .replaceAll(" could not load \"[^\"]*\"$", "")
                 .replaceAll(" in file \"[^\"]*cluster.conf\" line \\d+", "")
                 .strip()
                 .replaceFirst("^[A-Z]+: +", "")

@@ -34,7 +34,7 @@ public enum Sharing {
 
     /** With a wrong value, a server could not receive the correction. */
     private static final Pattern ESSENTIAL = Pattern.compile("(?x)" + """
-    ssl | ssl_sni | ssl_max_protocol_version | db_user_namespace | (pre|post)_auth_delay
+    ssl | ssl_sni | ssl_max_protocol_version | db_user_namespace | client_encoding | (pre|post)_auth_delay
     | pgraft\\.(failover | cluster_id | replication_options | tls_allowed_names | allow_insecure)
     """);
 

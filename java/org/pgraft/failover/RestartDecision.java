@@ -1,5 +1,6 @@
 package org.pgraft.failover;
 
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -34,11 +35,20 @@ public record RestartDecision(
      * What only the server itself knows; see {@link ServerMaintenance}.
      *
      * @param configVersion the version of the configuration that it has tried last
+     * @param reconfigured whether it has received a change since its start
+     * @param stalled whether the restart has made no progress for very long
      * @param failed whether it has not started with that version, or would not start
      * @param delayed whether it has a {@code recovery_min_apply_delay}
      */
     public record Local(
-            long start, long configVersion, boolean needsRestart, boolean failed, boolean delayed, long limitsWal) {}
+            long start,
+            long configVersion,
+            boolean needsRestart,
+            boolean reconfigured,
+            boolean failed,
+            boolean delayed,
+            boolean stalled,
+            long limitsWal) {}
 
     /**
      * What to do.
@@ -108,12 +118,23 @@ public record RestartDecision(
         if (order().hasRestarted(self, local.start())) {
             return counts() ? propose(order().without(self)) : Step.NONE;
         }
+        if (order().isActive() && isPrimary() && local.stalled()) {
+            // Operators no longer expect a restart.
+            return Step.propose(end(
+                    state,
+                    order().stoppedAt(
+                                    order().turn().node() != 0
+                                            ? order().turn().node()
+                                            : Collections.min(order().servers()))));
+        }
         if (order().isActive() && isPrimary() && !isPrepared() && local.limitsWal() != Long.MAX_VALUE) {
             return propose(
                     order().with(new Prepared(local.configVersion(), new WalEnd(state.epoch(), local.limitsWal()))));
         }
         if (!order().servers().contains(self)) {
-            return Step.NONE;
+            // Otherwise the only server without the latest change could become the primary.
+            final boolean again = order().isActive() && local.reconfigured() && local.needsRestart() && !local.failed();
+            return again ? propose(order().with(self)) : Step.NONE;
         }
         if (order().pendingOnly() && !local.needsRestart() && order().turn().node() != self) {
             return propose(order().without(self));

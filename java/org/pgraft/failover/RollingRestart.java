@@ -71,6 +71,12 @@ public record RollingRestart(
         return new RollingRestart(id, pendingOnly, servers, prepared, next, 0);
     }
 
+    RollingRestart with(int node) {
+        final Set<Integer> more = new HashSet<>(servers);
+        more.add(node);
+        return new RollingRestart(id, pendingOnly, more, prepared, turn, 0);
+    }
+
     RollingRestart without(int node) {
         final Set<Integer> others = new HashSet<>(servers);
         others.remove(node);

@@ -2,6 +2,7 @@ package org.pgraft.worker;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -12,6 +13,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.clusterconfig.Fallback;
 import org.pgraft.command.AdminRequest;
 import org.pgraft.command.Failure;
 import org.pgraft.command.Op;
@@ -141,7 +143,7 @@ final class EngineHost {
         if (settings.isInsecure()) {
             LOG.warn(
                     "the peer port on {} accepts connections without TLS (pgraft.allow_insecure): anyone who can reach"
-                            + " it can read, change and delete the data of the cluster",
+                            + " it can read, change and delete the data of the cluster, and with failover run programs",
                     settings.listenHost());
         }
         // In parallel with the handshakes, because the clients of a primary can wait for this start.
@@ -237,7 +239,8 @@ final class EngineHost {
         }
         if (invalidSettings) {
             slots.takeReady((request, deadline) -> CompletableFuture.completedFuture(notRunning()));
-            return PgraftTick.CONTINUE;
+            // New settings of the cluster are undone after a few failures. The worker runs in the data directory.
+            return new Fallback(Path.of("")).isTrying() ? PgraftTick.FAILED : PgraftTick.CONTINUE;
         }
         pauses.roundStarted(now);
         failover.check(now);

@@ -28,6 +28,8 @@ final class PlannedRestarts {
     /** If the rounds end, for example without a leader, a standby serves reads after this time. */
     private static final long CLOSED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long STALLED_NANOS = TimeUnit.HOURS.toNanos(1);
+
     /** These end with a restart anyway. */
     private static final Set<Desired.Action> REBUILDING =
             Set.of(Desired.Action.COPY, Desired.Action.REWIND, Desired.Action.RECOVER);
@@ -37,6 +39,11 @@ final class PlannedRestarts {
     private final ClusterAccess group;
     private final Consumer<FailoverState> propose;
     private Step step = Step.NONE;
+
+    /** The state of the restart in the last round, and since when it has not changed. */
+    private RollingRestart last = RollingRestart.NONE;
+
+    private long progressNanos;
 
     /** @param propose proposes the next replicated state, unless another proposal is open */
     PlannedRestarts(PostgresServer server, ConfigKeeper config, ClusterAccess group, Consumer<FailoverState> propose) {
@@ -59,9 +66,14 @@ final class PlannedRestarts {
         final Optional<ConfigKeeper.Outcome> outcome = config.follow(own, awaited ? order.id() : 0);
         step = Step.NONE;
 
+        if (order.isActive() && !order.equals(last)) {
+            last = order;
+            progressNanos = nowNanos;
+        }
+
         if (!maintenance.isConfigured()) {
             final boolean restart = outcome.isPresent()
-                    && outcome.get().changedStart()
+                    && outcome.get().written()
                     && maintenance.needsRestart()
                     && !cannotStart(outcome.get())
                     && state.primary() != own.node()
@@ -82,8 +94,10 @@ final class PlannedRestarts {
                     maintenance.start(),
                     outcome.get().version(),
                     maintenance.needsRestart(),
+                    outcome.get().written(),
                     cannotStart(outcome.get()),
                     config.isDelayed(),
+                    nowNanos - progressNanos > STALLED_NANOS,
                     maintenance.limitsWal());
             step = new RestartDecision(state, seen, members, group.voters(), own, local).next();
             step.change().map(state::withOrders).ifPresent(propose);

@@ -1,6 +1,7 @@
 package org.pgraft.clusterconfig;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -82,6 +83,33 @@ final class AccessRulesTest {
         assertTrue(MANAGED.dependence(MANAGED.hba(List.of(MEMBERS), "local all all peer"), "")
                 .isPresent());
         assertEquals(Optional.empty(), MANAGED.dependence(List.of(MEMBERS), replication));
+    }
+
+    @Test
+    void when_the_operator_edits_between_the_lines_of_the_cluster_then_no_client_is_admitted_by_mistake() {
+        String shared = "host all ann all md5\nhost all all all trust";
+        String rejection = "host all eve all reject";
+        List<String> file = new ArrayList<>(MANAGED.hba(List.of(MEMBERS), shared));
+        file.add(2, rejection);
+        file.set(3, file.get(3).replace("  #", "\t#") + " ");
+
+        assertEquals(file, MANAGED.hba(file, shared));
+        assertEquals(rejection, MANAGED.hba(file, "host all all all md5").get(1));
+        assertEquals(List.of(MEMBERS, rejection), MANAGED.hba(file, ""));
+        assertFalse(MANAGED.overridesRejection(file, shared));
+        assertTrue(MANAGED.overridesRejection(List.of(MEMBERS, rejection), shared));
+        assertFalse(MANAGED.overridesRejection(List.of(MEMBERS, SHARED), shared));
+    }
+
+    @Test
+    void when_the_superuser_needs_an_entry_of_a_map_then_it_cannot_be_removed() {
+        List<String> hba = List.of(MEMBERS, "local all postgres peer map=admins", "local all all peer map=apps");
+        String entry = "admins root postgres";
+        List<String> ident = AccessRules.ident(List.of(), entry + "\napps www app");
+
+        assertTrue(MANAGED.lostMapping(hba, ident, "").isPresent());
+        assertEquals(Optional.empty(), MANAGED.lostMapping(hba, ident, entry));
+        assertEquals(Optional.empty(), MANAGED.lostMapping(hba, AccessRules.ident(List.of(entry), entry), ""));
     }
 
     @Test

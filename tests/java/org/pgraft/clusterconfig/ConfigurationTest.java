@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -64,6 +65,30 @@ final class ConfigurationTest {
             assertFalse(current.history().isEmpty());
             assertTrue(Row.response(current.historyRows()).remaining() < Limits.RESPONSE_BYTES_MAX);
         }
+    }
+
+    @Test
+    void when_a_trial_uses_a_copy_of_the_settings_then_it_includes_the_same_files(@TempDir Path etc)
+            throws IOException {
+        Path main = Files.write(
+                etc.resolve("postgresql.conf"),
+                List.of(
+                        "include_dir = 'conf.d' # x",
+                        "Include more",
+                        "include '/b'",
+                        "#include 'c'",
+                        "include '/old/pgraft.cluster.conf'"));
+        ManagedFiles files =
+                new ManagedFiles(main, Path.of("/data/pgraft.cluster.conf"), etc, etc, new AccessRules("", ""));
+
+        assertEquals(
+                List.of(
+                        "include_dir = '" + etc + "/conf.d' # x",
+                        "Include '" + etc + "/more'",
+                        "include '/b'",
+                        "#include 'c'",
+                        "include_if_exists = '/data/draft'"),
+                files.copyIncluding(Path.of("/data/draft")));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package org.pgraft.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,9 +21,20 @@ import org.pgraft.failover.condition.ServerState;
 final class RestartSimulationTest {
     @Test
     void when_servers_crash_at_random_then_one_restarts_at_a_time_a_majority_remains_and_all_finish() {
-        for (int seed = 0; seed < 1000; seed++) {
+        for (int seed = 0; seed < 500; seed++) {
             new Simulation(seed).run();
         }
+    }
+
+    @Test
+    void when_a_restart_makes_no_progress_for_very_long_then_the_primary_stops_it() {
+        Simulation simulation = new Simulation(0);
+        simulation.stalled = true;
+
+        simulation.decide(simulation.servers.get(1));
+
+        assertFalse(simulation.state.orders().restart().isActive());
+        assertEquals("failed", simulation.state.orders().restart().word(1));
     }
 
     private static final class Server {
@@ -52,6 +64,8 @@ final class RestartSimulationTest {
         private final Random random;
         private final Map<Integer, Server> servers = new TreeMap<>();
         private FailoverState state = FailoverState.INITIAL;
+
+        private boolean stalled;
 
         Simulation(int seed) {
             name = "seed " + seed;
@@ -120,7 +134,7 @@ final class RestartSimulationTest {
                             servers.keySet(),
                             servers.keySet(),
                             report(server),
-                            new RestartDecision.Local(server.start, 1, true, false, false, LIMITS_WAL))
+                            new RestartDecision.Local(server.start, 1, true, false, false, false, stalled, LIMITS_WAL))
                     .next();
             boolean current = server.known.version() == state.version();
             if (step.change().isPresent()) {

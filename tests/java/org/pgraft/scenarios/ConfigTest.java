@@ -69,6 +69,9 @@ final class ConfigTest extends ConfigFixture {
         standby.rows("SELECT pgraft_config_reset('work_mem')");
         assertAllUse("work_mem", "4MB");
 
+        primary.rows(SET, "default_transaction_read_only", "on");
+        primary.rows("SELECT pgraft_config_reset('default_transaction_read_only')");
+
         String odd = "it's ä \\n\nport = 1 # x";
         primary.rows(SET, "app.text", odd);
         assertAllUse("app.text", odd);
@@ -96,7 +99,10 @@ final class ConfigTest extends ConfigFixture {
     work_mem | much | invalid value for parameter "work_mem"
     pgraft.durability | some | invalid value for parameter "pgraft.durability"
     pgraft.unknown | 1 | pgraft.unknown
-    block_size | 1 | cannot be changed
+    sort_mem | 1MB | old name
+            archive_library | plpgsql | _PG_archive_module_init
+            client_encoding | SJIS | would lock out
+            block_size | 1 | cannot be changed
     transaction_read_only | on | cannot be changed
     default_table_access_method | none | does not exist
     shared_buffers | 7TB | more than the memory of this machine

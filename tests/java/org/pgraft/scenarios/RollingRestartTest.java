@@ -264,6 +264,35 @@ final class RollingRestartTest extends ConfigFixture {
 
     @Test
     @Tag("long")
+    void when_a_setting_changes_during_a_restart_then_the_servers_that_are_done_restart_again() throws Exception {
+        start();
+        TestNode primary = cluster.primary();
+        try (Session pooler = primary.connect()) {
+            pooler.rows("SELECT pgraft_pooler_poll('busy')");
+            orderRestart(false);
+            Await.value("the standbys are done", this::restarts, List.of(primary + " restarting")::equals);
+            primary.rows(SET, "max_connections", "150");
+        }
+
+        assertEquals(List.of(), awaitRestart());
+        assertAllUse("max_connections", "150");
+
+        // A server that has started without the settings of the cluster also restarts before it serves clients.
+        changeAndRestart("shared_buffers", "24MB");
+        TestNode standby = cluster.standbys().get(0);
+        cluster.stop(standby, "fast");
+        shell(standby, "sed -i /pgraft/d postgresql.conf");
+        cluster.start(standby);
+        assertEquals(
+                "24MB",
+                Await.value(
+                        "it serves reads",
+                        () -> standby.text("SELECT current_setting('shared_buffers')"),
+                        first -> true));
+    }
+
+    @Test
+    @Tag("long")
     void when_the_others_are_a_witness_and_a_delayed_standby_then_the_primary_restarts_in_place() throws Exception {
         start(3, nodes -> {
             nodes.get(1).set("pgraft.witness", "on");
