@@ -100,9 +100,9 @@ final class ConfigTest extends ConfigFixture {
     pgraft.durability | some | invalid value for parameter "pgraft.durability"
     pgraft.unknown | 1 | pgraft.unknown
     sort_mem | 1MB | old name
-            archive_library | plpgsql | _PG_archive_module_init
-            client_encoding | SJIS | would lock out
-            block_size | 1 | cannot be changed
+    archive_library | plpgsql | _PG_archive_module_init
+    client_encoding | SJIS | would lock out
+    block_size | 1 | cannot be changed
     transaction_read_only | on | cannot be changed
     default_table_access_method | none | does not exist
     shared_buffers | 7TB | more than the memory of this machine
