@@ -18,7 +18,7 @@ public final class TestSettings {
             Pattern.compile("define_(\\w+)\\(\\s*\"pgraft\\.(\\w+)\",((?:" + STRING + "|[^\";]++)*+);");
     private static final Pattern ARGUMENT = Pattern.compile("(?:" + STRING + "|[^\",)]++)++");
     private static final Map<String, Long> UNITS =
-            Map.of("0", 1L, "GUC_UNIT_MS", 1L, "GUC_UNIT_S", 1000L, "GUC_UNIT_KB", 1024L, "GUC_UNIT_MB", 1024L * 1024);
+            Map.of("GUC_UNIT_MS", 1L, "GUC_UNIT_S", 1000L, "GUC_UNIT_KB", 1024L, "GUC_UNIT_MB", 1024L * 1024);
 
     /** The properties of the server that {@code native/worker/engine_settings.c} adds. */
     private static final List<String> SERVER = List.of(
@@ -63,7 +63,9 @@ public final class TestSettings {
         return switch (definition.group(1)) {
             case "text" -> value.replace("\"", "");
             case "switch" -> value.equals("true") ? "on" : "off";
-            case "number" -> Long.toString(product(value) * UNITS.get(arguments.get(7)));
+            case "number" ->
+                Long.toString(
+                        product(value) * (arguments.get(7).contains("GUC_UNIT") ? UNITS.get(arguments.get(7)) : 1));
             case "choice" -> choice(source.substring(source.indexOf(arguments.get(4) + "[] =")), value);
             default -> throw new IllegalArgumentException("unknown type of setting: " + definition.group());
         };
