@@ -224,6 +224,7 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
+    @Tag("long")
     void when_the_last_member_leaves_then_it_keeps_the_configuration_of_the_cluster() throws Exception {
         n1.rows("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
         n1.rows("ALTER SYSTEM SET archive_command = 'true old-secret'");
