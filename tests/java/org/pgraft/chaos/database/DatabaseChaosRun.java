@@ -32,6 +32,7 @@ public final class DatabaseChaosRun {
     private final List<RoundFaults> scheduled = new ArrayList<>();
     private FailoverCluster cluster;
     private boolean hasRelays;
+    private boolean restarts;
     private final List<RoundResult> results = new ArrayList<>();
 
     private DatabaseChaosRun(Options options, Build build) {
@@ -104,7 +105,12 @@ public final class DatabaseChaosRun {
             return;
         }
         RoundResult result = new DatabaseRound(
-                        results.size() + 1, cluster, fault, options.recovery(), new Random(random.nextLong()))
+                        results.size() + 1,
+                        cluster,
+                        fault,
+                        work(fault),
+                        options.recovery(),
+                        new Random(random.nextLong()))
                 .run();
         results.add(result);
         report.add(result);
@@ -113,6 +119,15 @@ public final class DatabaseChaosRun {
             save(result);
             close();
         }
+    }
+
+    /** Faults must also hit a cluster in which all servers run. Mutation tests need their faults undisturbed. */
+    private ConfigOperators.Work work(RoundFaults fault) {
+        if (options.once()) {
+            return ConfigOperators.Work.NONE;
+        }
+        restarts = !restarts && fault.allowsRestarts();
+        return restarts ? ConfigOperators.Work.RESTARTS : ConfigOperators.Work.RELOADS;
     }
 
     private void save(RoundResult result) throws Exception {

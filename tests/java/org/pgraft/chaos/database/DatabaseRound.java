@@ -32,19 +32,27 @@ final class DatabaseRound {
     private final DatabaseFault fault;
     private final Duration recoveryLimit;
     private final Random random;
+    private final ConfigOperators operators;
     private final TransactionHistory history = new TransactionHistory();
     private final List<Violation> violations = new ArrayList<>();
     private final Map<TestNode, Integer> checkedLength = new HashMap<>();
     private OptionalDouble recovery = OptionalDouble.empty();
 
     /** @param recoveryLimit time limit for the first commit after the fault */
-    DatabaseRound(int number, FailoverCluster cluster, RoundFaults faults, Duration recoveryLimit, Random random) {
+    DatabaseRound(
+            int number,
+            FailoverCluster cluster,
+            RoundFaults faults,
+            ConfigOperators.Work work,
+            Duration recoveryLimit,
+            Random random) {
         this.number = number;
         this.cluster = cluster;
         this.faults = faults;
         this.fault = faults.fault();
         this.recoveryLimit = recoveryLimit;
         this.random = random;
+        operators = new ConfigOperators(cluster, work, new Random(random.nextLong()));
     }
 
     RoundResult run() throws InterruptedException {
@@ -58,6 +66,7 @@ final class DatabaseRound {
             DatabaseWorkload workload = new DatabaseWorkload(cluster, random, history);
             try {
                 awaitWrites(WARM_UP);
+                operators.start();
                 evidence = faults.lasting().isPresent()
                         ? injectDuring(faults.lasting().get())
                         : fault.inject(cluster, random);
@@ -69,12 +78,14 @@ final class DatabaseRound {
                     violations.add(new Violation(
                             LIVENESS, "no commit within " + recoveryLimit.toSeconds() + " s after the fault"));
                 }
+                violations.addAll(operators.finish());
                 awaitStandbys();
                 awaitWrites(AFTER_RECOVERY);
             } finally {
+                operators.stop();
                 workload.stop();
             }
-            evidence += String.format(", %.1f s without commits", history.longestGap());
+            evidence += String.format(", %.1f s without commits; %s", history.longestGap(), operators.evidence());
             checkData();
         } catch (InterruptedException e) {
             throw e;

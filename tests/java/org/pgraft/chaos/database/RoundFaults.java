@@ -32,6 +32,20 @@ record RoundFaults(DatabaseFault fault, Optional<LastingFault> lasting) {
         return lasting.filter(LastingFault::needsRelays).isPresent();
     }
 
+    /** False if the steps of the round rely on the other servers to keep running in their roles. */
+    boolean allowsRestarts() {
+        return switch (fault) {
+            case CHANGE_MEMBERS,
+                    TWO_FAILOVERS,
+                    KILL_NEW_PRIMARY,
+                    KILL_RESTARTED_PRIMARY,
+                    DELAY_REPLAY,
+                    RESTORE_BACKUP,
+                    RESTORE_SNAPSHOT -> false;
+            default -> lasting.isEmpty();
+        };
+    }
+
     /** Why the round is not possible on this cluster; empty if it is. */
     Optional<String> obstacle(FailoverCluster cluster) {
         return fault.cutsNetwork()
