@@ -51,6 +51,7 @@ nav:
       - Failover:
           - Install: how-to/install.md
           - Set up failover: how-to/set-up-failover.md
+          - Configure and restart: how-to/configure.md
           - Switchover and maintenance: how-to/switch-over.md
           - Add, replace and remove servers: how-to/add-replace-remove.md
           - Repair a server: how-to/repair-a-server.md
