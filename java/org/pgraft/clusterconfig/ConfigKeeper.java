@@ -75,7 +75,7 @@ public final class ConfigKeeper implements AutoCloseable {
             long version,
             long restart,
             Settings settings,
-            boolean primary,
+            boolean adopts,
             boolean started,
             String recoveryError,
             PostgresServer.Problem problem) {}
@@ -133,14 +133,16 @@ public final class ConfigKeeper implements AutoCloseable {
      *
      * @param restart id of the rolling restart that waits for this server, or 0. Settings that have failed then get
      *     another chance
+     * @param first whether this is the first primary of the cluster
      */
-    public Optional<Outcome> follow(ServerReport own, long restart) {
+    public Optional<Outcome> follow(ServerReport own, long restart, boolean first) {
+        final boolean adopts = own.serving().admitted() && (first || settings.configVersion() != 0);
         final long version = store.version();
         if (!caughtUp) {
             catchUp();
             return Optional.empty();
         }
-        if (version == 0 && restart == 0 && settings.configVersion() == 0 && !busy) {
+        if (version == 0 && restart == 0 && !adopts && !busy) {
             outcome = new Outcome(0, 0, "", false);
             return Optional.of(outcome);
         }
@@ -148,7 +150,7 @@ public final class ConfigKeeper implements AutoCloseable {
                 version,
                 restart,
                 settings,
-                own.serving().admitted(),
+                adopts,
                 own.promotable(),
                 server.failedRecovery()
                         .map(PostgresServer.FailedRecovery::reason)
@@ -201,8 +203,8 @@ public final class ConfigKeeper implements AutoCloseable {
         final long used = settings.configVersion();
         final Installer installer = new Installer(settings);
         final Fallback fallback = new Fallback(settings.pgdata());
-        if (wanted.version() == 0 && due.primary()) {
-            adopt(wanted.with(installer.files().installed(), "", System.currentTimeMillis()));
+        if (wanted.version() == 0 && due.adopts()) {
+            adopt(wanted.with(installer.inherited(), "", System.currentTimeMillis()));
         }
         if (fallback.isTrying() && !due.recoveryError().isEmpty()) {
             fallback.recordFailure(used, due.recoveryError());

@@ -68,8 +68,6 @@ record ConfigView(Map<String, String> wanted, Map<String, MemberSettings> member
                 .value("source", setting.source())
                 .value("pending_restart", setting.isPending())
                 .value("differs", deviates || unequal)
-                .text(
-                        "error",
-                        deviates || setting.isPending() ? members.get(member).error() : "");
+                .text("error", members.get(member).error());
     }
 }

@@ -50,8 +50,15 @@ final class Installer {
         return own;
     }
 
-    ManagedFiles files() {
-        return files;
+    /** What the files have from an earlier cluster. After an upgrade, they can include the file of the old server. */
+    Map<String, String> inherited() throws IOException {
+        final Map<String, String> values = files.installed();
+        server.forEach((name, setting) -> {
+            if (setting.source().equals(ServerSetting.CLUSTER) && SharedSettings.canShare(name)) {
+                values.put(name, setting.written());
+            }
+        });
+        return values;
     }
 
     /** The settings in use, and the access rules. */

@@ -63,7 +63,8 @@ final class PlannedRestarts {
         final RollingRestart order = state.orders().restart();
         final boolean awaited =
                 order.servers().contains(own.node()) && !order.hasRestarted(own.node(), maintenance.start());
-        final Optional<ConfigKeeper.Outcome> outcome = config.follow(own, awaited ? order.id() : 0);
+        final Optional<ConfigKeeper.Outcome> outcome =
+                config.follow(own, awaited ? order.id() : 0, state.promotions().size() == 1);
         step = Step.NONE;
 
         if (order.isActive() && !order.equals(last)) {

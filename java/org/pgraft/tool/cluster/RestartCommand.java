@@ -31,7 +31,7 @@ public final class RestartCommand implements Action {
     @Mixin
     private TimeLimit limit;
 
-    @Option(names = "--pending", description = "Restart only the servers whose changed settings need it.")
+    @Option(names = "--pending", description = "Restart only the servers with changed settings or updated programs.")
     private boolean pendingOnly;
 
     @Option(names = "--cancel", description = "Restart no further server.")

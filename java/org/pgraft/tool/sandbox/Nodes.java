@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
+import org.pgraft.config.AccessRule;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -127,6 +128,17 @@ final class Nodes {
                 List.of("pgraft.node_id=" + node.id(), "pgraft.address=" + HOST, "pgraft.port=" + node.peerPort()));
     }
 
+    /** Otherwise the lines for all roles would take precedence over the access rules of the cluster. */
+    private static void admitMembersFirst(Path file) throws IOException {
+        final List<String> lines = new ArrayList<>(Files.readAllLines(file));
+        lines.addAll(
+                0,
+                AccessRule.parse(lines).stream()
+                        .map(rule -> rule.text().replaceFirst("^([a-z]+ [a-z]+) all ", "$1 postgres "))
+                        .toList());
+        Files.write(file, lines);
+    }
+
     private static void create(Sandbox sandbox, Node node, List<String> identity)
             throws IOException, InterruptedException {
         final Path data = node.server().data();
@@ -141,6 +153,7 @@ final class Nodes {
                         "--auth-host=scram-sha-256",
                         "--pwfile=" + sandbox.directory().resolve("password"))
                 .orFail("initdb failed for " + node.name(), "Correct this problem, and repeat the command.");
+        admitMembersFirst(data.resolve("pg_hba.conf"));
         final List<String> settings = new ArrayList<>(List.of(
                 "listen_addresses=" + HOST,
                 "port=" + node.port(),

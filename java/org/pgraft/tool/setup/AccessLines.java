@@ -1,5 +1,8 @@
 package org.pgraft.tool.setup;
 
+import static org.pgraft.config.AccessRule.DATABASE;
+import static org.pgraft.config.AccessRule.parse;
+
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -11,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.pgraft.config.Sharing;
+import org.pgraft.config.AccessRule;
 import org.pgraft.tool.config.ConfigText;
 
 /**
@@ -23,66 +26,32 @@ record AccessLines(List<String> hba, List<String> ident, String systemUser) {
     private static final Pattern DEFAULT =
             Pattern.compile("(local (all|replication) all|host (all|replication) all (127\\.0\\.0\\.1/32|::1/128))"
                     + " (trust|peer|ident|md5|password|scram-sha-256)");
-    private static final Pattern FIELD = Pattern.compile("\\G\\s*((?:\"[^\"]*+\"|,\\s*+|[^\\s\"#,]++)++)");
     private static final Pattern IPV4 = Pattern.compile("([1-9]\\d{0,2})(?:\\.\\d+){3}/(\\d{1,2})");
 
-    private record Rule(int index, String line, List<String> fields) {
-        String text() {
-            return String.join(" ", fields);
-        }
-
-        String field(int number) {
-            return number < fields.size() ? fields.get(number) : "";
-        }
-
-        boolean names(int field, String name) {
-            return List.of(field(field).split(",\\s*", -1)).contains(name);
-        }
-
-        boolean isLocal() {
-            return field(0).equals("local");
-        }
-
-        boolean isShared() {
-            return line.endsWith(Sharing.MARK);
-        }
-
-        boolean isDefault() {
-            return !isShared() && DEFAULT.matcher(text()).matches();
-        }
-
-        List<String> method() {
-            return fields.stream().skip(isLocal() ? 3 : 4).toList();
-        }
-
-        /** Whether it can give another answer to a connection that a default line matches. */
-        boolean contradicts(Rule usual) {
-            return isLocal() == usual.isLocal()
-                    && !method().equals(usual.method())
-                    && (usual.names(1, "replication") ? names(1, "replication") : !field(1).equals("replication"))
-                    && (isLocal() || mayContain(usual.field(3)));
-        }
-
-        private boolean mayContain(String loopback) {
-            final Matcher network = IPV4.matcher(field(3));
-            if (network.matches() && !network.group(1).equals("127") && Integer.parseInt(network.group(2)) >= 8) {
-                return false;
-            }
-            return !field(3).contains("/") || field(3).contains(":") == loopback.contains(":");
-        }
+    private static boolean isDefault(AccessRule rule) {
+        return !rule.isShared() && DEFAULT.matcher(rule.text()).matches();
     }
 
-    private static List<Rule> parse(List<String> lines) {
-        return IntStream.range(0, lines.size())
-                .mapToObj(i -> new Rule(
-                        i,
-                        lines.get(i),
-                        FIELD.matcher(lines.get(i))
-                                .results()
-                                .map(field -> field.group(1))
-                                .toList()))
-                .filter(rule -> !rule.fields().isEmpty())
-                .toList();
+    private static List<String> method(AccessRule rule) {
+        return rule.fields().stream().skip(rule.isLocal() ? 3 : 4).toList();
+    }
+
+    /** Whether a rule can give another answer to a connection that a default line matches. */
+    private static boolean contradicts(AccessRule rule, AccessRule usual) {
+        return rule.isLocal() == usual.isLocal()
+                && !method(rule).equals(method(usual))
+                && (usual.names(DATABASE, "replication")
+                        ? rule.names(DATABASE, "replication")
+                        : !rule.field(DATABASE).equals("replication"))
+                && (rule.isLocal() || mayContain(rule.field(3), usual.field(3)));
+    }
+
+    private static boolean mayContain(String address, String loopback) {
+        final Matcher network = IPV4.matcher(address);
+        if (network.matches() && !network.group(1).equals("127") && Integer.parseInt(network.group(2)) >= 8) {
+            return false;
+        }
+        return !address.contains("/") || address.contains(":") == loopback.contains(":");
     }
 
     /**
@@ -92,35 +61,19 @@ record AccessLines(List<String> hba, List<String> ident, String systemUser) {
     boolean canShare() {
         return Stream.concat(hba.stream(), ident.stream()).noneMatch(line -> line.endsWith("\\"))
                 && Stream.concat(parse(hba).stream(), parse(ident).stream())
-                        .noneMatch(rule -> rule.field(0).matches("include(_dir|_if_exists)?")
+                        .noneMatch(rule -> rule.isInclude()
                                 || rule.text().matches("(?s)(.*[ ,])?@.*")
                                 || ConfigFiles.decode(rule.text()).contains(ConfigFiles.UNREADABLE));
     }
 
-    private static int last(List<Rule> rules, Predicate<Rule> condition) {
-        return rules.stream()
-                .filter(rule -> !rule.isShared() && condition.test(rule))
-                .mapToInt(Rule::index)
-                .max()
-                .orElse(-1);
-    }
-
     private int superuserLine() {
-        final List<Rule> rules = parse(hba);
-        return rules.stream()
-                .filter(rule -> !rule.isShared()
-                        && rule.isLocal()
-                        && rule.names(1, "all")
-                        && Stream.of("all", "postgres", systemUser).anyMatch(name -> rule.names(2, name)))
-                .findFirst()
-                .map(Rule::index)
-                .orElse(last(rules, Rule::isLocal));
+        return AccessRule.lastForSuperuser(parse(hba), systemUser);
     }
 
     /** The rules that can follow those for the members and the local superuser. */
-    private List<Rule> movable() {
-        final List<Rule> rules = parse(hba);
-        final int members = last(rules, rule -> rule.names(2, "+" + MemberRoles.GROUP));
+    private List<AccessRule> movable() {
+        final List<AccessRule> rules = parse(hba);
+        final int members = AccessRule.lastOwn(rules, rule -> rule.names(AccessRule.USER, "+" + MemberRoles.GROUP));
         final int superuser = superuserLine();
         return rules.stream()
                 .filter(rule ->
@@ -130,14 +83,14 @@ record AccessLines(List<String> hba, List<String> ident, String systemUser) {
 
     /** The rules for the cluster. Those of initdb are among them only if their place matters. */
     List<String> sharedRules() {
-        final List<Rule> rules = movable();
+        final List<AccessRule> rules = movable();
         final int position = Math.max(superuserLine(), firstShared(rules));
-        final Deque<Rule> shared = new ArrayDeque<>();
+        final Deque<AccessRule> shared = new ArrayDeque<>();
         for (int i = rules.size() - 1; i >= 0; i--) {
-            final Rule rule = rules.get(i);
-            if (!rule.isDefault()
+            final AccessRule rule = rules.get(i);
+            if (!isDefault(rule)
                     || rule.index() < position
-                    || shared.stream().anyMatch(later -> later.contradicts(rule))) {
+                    || shared.stream().anyMatch(later -> contradicts(later, rule))) {
                 shared.addFirst(rule);
             }
         }
@@ -148,59 +101,55 @@ record AccessLines(List<String> hba, List<String> ident, String systemUser) {
         return texts(parse(ident));
     }
 
-    private static int firstShared(List<Rule> rules) {
+    private static int firstShared(List<AccessRule> rules) {
         return rules.stream()
-                .filter(Rule::isShared)
+                .filter(AccessRule::isShared)
                 .findFirst()
-                .map(Rule::index)
+                .map(AccessRule::index)
                 .orElse(-1);
     }
 
-    private static List<String> texts(Collection<Rule> rules) {
+    private static List<String> texts(Collection<AccessRule> rules) {
         return rules.stream()
-                .map(rule -> ConfigText.compact(ConfigFiles.decode(rule.line().replace(Sharing.MARK, ""))))
+                .map(rule -> ConfigText.compact(ConfigFiles.decode(AccessRule.unmarked(rule.line()))))
                 .distinct()
                 .toList();
     }
 
     /** Removes own lines that repeat a line of the cluster. They would still apply after the cluster has dropped it. */
     AccessLines withoutCopies() {
-        final List<Rule> rules = movable();
+        final List<AccessRule> rules = movable();
         final Set<String> shared = marked(rules);
         final int position = firstShared(rules);
         // A rule must not fall behind one that stays.
-        final int staying = last(rules, rule -> rule.index() < position && !shared.contains(rule.text()));
+        final int staying = AccessRule.lastOwn(rules, rule -> rule.index() < position && !shared.contains(rule.text()));
         final List<String> remaining = without(
                 hba,
                 rules,
                 rule -> shared.contains(rule.text())
                         && rule.index() > staying
-                        && (!rule.isDefault() || rule.index() < position));
+                        && (!isDefault(rule) || rule.index() < position));
         // The local superuser can depend on a map.
-        final Set<String> options = parse(remaining).stream()
-                .filter(rule -> !rule.isShared())
-                .flatMap(rule -> rule.fields().stream())
-                .map(field -> field.replace("\"", ""))
-                .collect(Collectors.toSet());
+        final List<AccessRule> own =
+                parse(remaining).stream().filter(rule -> !rule.isShared()).toList();
         final Set<String> maps = marked(parse(ident));
         return new AccessLines(
                 remaining,
                 without(
                         ident,
                         parse(ident),
-                        rule -> maps.contains(rule.text())
-                                && !options.contains("map=" + rule.field(0).replace("\"", ""))),
+                        rule -> maps.contains(rule.text()) && own.stream().noneMatch(each -> each.uses(rule))),
                 systemUser);
     }
 
-    private static Set<String> marked(List<Rule> rules) {
-        return rules.stream().filter(Rule::isShared).map(Rule::text).collect(Collectors.toSet());
+    private static Set<String> marked(List<AccessRule> rules) {
+        return rules.stream().filter(AccessRule::isShared).map(AccessRule::text).collect(Collectors.toSet());
     }
 
-    private static List<String> without(List<String> lines, List<Rule> rules, Predicate<Rule> isCopy) {
+    private static List<String> without(List<String> lines, List<AccessRule> rules, Predicate<AccessRule> isCopy) {
         final Set<Integer> copies = rules.stream()
                 .filter(rule -> !rule.isShared() && isCopy.test(rule))
-                .map(Rule::index)
+                .map(AccessRule::index)
                 .collect(Collectors.toSet());
         return IntStream.range(0, lines.size())
                 .filter(i -> !copies.contains(i))

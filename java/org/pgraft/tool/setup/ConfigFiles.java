@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.pgraft.config.AccessRule;
 import org.pgraft.config.Sharing;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Plan;
@@ -205,7 +206,7 @@ final class ConfigFiles {
                         .map(name -> line(name, shared.get(name)))
                         .toList());
         for (Path file : List.of(access, maps)) {
-            draft(file).replaceAll(line -> line.replace(Sharing.MARK, ""));
+            draft(file).replaceAll(AccessRule::unmarked);
         }
     }
 

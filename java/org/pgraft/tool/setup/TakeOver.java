@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.pgraft.config.AccessRule;
 import org.pgraft.config.Sharing;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Output;
@@ -83,7 +84,7 @@ record TakeOver(Machine machine) {
     }
 
     private static List<String> marked(List<String> lines) {
-        return lines.stream().filter(line -> line.endsWith(Sharing.MARK)).toList();
+        return lines.stream().filter(AccessRule::isMarked).toList();
     }
 
     /** Shows only the names of settings, because their values can be secrets. */

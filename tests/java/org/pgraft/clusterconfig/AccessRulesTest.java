@@ -61,6 +61,8 @@ final class AccessRulesTest {
                     BY_HAND, "local all all peer", line, "*", "host all app all md5 # repl", "host all all all reject");
         }
         assertPlace(BY_HAND, "host replication \\", "repl \\", "all md5", "*");
+        assertPlace(BY_HAND, "host all repl ::1/128 md5", "*", "host all all ::1/128 md5");
+        assertPlace(BY_HAND, "host all repl ::1/128 md5", "host all all ::/0 md5", "*");
         assertPlace(new AccessRules("", "pg"), "host all app all md5", "*");
     }
 

@@ -347,5 +347,13 @@ final class RollingRestartTest extends ConfigFixture {
                 "they are the first version",
                 () -> ask("SELECT version || ' ' || name FROM pgraft.config_history"),
                 List.of("1 pg_hba.conf", "1 work_mem")::equals);
+
+        cluster.stop(only, "fast");
+        shell(only, "rm -r pgraft.identity pgraft.cluster.conf " + only.engineData());
+        cluster.start(only);
+        Await.value(
+                "the access rules alone are kept, too",
+                () -> ask("SELECT name FROM pgraft.config_history"),
+                List.of("pg_hba.conf")::equals);
     }
 }

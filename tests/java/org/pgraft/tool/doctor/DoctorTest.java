@@ -172,6 +172,7 @@ final class DoctorTest {
                 .replaceFirst("(?s).*\n## Failover\n(.*?)\n## .*", "$1");
         assertEquals(
                 Set.of(
+                        "pgraft.config_version",
                         "pgraft.problem",
                         "pgraft.failover_priority",
                         "pgraft.witness",
