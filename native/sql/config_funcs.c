@@ -7,7 +7,6 @@
  */
 #include "prelude.h"
 
-#include "access/xact.h"
 #include "catalog/pg_authid.h"
 #include "common/string.h"
 #include "funcapi.h"
@@ -17,7 +16,6 @@
 #include "utils/guc.h"
 #include "utils/jsonb.h"
 
-#include "shmem/read_only.h"
 #include "shmem/request.h"
 #include "shmem/text.h"
 #include "sql/named_rows.h"
@@ -40,18 +38,19 @@ put_text(StringInfo request, const char *text)
 	pgraft_wire_put_bytes(request, pgraft_utf8(text, (int) strlen(text), "setting"));
 }
 
-/* Settings can run programs, so a grant on the function is not enough. */
+/*
+ * Settings can run programs, so a grant on the function is not enough.  Like ALTER SYSTEM, a
+ * change works in a read-only transaction.  Otherwise default_transaction_read_only would stay.
+ */
 static StringInfo
-begin_change(const char *function, int64 base, int64 expected, uint32 changes)
+begin_change(int64 base, int64 expected, uint32 changes)
 {
 	StringInfo request = palloc(sizeof(StringInfoData));
 
 	if (!superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 						errmsg("must be superuser to change the configuration of the cluster")));
-	/* The configuration can contain default_transaction_read_only, which must not prevent its removal. */
-	if (!DefaultXactReadOnly)
-		pgraft_prevent_write(function);
+
 	if (changes > CHANGES_MAX)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 						errmsg("cannot change more than %d settings at once", CHANGES_MAX)));
@@ -117,7 +116,7 @@ version_argument(FunctionCallInfo fcinfo, int number, const char *name)
 Datum
 pgraft_config_set(PG_FUNCTION_ARGS)
 {
-	StringInfo request = begin_change("pgraft_config_set()", NO_VERSION, NO_VERSION, 1);
+	StringInfo request = begin_change(NO_VERSION, NO_VERSION, 1);
 	char *name = text_argument(fcinfo, 0, "name");
 
 	add_change(request, name, text_argument(fcinfo, 1, "value"));
@@ -127,7 +126,7 @@ pgraft_config_set(PG_FUNCTION_ARGS)
 Datum
 pgraft_config_reset(PG_FUNCTION_ARGS)
 {
-	StringInfo request = begin_change("pgraft_config_reset()", NO_VERSION, NO_VERSION, 1);
+	StringInfo request = begin_change(NO_VERSION, NO_VERSION, 1);
 
 	add_change(request, text_argument(fcinfo, 0, "name"), NULL);
 	return send_change(request);
@@ -136,7 +135,7 @@ pgraft_config_reset(PG_FUNCTION_ARGS)
 Datum
 pgraft_config_revert(PG_FUNCTION_ARGS)
 {
-	return send_change(begin_change("pgraft_config_revert()", version_argument(fcinfo, 0, "version"), NO_VERSION, 0));
+	return send_change(begin_change(version_argument(fcinfo, 0, "version"), NO_VERSION, 0));
 }
 
 PGRAFT_NORETURN static void
@@ -181,7 +180,7 @@ pgraft_config_set_many(PG_FUNCTION_ARGS)
 	iterator = JsonbIteratorInit(&settings->root);
 	if (JsonbIteratorNext(&iterator, &value, true) != WJB_BEGIN_OBJECT)
 		refuse_json();
-	request = begin_change("pgraft_config_set()", NO_VERSION, expected, JB_ROOT_COUNT(settings));
+	request = begin_change(NO_VERSION, expected, JB_ROOT_COUNT(settings));
 	while (JsonbIteratorNext(&iterator, &name, true) == WJB_KEY)
 	{
 		(void) JsonbIteratorNext(&iterator, &value, true);
