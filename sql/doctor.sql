@@ -121,6 +121,14 @@ $$),
     HAVING count(*) > 0 AND current_setting('pgraft.problem') NOT LIKE '%would not start again%'
 $restart$),
 
+('the installed programs', failover AND has_leader, 5, $$
+    SELECT $1, $1 || ': an update of PostgreSQL, Java or pgraft has no effect yet', 'Run pgraft restart --pending.'
+      FROM pgraft_failover_status()
+     WHERE CASE WHEN $1 IN (name, 'n' || name) AND restart = 'pending'
+                THEN (SELECT count(*) = 0 FROM pgraft_config() c
+                       WHERE $1 IN (member, 'n' || member) AND pending_restart IS NOT FALSE) END
+$$),
+
 -- Values can be secrets, and the status page shows the findings.
 ('the configuration of the cluster', failover AND has_leader, 5, $$
     WITH found AS (SELECT * FROM pgraft_config() WHERE differs AND error IS NULL)

@@ -150,6 +150,13 @@ client_authentication(Port *port, int status)
 	admitted_read_only = true;
 }
 
+/* Whether this session is read-only because it began on a fenced primary, and not by the choice of its user. */
+bool
+pgraft_sessions_admitted_read_only(void)
+{
+	return admitted_read_only;
+}
+
 /* The first statement after the fence has opened can write again. */
 static void
 allow_writes(void)

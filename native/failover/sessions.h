@@ -6,6 +6,7 @@
 
 extern void pgraft_sessions_install(void);
 extern bool pgraft_sessions_are_answering(TimestampTz commits_ended);
+extern bool pgraft_sessions_admitted_read_only(void);
 extern int pgraft_sessions_find(BackendType type);
 extern void pgraft_sessions_end_expired(void);
 

@@ -20,6 +20,7 @@
 #include "failover/commit.h"
 #include "failover/database.h"
 #include "failover/fence.h"
+#include "failover/sessions.h"
 #include "failover/slots.h"
 #include "failover/status_columns.h"
 #include "guc.h"
@@ -71,7 +72,9 @@ order(const char *function, PgraftFailoverOrder kind, PgraftBytes target, bool a
 	char *name;
 	bool changed;
 
-	pgraft_prevent_write(function);
+	/* Operators need the orders most while a server is fenced. */
+	if (!pgraft_sessions_admitted_read_only())
+		pgraft_prevent_write(function);
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_ORDER);
 	appendStringInfoChar(&request, (char) kind);
 	pgraft_wire_put_bytes(&request, target);

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +38,9 @@ final class ConfigChange {
 
     /** The members that each message concerns. */
     private final Map<Message, Set<String>> messages = new LinkedHashMap<>();
+
+    /** For each setting that was reset: what the files of each member have. */
+    private final Map<String, Map<String, String>> remaining = new TreeMap<>();
 
     /** @param level "warning" or "notice" */
     private record Message(String level, String text, String hint) {}
@@ -93,7 +97,7 @@ final class ConfigChange {
                                 "server \"" + member.name() + "\" cannot use this configuration: "
                                         + Responses.failure(response).message(),
                                 "Nothing was changed.",
-                                "");
+                                "Correct the change or this server. A server that is stopped prevents no change.");
                     }
                     Row.decodeAll(response).forEach(row -> warn(member.name(), row.get("warning"), row.get("hint")));
                     return true;
@@ -125,9 +129,20 @@ final class ConfigChange {
                         "the change is not in use yet",
                         member.running() ? see : "A member that is down checks and uses it when it returns.");
             }
+            remaining.forEach(this::warnOfOwnValues);
         } catch (PgraftException e) {
             warn("all members", "no leader confirms that the change is in use", see);
         }
+    }
+
+    private void warnOfOwnValues(String name, Map<String, String> values) {
+        final boolean differ = Set.copyOf(values.values()).size() > 1;
+        values.keySet().stream()
+                .filter(member -> differ && !values.get(member).isEmpty())
+                .forEach(member -> warn(
+                        member,
+                        "\"" + name + "\" now has the server's own value",
+                        "The members differ. Remove it from the files, or set it for the cluster."));
     }
 
     private boolean hasProcessed(String member, MemberSettings answer, Configuration stored, Collection<String> names) {
@@ -140,6 +155,9 @@ final class ConfigChange {
         }
         for (String name : names) {
             final ServerSetting setting = answer.get(name);
+            if (answer.uses(name) && !stored.values().containsKey(name)) {
+                remaining.computeIfAbsent(name, first -> new HashMap<>()).put(member, setting.written());
+            }
             if (answer.uses(name)
                     && answer.version() == stored.version()
                     && setting.differsFrom(stored.values().get(name))) {

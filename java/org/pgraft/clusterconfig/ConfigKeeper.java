@@ -278,6 +278,8 @@ public final class ConfigKeeper implements AutoCloseable {
                         : Row.response(rows(question));
             } catch (ConfigException | IOException e) {
                 return Responses.error(Errors.badArgument(describe(e), ""));
+            } catch (PgraftException e) {
+                return Responses.error(e.failure());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 return Responses.error(Errors.stopping());
@@ -285,10 +287,11 @@ public final class ConfigKeeper implements AutoCloseable {
         });
     }
 
-    private List<Row> rows(ConfigQuestionProto question) throws ConfigException, IOException, InterruptedException {
+    private List<Row> rows(ConfigQuestionProto question)
+            throws ConfigException, IOException, InterruptedException, PgraftException {
         final Installer installer = new Installer(settings);
         if (question.getKind() == ConfigQuestionProto.Kind.CHECK) {
-            return installer.check(Configuration.apply(Map.of(), question.getSettingsList()));
+            return installer.check(store.current().values(), Configuration.apply(Map.of(), question.getSettingsList()));
         }
         final Map<String, ServerSetting> inUse = installer.inUse();
         if (question.getKind() == ConfigQuestionProto.Kind.PROGRESS) {

@@ -81,13 +81,14 @@ final class Installer {
      *
      * @throws ConfigException if this server would not work with it
      */
-    List<Row> check(Map<String, String> all) throws ConfigException, IOException, InterruptedException {
+    List<Row> check(Map<String, String> stored, Map<String, String> all)
+            throws ConfigException, IOException, InterruptedException {
         final Map<String, String> values = own(all);
         refuse(values.keySet().stream()
                 .filter(name -> !SharedSettings.canShare(name))
                 .findFirst()
                 .map(name -> "\"" + name + "\" cannot be set for the whole cluster"));
-        final List<String> changed = Configuration.differences(files.installed(), values);
+        final List<String> changed = Configuration.differences(own(stored), values);
         final List<Row> messages = new ArrayList<>();
         if (changed.contains(SharedSettings.HBA)) {
             messages.addAll(checkAccess(values.getOrDefault(SharedSettings.HBA, "")));
@@ -97,8 +98,7 @@ final class Installer {
                         ManagedFiles.text(files.hba()),
                         ManagedFiles.text(files.ident()),
                         values.getOrDefault(SharedSettings.IDENT, "")));
-        final Map<String, ServerSetting> next =
-                new TrialStart(settings, files).run(files.drafts(settings.configVersion() + 1, values));
+        final Map<String, ServerSetting> next = tryChange(own(stored), values, changed);
         if (changed.contains(SharedSettings.TLS)) {
             checkTls(settings.withTls(next.get(SharedSettings.TLS).value()));
         }
@@ -116,6 +116,34 @@ final class Installer {
             }
         }
         return messages;
+    }
+
+    /**
+     * An earlier setting with which this server does not start must not prevent that a client is locked out, for
+     * example.
+     */
+    private Map<String, ServerSetting> tryChange(
+            Map<String, String> stored, Map<String, String> values, List<String> changed)
+            throws ConfigException, IOException, InterruptedException {
+        final TrialStart trial = new TrialStart(settings, files);
+        final long version = settings.configVersion() + 1;
+        try {
+            return trial.run(files.drafts(version, values));
+        } catch (ConfigException e) {
+            final Map<String, String> safe = withProvenStart(values);
+            if (safe.equals(values)
+                    || changed.stream()
+                            .anyMatch(name -> server.getOrDefault(name, ServerSetting.MISSING)
+                                    .needsStart())) {
+                throw e;
+            }
+            try {
+                trial.run(files.drafts(version, stored));
+            } catch (ConfigException before) {
+                return trial.run(files.drafts(version, safe));
+            }
+            throw e;
+        }
     }
 
     private List<Row> checkAccess(String shared) throws ConfigException, IOException {

@@ -37,6 +37,9 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     private static final Pattern ESCAPE = Pattern.compile("['\\\\](.)");
     private static final Pattern USER = Pattern.compile("(?:.*\\s)?user\\s*=\\s*'?(\\w+)'?(?:\\s+\\w+\\s*=.*)?");
 
+    /** The rules of all members must fit into one response. */
+    private static final int SHOWN_MAX = 64 << 10;
+
     static ManagedFiles of(Settings settings, Map<String, ServerSetting> server) {
         final Matcher user = USER.matcher(settings.failover().replicationOptions());
         final String role =
@@ -131,8 +134,11 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     private static ServerSetting accessRules(Path file) throws IOException {
         final List<String> lines = text(file);
         final String shared = AccessRules.shared(lines);
+        final String all = AccessRules.all(lines);
         return new ServerSetting(
-                AccessRules.all(lines),
+                all.length() <= SHOWN_MAX
+                        ? all
+                        : all.substring(0, SHOWN_MAX) + "\n# and more rules; checksum " + all.hashCode(),
                 shared.isEmpty() ? "file" : ServerSetting.CLUSTER,
                 shared,
                 ServerSetting.Effect.RELOAD);

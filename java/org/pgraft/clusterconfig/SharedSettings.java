@@ -61,7 +61,7 @@ public final class SharedSettings {
                     SqlState.BAD_ARGUMENT,
                     "cannot remove pgraft from shared_preload_libraries",
                     "The servers would not start again.",
-                    "Begin the list with pgraft.");
+                    "Keep pgraft in the list, and add new libraries after it.");
         }
         return isFile(name) && value.isPresent()
                 ? Optional.of(AccessRules.normalize(name, value.get())).filter(lines -> !lines.isEmpty())

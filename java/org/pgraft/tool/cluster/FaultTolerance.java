@@ -48,6 +48,12 @@ public record FaultTolerance(Boolean survives, String message) {
                 .map(voter -> voter.name() + " is " + voter.health())
                 .toList();
         final int tolerated = (voters.size() - 1) / 2;
+        if (down.size() >= tolerated
+                && cluster.servers()
+                        .withRestart("restarting")
+                        .equals(missing.stream().map(Members.Member::name).toList())) {
+            return cannot(missing.get(0).name() + " is restarting", "If it does not return, see its server log.");
+        }
         if (down.size() >= tolerated) {
             return cannot(
                     String.join(", ", down),

@@ -125,6 +125,9 @@ public record Servers(List<Server> all) {
         return all.stream()
                 .filter(server -> server.state() != null && !server.works())
                 .filter(server -> !(server.is("unreachable") && server.name().equals(restarting)))
+                // The standbys lose their connection when the primary restarts.
+                .filter(server ->
+                        !(server.is("connecting") && primary().stream().anyMatch(withRestart("restarting")::contains)))
                 // Without a primary, all wait for the same.
                 .map(server -> (server.is("waiting") && primary().isEmpty() ? "" : server.name() + ": ")
                         + Objects.toString(server.detail(), server.state()).replaceFirst("\\d %$", "0 %"))

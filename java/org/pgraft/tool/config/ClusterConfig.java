@@ -137,6 +137,9 @@ public record ClusterConfig(long version, Map<String, String> values) {
                 stored == version
                         ? "nothing has changed; the configuration has version " + stored
                         : "stored version " + stored + " of the configuration");
+        if (difference.stream().anyMatch(line -> line.startsWith("- " + HBA))) {
+            out.say("access rules were removed; to undo this, run pgraft config revert " + version);
+        }
         for (int i = 0; i < notices.size(); i++) {
             final Session.Notice notice = notices.get(i);
             out.say(notice.level() + ": " + notice.message());

@@ -2,7 +2,7 @@ package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.sql.SQLException;
 import java.sql.SQLWarning;
@@ -32,10 +32,6 @@ abstract class ConfigFixture extends ClusterTest {
             }
             return text.toString();
         }
-    }
-
-    static void assertContains(String text, String part) {
-        assertTrue(text.contains(part), () -> "no \"" + part + "\" in: " + text);
     }
 
     static void assertFails(TestNode node, String state, String part, String sql, Object... arguments) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.io.InputStream;
 import java.net.URI;
@@ -274,6 +275,7 @@ final class ConfigTest extends ConfigFixture {
                 standby + " does not use the cluster's value of work_mem");
         assertContains(metrics.call(), "pgraft_config_differences 1.0");
 
+        assertContains(messages(primary, "SELECT pgraft_config_reset('work_mem')"), "own value on " + standby);
         standby.rows("ALTER SYSTEM RESET work_mem");
         standby.reload();
         Await.value("there is no difference", metrics, text -> text.contains("pgraft_config_differences 0.0"));

@@ -102,8 +102,13 @@ final class ConfigToolTest extends ClusterTest {
         assertEquals("false", tool.json(".canceled", "restart", "--cancel"));
 
         database.awaitStreaming();
-        // as after a command that was killed
-        Await.until("a restart has begun", () -> primary.truth("SELECT pgraft_restart()"));
+        List<String> command = new ArrayList<>(List.of(Tool.PROGRAM, "restart"));
+        command.addAll(tool.options());
+        database.awaitRecordedQuorum();
+        Process killed = new ProcessBuilder(command).start();
+        Await.until(
+                "a restart has begun", () -> primary.number("SELECT count(restart) FROM pgraft.failover_status") > 0);
+        killed.destroyForcibly().waitFor();
         assertContains(tool.text("restart"), "already in progress", primary.name() + " has restarted", "has finished");
     }
 

@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
@@ -13,14 +15,17 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
+import org.pgraft.harness.Certificates;
 import org.pgraft.harness.DriverLoad;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
+import org.pgraft.tls.TestAuthority;
 
 /** One call restarts all servers. */
 final class RollingRestartTest extends ConfigFixture {
@@ -101,8 +106,10 @@ final class RollingRestartTest extends ConfigFixture {
 
     private void changeAndRestart(String name, String value) throws Exception {
         TestNode primary = cluster.primary();
+        long begin = System.nanoTime();
         primary.rows(SET, name, value);
         restartPending();
+        System.out.printf("%s = %s: %.1f s%n", name, value, (System.nanoTime() - begin) / 1e9);
         assertAllUse(name, value);
         assertNotEquals(primary, cluster.primary());
         for (TestNode standby : cluster.cluster().others(primary)) {
@@ -132,6 +139,8 @@ final class RollingRestartTest extends ConfigFixture {
         assertTrue(awaitRestart().contains(broken + " failed"));
         assertFallback(broken, "could not access file");
         assertEquals(before, started(broken));
+        assertContains(messages(primary, "SELECT pgraft_config_set('jit', 'off')"), "has failed on " + broken);
+        assertAllUse("jit", "off");
 
         shell(broken, "mv ../moved ../start_fault.so");
         restartPending();
@@ -329,6 +338,41 @@ final class RollingRestartTest extends ConfigFixture {
                         "it serves reads",
                         () -> added.text("SELECT current_setting('pgraft.durability')"),
                         first -> true));
+    }
+
+    @Test
+    @Tag("long")
+    void when_tls_is_enabled_for_the_cluster_then_no_step_can_be_left_out(@TempDir Path directory) throws Exception {
+        start();
+        TestAuthority authority = new TestAuthority(directory.resolve("ca"));
+        for (TestNode node : cluster.nodes()) {
+            Certificates.enableTls(node, authority, "off");
+            node.reload();
+        }
+        assertFails(cluster.primary(), "22023", "only by one step", SET, "pgraft.tls_enabled", "on");
+
+        for (String mode : List.of("accept", "prefer", "on")) {
+            changeAndRestart("pgraft.tls_enabled", mode);
+        }
+
+        assertFails(cluster.primary(), "22023", "only by one step", "SELECT pgraft_config_revert(0)");
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_primary_is_fenced_then_an_order_still_tries_to_reach_the_leader() throws Exception {
+        start();
+        TestNode primary = cluster.primary();
+        for (TestNode standby : cluster.standbys()) {
+            cluster.kill(standby);
+        }
+        Await.until(
+                "new sessions are read-only",
+                () -> primary.text("SHOW default_transaction_read_only").equals("on"));
+
+        for (String call : List.of("pgraft_restart_cancel()", "pgraft_config_reset('jit')")) {
+            assertFails(primary, "PGR01", "leader", "SET pgraft.command_timeout = 100; SELECT " + call);
+        }
     }
 
     @Test
