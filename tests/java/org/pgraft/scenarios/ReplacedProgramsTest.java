@@ -25,7 +25,7 @@ import org.pgraft.harness.TestNode;
 
 /** Other versions are installed while the servers run. They share a private copy of PostgreSQL and pgraft. */
 @Tag("processes")
-final class ReplacedFilesTest extends ClusterTest {
+final class ReplacedProgramsTest extends ClusterTest {
     /** The copy is deleted with the staged server. */
     private static final String COPY = """
         staged=${1%"$("$PG_CONFIG" --bindir)"}
@@ -125,6 +125,12 @@ final class ReplacedFilesTest extends ClusterTest {
                     Await.until(
                             "the restarts are pending",
                             () -> cluster.primary().number(RESTARTS + " WHERE restart = 'pending'") == 3);
+                    Await.until(
+                            "the doctor says why",
+                            () -> cluster.primary()
+                                    .rows("SELECT problem FROM pgraft_doctor()")
+                                    .toString()
+                                    .contains("an update of"));
                     restartPending(cluster);
                     assertEngines(cluster, installedEngine());
                     Await.until("new features work", () -> cluster.primary().truth("SELECT pgraft_kv_compact(0)"));
