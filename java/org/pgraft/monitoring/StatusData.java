@@ -37,7 +37,17 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
 
     /** A member has these fields also if nothing is known about its server. */
     private static final List<String> SERVER_FIELDS = List.of(
-            "role", "state", "since", "timeline", "lsn", "lag_bytes", "synchronous", "priority", "detail", "hint");
+            "role",
+            "state",
+            "since",
+            "timeline",
+            "lsn",
+            "lag_bytes",
+            "synchronous",
+            "priority",
+            "detail",
+            "hint",
+            "restart");
 
     String json() {
         final EngineStatus status = engine.status();
@@ -118,8 +128,8 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
         Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
-                .filter(column ->
-                        !List.of("name", "node_id", "address", "host", "port").contains(column))
+                .filter(column -> !List.of("name", "node_id", "address", "host", "port", "start_id")
+                        .contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(
                 "since",

@@ -40,7 +40,7 @@ final class DocumentedSqlTest {
     private static final Pattern IN_A_LINE =
             Pattern.compile("`((?:SELECT|GRANT|CREATE EXTENSION|ALTER EXTENSION|SET) [^`]*)`");
     private static final Pattern SETTING = Pattern.compile("(?m)^(pgraft\\.\\w+) *= *('[^']*'|\\S+)");
-    private static final Pattern NAME = Pattern.compile("(?<![\\w./])pgraft\\.([a-z]\\w*)");
+    private static final Pattern NAME = Pattern.compile("(?<![\\w./])pgraft\\.(?!cluster\\.conf)([a-z]\\w*)");
     private static final Pattern FUNCTION = Pattern.compile("\\b(pgraft_[a-z_]+)(?=\\()");
 
     private static final Pattern DEFAULT = Pattern.compile("^\\| `(pgraft\\.\\w+)` \\|([^|]*)\\|");

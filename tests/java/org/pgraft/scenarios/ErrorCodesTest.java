@@ -162,7 +162,9 @@ final class ErrorCodesTest extends ClusterTest {
                                                                       WHEN 'right' THEN 'read'
                                                                       ELSE '/a' END) || '::text'
                                                WHEN 'bytea'::regtype THEN quote_literal('a') || '::bytea'
-                                               WHEN 'jsonb'::regtype THEN quote_literal('[]') || '::jsonb'
+                                               WHEN 'jsonb'::regtype
+                                                 THEN quote_literal(CASE p.proargnames[n] WHEN 'settings' THEN '{}'
+                                                                      ELSE '[]' END) || '::jsonb'
                                                WHEN 'text[]'::regtype THEN 'ARRAY[' || quote_literal('a') || ']'
                                                WHEN 'boolean'::regtype THEN 'true'
                                                WHEN 'interval'::regtype THEN quote_literal('2 s') || '::interval'
