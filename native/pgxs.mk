@@ -4,7 +4,7 @@
 EXTENSION = pgraft
 DATA = $(wildcard sql/pgraft--*--*.sql)
 # The script of CREATE EXTENSION consists of these files.
-SCRIPT_PARTS = sql/pgraft--1.0.sql sql/config.sql sql/doctor.sql
+SCRIPT_PARTS = sql/pgraft--1.0.sql sql/config.sql sql/cutover.sql sql/doctor.sql
 INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/$(notdir $(firstword $(SCRIPT_PARTS)))
 TESTS = $(sort $(wildcard tests/regress/sql/*.sql))
 REGRESS = $(patsubst tests/regress/sql/%.sql,%,$(TESTS))

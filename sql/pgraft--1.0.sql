@@ -1464,7 +1464,8 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     host text,
     port integer,
     restart text,
-    start_id bigint)
+    start_id bigint,
+    release integer)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';

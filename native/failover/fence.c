@@ -37,6 +37,9 @@
 /* When this session found the fence closed; 0 if it was open the last time. */
 static int64 closed_since = 0;
 
+/* Whether this session creates the statistics for which the others wait. */
+bool pgraft_fence_analyzes = false;
+
 /* Whether this process serves a client.  WAL senders of standbys do not. */
 bool
 pgraft_is_client(void)
@@ -65,6 +68,8 @@ pgraft_fence_is_open(void)
 	if (RecoveryInProgress())
 		return PGRAFT_READ(failover->readable) != 0 && PGRAFT_READ(failover->evicting) == 0 &&
 			   !awaits_configuration(failover);
+	if (PGRAFT_READ(failover->maintenance.analyzing) != 0 && !pgraft_fence_analyzes)
+		return false;
 	epoch = PGRAFT_READ(failover->lease_epoch);
 	return epoch != 0 && epoch == (int64) GetWALInsertionTimeLine() && epoch == PGRAFT_READ(failover->admitted_epoch) &&
 		   pgraft_boottime() < PGRAFT_READ(failover->lease_expiry_ns);
@@ -132,6 +137,8 @@ reason(void)
 		return "This standby has not yet been compared with the primary, or does not have its data.";
 	if (PGRAFT_READ(failover->closing) != 0)
 		return "This server is handing over to another server, or is being stopped.";
+	if (PGRAFT_READ(failover->maintenance.analyzing) != 0)
+		return "This server creates statistics after a major upgrade.";
 	if (pgraft_fence_lease_deadline() != 0)
 		return "The primary lease has expired, so another server can be the primary.";
 	if (PGRAFT_READ(failover->lease_epoch) != (int64) GetWALInsertionTimeLine())

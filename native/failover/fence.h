@@ -2,6 +2,8 @@
 #ifndef PGRAFT_FENCE_H
 #define PGRAFT_FENCE_H
 
+extern bool pgraft_fence_analyzes;
+
 extern bool pgraft_is_client(void);
 extern bool pgraft_fence_is_open(void);
 extern bool pgraft_fence_admits(void);

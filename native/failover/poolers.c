@@ -38,6 +38,8 @@ pgraft_poolers_state(void)
 		return PGRAFT_POOLER_CLOSING;
 	if (RecoveryInProgress())
 		return pgraft_fence_is_open() ? PGRAFT_POOLER_STANDBY : PGRAFT_POOLER_UNAVAILABLE;
+	if (PGRAFT_READ(pgraft_failover()->maintenance.analyzing) != 0)
+		return PGRAFT_POOLER_UNAVAILABLE;
 	if (pgraft_fence_is_open() ||
 		(PGRAFT_READ(pgraft_failover()->admitted_epoch) == (int64) GetWALInsertionTimeLine() &&
 		 pgraft_boottime() < Min(deadline, late)))

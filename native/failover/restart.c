@@ -39,6 +39,7 @@
 #include "failover/restart.h"
 #include "failover/stalled.h"
 #include "shmem/shared.h"
+#include "guc.h"
 
 /* Values of the signal with which the worker requests a restart. */
 #define RESTART_REQUEST 0x70677266
@@ -243,6 +244,19 @@ pgraft_restart_arguments(char **arguments)
 	arguments[count] = NULL;
 }
 
+/* After a major upgrade, the files need another release. The engine has written a script for that (Launcher.java). */
+static const char *
+program(void)
+{
+	FILE *file = fopen("PG_VERSION", "r");
+	int release;
+	bool other = file != NULL && fscanf(file, "%d", &release) == 1 && release != PG_MAJORVERSION_NUM;
+
+	if (file != NULL)
+		(void) fclose(file);
+	return other ? psprintf("%s/postgres", pgraft_data_directory()) : my_exec_path;
+}
+
 /*
  * Replaces this process by a new server with the same arguments.  Requests to stop
  * the server remain blocked until the new server can handle them.
@@ -250,6 +264,7 @@ pgraft_restart_arguments(char **arguments)
 void
 pgraft_restart_execute(void)
 {
+	const char *path = program();
 	char *arguments[PGRAFT_ARGUMENTS_MAX];
 	sigset_t stop;
 
@@ -276,8 +291,8 @@ pgraft_restart_execute(void)
 	if (getenv("PWD") != NULL && chdir(getenv("PWD")) != 0)
 		write_stderr("could not change directory to \"%s\": %s\n", getenv("PWD"), strerror(errno));
 	(void) setenv(AGAIN_VARIABLE, "1", 1);
-	(void) execv(my_exec_path, arguments);
-	write_stderr("could not execute \"%s\": %s\n", my_exec_path, strerror(errno));
+	(void) execv(path, arguments);
+	write_stderr("could not execute \"%s\": %s\n", path, strerror(errno));
 	_exit(1);
 }
 

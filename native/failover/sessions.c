@@ -131,6 +131,7 @@ client_authentication(Port *port, int status)
 	if (status == STATUS_OK && is_member(port))
 	{
 		pgraft_own_settings_use();
+		pgraft_fence_analyzes = strcmp(port->application_name, "pgraft cutover") == 0;
 		/* A member copies its data also before clients are admitted, because they can wait for it. */
 		if (!standby && strcmp(port->application_name, "pgraft copy") == 0)
 		{

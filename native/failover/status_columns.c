@@ -39,6 +39,7 @@ void
 pgraft_status_columns(char *columns, TimeLineID timeline, XLogRecPtr wal_end)
 {
 	columns[0] = '\0';
+	add(columns, "release", "%d", PG_MAJORVERSION_NUM);
 	add(columns, "start_id", "%lld", (long long) pgraft_failover()->maintenance.started);
 	if (pgraft_failover()->maintenance.restart_pending != 0)
 		add(columns, "restart", "pending");

@@ -30,6 +30,8 @@
 
 #define CHECK_MS 100
 
+static emit_log_hook_type previous_log_hook = NULL;
+
 /* Writes the part of this server's history that is older than a timeline. */
 static void
 write_history(TimeLineID timeline, List *history, XLogRecPtr end)
@@ -112,6 +114,19 @@ end_of_recovery(void)
 	pgraft_limits_end_of_recovery();
 }
 
+/*
+ * emit_log_hook: if nothing was replayed, as after pg_upgrade, only this message marks the
+ * end of recovery.  The new timeline would start from one of the skipped numbers.
+ */
+static void
+end_without_replay(ErrorData *message)
+{
+	if (AmStartupProcess() && message->message_id != NULL && strcmp(message->message_id, "redo is not required") == 0)
+		(void) GetXLogReplayRecPtr(&recoveryTargetTLI);
+	if (previous_log_hook)
+		previous_log_hook(message);
+}
+
 static void
 redo(XLogReaderState *record)
 {
@@ -141,4 +156,6 @@ void
 pgraft_timeline_install(void)
 {
 	RegisterCustomRmgr(RM_EXPERIMENTAL_ID, &resource_manager);
+	previous_log_hook = emit_log_hook;
+	emit_log_hook = end_without_replay;
 }

@@ -30,6 +30,7 @@ typedef struct PgraftMaintenance
 	/* Written by the engine. */
 	int64 reloads_wanted;
 	int64 restart_wanted;
+	int64 analyzing;	   /* after a major upgrade, clients wait for the statistics */
 	int64 configured;	   /* the server has caught up with the cluster's configuration since its start */
 	int64 closed_until_ns; /* before that, a standby serves no clients until this time; the postmaster sets it first */
 

@@ -57,6 +57,8 @@
 	OP(FAILOVER_STATUS, "failover_status", 34) \
 	OP(FAILOVER_HISTORY, "failover_history", 35) \
 	OP(FAILOVER_ORDER, "failover_order", 36) \
+	OP(CUTOVER_STATUS, "cutover_status", 37) \
+	OP(CUTOVER_ORDER, "cutover_order", 38) \
 	OP(BARRIER, "barrier", 40) \
 	OP(INIT, "init", 41) \
 	OP(ADD_NODE, "add_node", 42) \

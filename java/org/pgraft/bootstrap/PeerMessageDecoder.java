@@ -74,6 +74,10 @@ public final class PeerMessageDecoder implements PeerService.Handler {
         default CompletionStage<Answer> config(int from, ByteBuffer body) throws PgraftException {
             return CompletableFuture.completedFuture(Answer.refused("it is starting"));
         }
+
+        default CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
+            return CompletableFuture.completedFuture(Answer.refused("it is starting"));
+        }
     }
 
     private final UUID cluster;
@@ -133,6 +137,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
             case EXECUTE -> receiver.execute(message.from(), body);
             case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
             case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
+            case CATALOG -> receiver.catalog(message.from(), body);
             case CONFIG -> receiver.config(message.from(), body);
             case SLOW_DISK -> {
                 receiver.slowDisk(message.from());

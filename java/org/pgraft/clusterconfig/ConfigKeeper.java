@@ -102,6 +102,11 @@ public final class ConfigKeeper implements AutoCloseable {
         }
     }
 
+    /** The settings after the last reload. */
+    public Settings settings() {
+        return settings;
+    }
+
     /** Called after each applied entry. */
     public void applied() {
         if (caughtUp && !busy && store.version() > outcome.version()) {

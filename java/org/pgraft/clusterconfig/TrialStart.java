@@ -44,9 +44,7 @@ record TrialStart(Settings settings, ManagedFiles files) {
                     files.copyIncluding(
                             changed.containsKey(files.cluster()) ? draft(files.cluster()) : files.cluster()));
         }
-        // The server signals the process group of the worker.
-        final List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal"));
-        command.addAll(settings.trialCommand());
+        final List<String> command = command(settings);
         Map.of("config_file", files.main(), "hba_file", files.hba(), "ident_file", files.ident())
                 .forEach((name, file) -> {
                     if (drafts.containsKey(file)) {
@@ -64,6 +62,29 @@ record TrialStart(Settings settings, ManagedFiles files) {
             for (Path file : drafts.keySet()) {
                 Files.deleteIfExists(draft(file));
             }
+        }
+    }
+
+    /** The server signals the process group of the worker, so the trial has its own. */
+    private static List<String> command(Settings settings) {
+        final List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal"));
+        command.addAll(settings.trialCommand());
+        return command;
+    }
+
+    /** See {@link ServerValues#withRelease}. */
+    static Map<String, ServerSetting> run(Settings settings, Path postgres, Path data)
+            throws ConfigException, IOException, InterruptedException {
+        final List<String> command = command(settings);
+        // The arguments of the script follow its name: data directory, pgraft directory, and the command line.
+        final int name = command.indexOf("pgraft");
+        command.set(name + 1, data.toString());
+        command.set(name + 3, postgres.toString());
+        final Path result = Files.createTempFile("trial", "");
+        try {
+            return execute(command, result);
+        } finally {
+            Files.deleteIfExists(result);
         }
     }
 

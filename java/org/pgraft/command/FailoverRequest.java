@@ -1,6 +1,7 @@
 package org.pgraft.command;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** Requests for the failover of the PostgreSQL primary, from the engine and from operators. Immutable. */
 public sealed interface FailoverRequest extends Request {
@@ -69,6 +70,21 @@ public sealed interface FailoverRequest extends Request {
                         SqlState.NOT_SUPPORTED, "failover order " + kind + " is not supported by this node");
             }
             return new Order(Kind.values()[kind], in.text(), in.flag());
+        }
+    }
+
+    /** Describes the last cutover. Response: a {@link Row} for it, then one for each finding. */
+    record CutoverStatus() implements FailoverRequest {}
+
+    /**
+     * Records an order for a cutover. Body: action, number of options (2), options. Response: a {@link Row} with its
+     * id.
+     *
+     * @param options texts of the form name=value
+     */
+    record CutoverOrder(String action, List<String> options) implements FailoverRequest {
+        static CutoverOrder read(WireReader in) throws PgraftException {
+            return new CutoverOrder(in.text(), in.list(WireReader::text));
         }
     }
 }

@@ -72,6 +72,8 @@ public sealed interface Op {
         STATUS_REPORT(33, Access.ENGINE, StatusReport.class, StatusReport::read),
         FAILOVER_STATUS(34, Access.SESSION, FailoverRequest.Status.class, in -> new FailoverRequest.Status()),
         FAILOVER_HISTORY(35, Access.SESSION, FailoverRequest.History.class, in -> new FailoverRequest.History()),
+        CUTOVER_STATUS(
+                37, Access.SESSION, FailoverRequest.CutoverStatus.class, in -> new FailoverRequest.CutoverStatus()),
         BARRIER(40, Access.SESSION, Request.Barrier.class, in -> new Request.Barrier());
 
         private final Format format;
@@ -96,6 +98,7 @@ public sealed interface Op {
         ADD_NODE(42, AdminRequest.AddNode.class, in -> new AdminRequest.AddNode(in.i32(), in.text(), in.i32())),
         REMOVE_NODE(43, AdminRequest.RemoveNode.class, in -> new AdminRequest.RemoveNode(in.i32(), in.flag())),
         FAILOVER_ORDER(36, FailoverRequest.Order.class, FailoverRequest.Order::read),
+        CUTOVER_ORDER(38, FailoverRequest.CutoverOrder.class, FailoverRequest.CutoverOrder::read),
         TRANSFER(49, AdminRequest.Transfer.class, in -> new AdminRequest.Transfer(in.i32())),
         REPLACE_NODE(
                 55,

@@ -40,5 +40,7 @@ public enum EventKind {
     /** This server uses another version of the configuration of the cluster. */
     CONFIG_CHANGED,
     /** A rolling restart has begun, has ended, or has stopped at a server. */
-    ROLLING_RESTART
+    ROLLING_RESTART,
+    /** A major upgrade, a restore or a rollback has reached another phase. */
+    CUTOVER
 }

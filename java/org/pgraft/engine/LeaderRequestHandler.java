@@ -6,7 +6,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.pgraft.command.AdminRequest;
-import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.LeaseRequest;
 import org.pgraft.command.Op;
 import org.pgraft.command.PgraftException;
@@ -34,6 +33,7 @@ final class LeaderRequestHandler implements LeaderClient.Here {
     private static final Set<Op> ABOUT_SERVERS = Set.of(
             Op.Leader.FAILOVER_STATUS,
             Op.Membership.FAILOVER_ORDER,
+            Op.Membership.CUTOVER_ORDER,
             Op.Membership.REMOVE_NODE,
             Op.Membership.REPLACE_NODE);
 
@@ -98,6 +98,7 @@ final class LeaderRequestHandler implements LeaderClient.Here {
                 members.answer((StatusReport) request, failover.answer(((StatusReport) request).server(), open));
             case FAILOVER_STATUS -> operators.status(open);
             case FAILOVER_HISTORY -> operators.history(open);
+            case CUTOVER_STATUS -> operators.cutover(open);
             case BARRIER -> barrier(open);
         };
     }
@@ -124,7 +125,7 @@ final class LeaderRequestHandler implements LeaderClient.Here {
                 // A member that is replaced by itself has lost its directory, or nothing changes.
                 yield replace.old() == replace.node() ? change.get() : unlessPrimary(replace.old(), change);
             }
-            case FAILOVER_ORDER -> order((FailoverRequest.Order) request, timeoutNanos);
+            case FAILOVER_ORDER, CUTOVER_ORDER -> order(request, timeoutNanos);
             case TRANSFER -> membership.transferLeadership(((AdminRequest.Transfer) request).node(), timeoutNanos);
         };
     }
@@ -136,7 +137,7 @@ final class LeaderRequestHandler implements LeaderClient.Here {
                 .orElseGet(LeaderRequestHandler::notLeader);
     }
 
-    private CompletableFuture<Answer> order(FailoverRequest.Order order, long timeoutNanos) {
+    private CompletableFuture<Answer> order(Request order, long timeoutNanos) {
         return store.get()
                 .map(open -> operators.order(order, open, timeoutNanos))
                 .orElseGet(LeaderRequestHandler::notLeader);

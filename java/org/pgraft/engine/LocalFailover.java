@@ -14,6 +14,7 @@ import org.pgraft.command.Request;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.config.HostPort;
 import org.pgraft.config.Settings;
+import org.pgraft.cutover.CutoverService;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.rebuild.ServerRebuild;
@@ -41,6 +42,7 @@ record LocalFailover(
         ServerRebuild rebuild,
         ArchivedTimelines archive,
         RestoreWatch restores,
+        CutoverService cutovers,
         ClusterAccess group)
         implements AutoCloseable {
     /** Sends a request that the leader answers, which may be this node. */
@@ -58,6 +60,7 @@ record LocalFailover(
             SlowDisks slowDisks,
             MemberView members,
             ConfigKeeper config,
+            CatalogPeers catalogs,
             Leader leader,
             IntConsumer transferLeadership)
             throws IOException {
@@ -76,6 +79,11 @@ record LocalFailover(
                 members,
                 leader,
                 parts.network().keeper());
+        final CutoverService cutovers = new CutoverService(
+                config::settings,
+                catalogs,
+                rebuild::cancel,
+                () -> parts.network().keeper().role());
         final FailoverService service = new FailoverService(
                 new ServerReport.Member(
                         settings.nodeId(),
@@ -88,6 +96,7 @@ record LocalFailover(
                 archive,
                 restores,
                 config,
+                cutovers,
                 store,
                 access.lease(),
                 group,
@@ -96,7 +105,7 @@ record LocalFailover(
                 settings.leaseMillis(),
                 settings.electionTimeoutMillis(),
                 parts.host().eventSink());
-        return new LocalFailover(service, names, rebuild, archive, restores, group);
+        return new LocalFailover(service, names, rebuild, archive, restores, cutovers, group);
     }
 
     private record Group(
@@ -193,5 +202,6 @@ record LocalFailover(
         rebuild.close();
         archive.close();
         restores.close();
+        cutovers.close();
     }
 }

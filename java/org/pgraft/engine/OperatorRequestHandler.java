@@ -8,10 +8,13 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.PgraftException;
+import org.pgraft.command.Request;
 import org.pgraft.command.Responses;
 import org.pgraft.command.Row;
 import org.pgraft.command.SqlState;
 import org.pgraft.common.Errors;
+import org.pgraft.cutover.CutoverOrders;
+import org.pgraft.cutover.CutoverView;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Rules;
@@ -66,6 +69,10 @@ final class OperatorRequestHandler {
         return Row.response(elections.stream().map(Election::row).toList());
     }
 
+    ByteBuffer cutover(Store open) throws PgraftException {
+        return Row.response(CutoverView.rows(failover.stateOf(open), names));
+    }
+
     /** Whether requests about the servers can be answered. Otherwise the sender repeats them. */
     boolean isReady() {
         return !enabled || failover.knowsServers();
@@ -94,7 +101,7 @@ final class OperatorRequestHandler {
     }
 
     /** Checks and records an order. */
-    CompletableFuture<Answer> order(FailoverRequest.Order order, Store open, long timeoutNanos) {
+    CompletableFuture<Answer> order(Request order, Store open, long timeoutNanos) {
         if (!enabled) {
             return CompletableFuture.completedFuture(ChangeResult.failed(Errors.wrongState(
                     "failover is turned off",
@@ -102,8 +109,14 @@ final class OperatorRequestHandler {
         }
         try {
             final FailoverState state = failover.stateOf(open);
+            if (order instanceof FailoverRequest.CutoverOrder cutover) {
+                final FailoverState next =
+                        new CutoverOrders(new Rules(), state, failover.cluster(state), names).next(cutover);
+                final Row id = new Row().value("id", next.orders().cutover().id());
+                return record(next, new Answer(Verdict.ANSWERED, Row.response(List.of(id))), open, timeoutNanos);
+            }
             final OperatorRequests.Accepted accepted =
-                    requests.check(order, state, failover.cluster(state), voters.get());
+                    requests.check((FailoverRequest.Order) order, state, failover.cluster(state), voters.get());
             final boolean changes = !accepted.orders().equals(state.orders());
             final Answer done = new Answer(
                     Verdict.ANSWERED,

@@ -61,6 +61,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private final MemberRegistration memberRegistration;
     private final CredentialExchange credentials;
     private final ConfigKeeper config;
+    private final CatalogPeers catalogs;
 
     /** The response to the last join request that started this node's Raft group, which takes a moment. */
     private CompletableFuture<Answer> joining = CompletableFuture.completedFuture(null);
@@ -75,7 +76,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             LeaderRequestHandler leaderRequests,
             MemberRegistration memberRegistration,
             CredentialExchange credentials,
-            ConfigKeeper config) {
+            ConfigKeeper config,
+            CatalogPeers catalogs) {
         this.self = parts.settings().nodeId();
         this.clusterId = parts.settings().clusterId();
         this.clock = parts.host().clock();
@@ -91,6 +93,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         this.memberRegistration = memberRegistration;
         this.credentials = credentials;
         this.config = config;
+        this.catalogs = catalogs;
     }
 
     @Override
@@ -227,6 +230,11 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         return isMember(from)
                 ? config.answer(body).thenApply(response -> new Answer(Verdict.ANSWERED, response))
                 : answered(Answer.refused("the sender is not a member"));
+    }
+
+    @Override
+    public CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
+        return isMember(from) ? catalogs.answer(body) : answered(Answer.refused("the sender is not a member"));
     }
 
     /** Rejects removed nodes, which may not know yet that they were removed. */

@@ -185,6 +185,7 @@ final class Replica {
         // failover, and what only the leader does
         final ConfigStore configStore = new ConfigStore(store::get, this::catchUp, access::propose);
         config = new ConfigKeeper(settings, configStore, host.server(), host.eventSink(), clock);
+        final CatalogPeers catalogs = new CatalogPeers(self, cluster, raft, clients, settings.pgdata());
         failover = LocalFailover.create(
                 parts,
                 raft,
@@ -194,6 +195,7 @@ final class Replica {
                 slowDisks,
                 members,
                 config,
+                catalogs,
                 this::askLeader,
                 this::transferIfLeader);
         final Lessor lessor = new Lessor(
@@ -246,7 +248,8 @@ final class Replica {
                 leaderRequests,
                 memberRegistration,
                 credentials,
-                config);
+                config,
+                catalogs);
         final NodeLabels labels = new NodeLabels(failover.names());
         leaders = new LeaderEvents(host.eventSink(), labels);
         reporter = new StatusReporter(

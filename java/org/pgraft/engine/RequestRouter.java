@@ -157,7 +157,7 @@ final class RequestRouter {
             case RANGE -> leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read());
             case LEASE_KEEP_ALIVE, LEASE_LIST, LEASE_KEYS ->
                 leader.execute(bytes, deadlineNanos, LeaderClient.Policy.ttlLease());
-            case FAILOVER_STATUS, FAILOVER_HISTORY ->
+            case FAILOVER_STATUS, FAILOVER_HISTORY, CUTOVER_STATUS ->
                 leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read()).thenApply(operators::explained);
             case BARRIER -> barrier.pass(deadlineNanos);
             case STATUS_REPORT -> throw new IllegalArgumentException(op + " is not a request of sessions");
@@ -170,7 +170,7 @@ final class RequestRouter {
             case ADD_NODE, ADD_LEARNER, REMOVE_NODE, REPLACE_NODE -> LeaderClient.Policy.change(true);
             // If a transfer to any member were repeated, the leader could change twice.
             case TRANSFER -> LeaderClient.Policy.change(((AdminRequest.Transfer) request).node() != 0);
-            case FAILOVER_ORDER -> LeaderClient.Policy.failoverOrder();
+            case FAILOVER_ORDER, CUTOVER_ORDER -> LeaderClient.Policy.failoverOrder();
         };
     }
 

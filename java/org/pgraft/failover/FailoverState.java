@@ -39,10 +39,22 @@ public record FailoverState(
         long firstWal,
         boolean stopped,
         Orders orders,
-        long lossMax) {
+        long lossMax,
+        Origin origin) {
     /** There has not been a primary yet. */
     public static final FailoverState INITIAL = new FailoverState(
-            0, 0, Optional.empty(), "", Set.of(), List.of(), 0, 0, false, Orders.NONE, FailoverSettings.NO_LOSS);
+            0,
+            0,
+            Optional.empty(),
+            "",
+            Set.of(),
+            List.of(),
+            0,
+            0,
+            false,
+            Orders.NONE,
+            FailoverSettings.NO_LOSS,
+            Origin.NONE);
 
     /** What servers promise before there is a primary. They then replay all of their WAL, and report its end. */
     static final long BEFORE_FIRST_PRIMARY = 1;
@@ -97,7 +109,8 @@ public record FailoverState(
                 first.ownWal(),
                 false,
                 orders,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                origin);
     }
 
     /**
@@ -118,12 +131,53 @@ public record FailoverState(
                 firstWal,
                 stopped,
                 orders,
-                lossMax);
+                lossMax,
+                origin);
+    }
+
+    /** The commit of a cutover. It begins an election among the servers with the new data. */
+    public FailoverState cutOver(Origin next, CommitQuorum quorum, Orders remaining) {
+        final Reason reason = next.kind() == Cutover.Kind.UPGRADE ? Reason.UPGRADED : Reason.RESTORED;
+        return new FailoverState(
+                version + 1,
+                next.epoch(),
+                Optional.of(reason),
+                "",
+                Set.of(quorum),
+                promotions,
+                next.data().systemId(),
+                0,
+                false,
+                remaining,
+                FailoverSettings.NO_LOSS,
+                next);
+    }
+
+    public FailoverState with(Origin changed) {
+        return new FailoverState(
+                version + 1,
+                epoch,
+                electing,
+                address,
+                quorums,
+                promotions,
+                systemId,
+                firstWal,
+                stopped,
+                orders,
+                lossMax,
+                changed);
+    }
+
+    /** Whether a cutover is committed, and the first primary of the new data is not elected yet. */
+    public boolean awaitsNewData() {
+        return lastEpoch() < origin.epoch();
     }
 
     /** The result of an election. */
     FailoverState grant(ServerReport winner, long nowMillis) {
-        return grant(winner, nowMillis, electing.orElseThrow(), 0);
+        final Reason reason = electing.orElseThrow();
+        return grant(winner, nowMillis, reason, reason == Reason.RESTORED ? Promotion.UNCOUNTABLE : 0);
     }
 
     private FailoverState grant(ServerReport winner, long nowMillis, Reason reason, long lostCommits) {
@@ -145,7 +199,8 @@ public record FailoverState(
                 firstWal,
                 false,
                 orders.withSuccessor(0, false).withCopy(winner.node(), false),
-                lossMax);
+                lossMax,
+                origin);
     }
 
     /**
@@ -173,13 +228,35 @@ public record FailoverState(
     /** Records that the primary was shut down, and no other server shall take over. */
     FailoverState withStopped() {
         return new FailoverState(
-                version + 1, epoch, electing, address, quorums, promotions, systemId, firstWal, true, orders, lossMax);
+                version + 1,
+                epoch,
+                electing,
+                address,
+                quorums,
+                promotions,
+                systemId,
+                firstWal,
+                true,
+                orders,
+                lossMax,
+                origin);
     }
 
     /** Records how much an election may lose. */
     public FailoverState withLossMax(long bytes) {
         return new FailoverState(
-                version + 1, epoch, electing, address, quorums, promotions, systemId, firstWal, stopped, orders, bytes);
+                version + 1,
+                epoch,
+                electing,
+                address,
+                quorums,
+                promotions,
+                systemId,
+                firstWal,
+                stopped,
+                orders,
+                bytes,
+                origin);
     }
 
     /** The epoch of the last primary; 0 if there was none. */
@@ -264,7 +341,7 @@ public record FailoverState(
 
     private FailoverState changed(Set<CommitQuorum> quorum, List<Promotion> all, Orders order, long next) {
         return new FailoverState(
-                next, epoch, electing, address, quorum, all, systemId, firstWal, stopped, order, lossMax);
+                next, epoch, electing, address, quorum, all, systemId, firstWal, stopped, order, lossMax, origin);
     }
 
     /**
@@ -273,6 +350,9 @@ public record FailoverState(
      * this cluster.
      */
     public boolean isCopy(ServerReport server) {
+        if (origin.cutover() != 0) {
+            return server.systemId() == systemId && !origin.supersedes(server);
+        }
         final Promotion first = promotions.get(0);
         return server.systemId() == systemId
                 && (server.ownWal() == 0
@@ -311,7 +391,10 @@ public record FailoverState(
     boolean hasOwnTimeline(ServerReport server) {
         final long timeline = server.end().epoch();
         return server.ownWal() != 0
-                && timeline >= promotions.get(0).epoch()
+                && timeline
+                        >= (origin.cutover() == 0
+                                ? promotions.get(0).epoch()
+                                : origin.data().timeline() + 1)
                 && promotion(timeline)
                         .filter(known -> known.node() == server.node())
                         .isEmpty();
@@ -418,10 +501,10 @@ public record FailoverState(
                 >= promotions.get(promotions.size() < PROMOTIONS_MAX ? 0 : 2).epoch();
     }
 
-    /** The promotion that has started a timeline, if it is known. */
+    /** The promotion that has started a timeline of the present data, if it is known. */
     Optional<Promotion> promotion(long timeline) {
         return promotions.stream()
-                .filter(promotion -> promotion.epoch() == timeline)
+                .filter(promotion -> promotion.epoch() == timeline && timeline >= origin.epoch())
                 .findFirst();
     }
 

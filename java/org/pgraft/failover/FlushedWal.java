@@ -102,7 +102,8 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
                 required = new WalEnd(promotion.epoch(), 0);
             }
         }
-        return required;
+        // A cutover has replaced the earlier WAL.
+        return required.epoch() < state.origin().epoch() ? WalEnd.EMPTY : required;
     }
 
     /**
@@ -128,7 +129,11 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
     private static boolean lacks(Promotion promotion, WalEnd end, FailoverState state) {
         final boolean used = end.epoch() == promotion.start().epoch()
                 || state.promotion(end.epoch()).filter(Promotion::hasServed).isPresent();
-        return used && end.epoch() < promotion.epoch() && end.compareTo(promotion.start()) > 0 && !state.contains(end);
+        return used
+                && end.epoch() >= state.origin().epoch()
+                && end.epoch() < promotion.epoch()
+                && end.compareTo(promotion.start()) > 0
+                && !state.contains(end);
     }
 
     /** Whether no earlier election explains why the WAL up to this end is missing. */

@@ -61,6 +61,12 @@ public final class OperatorRequests {
     public Accepted check(Order order, FailoverState state, Cluster cluster, Set<Integer> voters)
             throws PgraftException {
         final Orders orders = state.orders();
+        if (orders.cutover().phase().isFrozen() || orders.cutover().phase() == Cutover.Phase.FLUSHING) {
+            throw refused(
+                    "the " + orders.cutover().kind().word() + " is in progress",
+                    "",
+                    "Retry when it has finished, or run SELECT pgraft_cutover_order('cancel').");
+        }
         return switch (order.kind()) {
             case PAUSE -> new Accepted(pause(orders), 0);
             case RESUME -> new Accepted(resume(orders), 0);
@@ -68,8 +74,8 @@ public final class OperatorRequests {
                 new Accepted(
                         orders.withMode(Mode.DISABLED).withSuccessor(0, false).withRestart(RollingRestart.NONE), 0);
             case SWITCHOVER -> switchover(order.server(), state, cluster);
-            case FAILOVER -> failover(member(order.server(), cluster), order.acceptLoss(), state, cluster);
-            case COPY -> copy(member(order.server(), cluster), state, cluster);
+            case FAILOVER -> failover(member(order.server(), cluster, names), order.acceptLoss(), state, cluster);
+            case COPY -> copy(member(order.server(), cluster, names), state, cluster);
             case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
             case RESTART_PENDING -> new Accepted(restart(true, state, cluster, voters), 0);
             case CANCEL_RESTART -> new Accepted(RestartDecision.end(state, RollingRestart.NONE), 0);
@@ -97,7 +103,7 @@ public final class OperatorRequests {
 
     private Accepted switchover(String target, FailoverState state, Cluster cluster) throws PgraftException {
         final Orders orders = state.orders();
-        final int named = target.isEmpty() ? 0 : member(target, cluster);
+        final int named = target.isEmpty() ? 0 : member(target, cluster, names);
         requirePrimary(state, cluster, "Use pgraft_failover() if no server takes over.");
         if (orders.paused()) {
             throw refused("failover is paused", "", "Run SELECT pgraft_failover_resume() before a switchover.");
@@ -369,7 +375,8 @@ public final class OperatorRequests {
         }
     }
 
-    private int member(String name, Cluster cluster) throws PgraftException {
+    /** Returns the id of the member with a name or an id. */
+    public static int member(String name, Cluster cluster, IntFunction<String> names) throws PgraftException {
         return cluster.members().stream()
                 .filter(node -> names.apply(node).equals(name))
                 .findFirst()

@@ -11,7 +11,8 @@ import java.util.Set;
  * @param acceptLoss whether the successor may lack acknowledged commits
  * @param copies node ids of the servers that shall replace their data by a copy of the primary
  */
-public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> copies, RollingRestart restart) {
+public record Orders(
+        Mode mode, int successor, boolean acceptLoss, Set<Integer> copies, RollingRestart restart, Cutover cutover) {
     /** Whether another server may be promoted if the primary fails. */
     public enum Mode {
         ACTIVE,
@@ -27,7 +28,7 @@ public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> 
     }
 
     /** No requests. */
-    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of(), RollingRestart.NONE);
+    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of(), RollingRestart.NONE, Cutover.NONE);
 
     public Orders {
         copies = Set.copyOf(copies);
@@ -39,15 +40,19 @@ public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> 
     }
 
     public Orders withMode(Mode wanted) {
-        return new Orders(wanted, successor, acceptLoss, copies, restart);
+        return new Orders(wanted, successor, acceptLoss, copies, restart, cutover);
     }
 
     public Orders withSuccessor(int node, boolean mayLose) {
-        return new Orders(mode, node, mayLose, copies, restart);
+        return new Orders(mode, node, mayLose, copies, restart, cutover);
     }
 
     public Orders withRestart(RollingRestart wanted) {
-        return new Orders(mode, successor, acceptLoss, copies, wanted);
+        return new Orders(mode, successor, acceptLoss, copies, wanted, cutover);
+    }
+
+    public Orders with(Cutover wanted) {
+        return new Orders(mode, successor, acceptLoss, copies, restart, wanted);
     }
 
     public Orders withCopy(int node, boolean wanted) {
@@ -57,6 +62,6 @@ public record Orders(Mode mode, int successor, boolean acceptLoss, Set<Integer> 
         } else {
             changed.remove(node);
         }
-        return new Orders(mode, successor, acceptLoss, changed, restart);
+        return new Orders(mode, successor, acceptLoss, changed, restart, cutover);
     }
 }

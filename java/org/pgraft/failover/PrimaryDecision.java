@@ -83,8 +83,9 @@ public final class PrimaryDecision {
         if (state.epoch() == 0) {
             return create(state, cluster);
         }
+        final Cutover.Phase cutover = state.orders().cutover().phase();
         if (state.electing().isPresent()) {
-            return elect(state, cluster);
+            return rules.mayElect(cutover) ? elect(state, cluster) : Optional.empty();
         }
         if (!afterShutdown
                 && !state.stopped()
@@ -96,6 +97,8 @@ public final class PrimaryDecision {
                 cluster.archived(), latest(cluster.reports().values().stream().filter(state::isCopy)));
         return reasonToElect(state, cluster)
                 .or(() -> givesUpPrimary(state, cluster) ? Optional.of(Reason.UNUSABLE) : Optional.empty())
+                // A restore must also work if no server can be elected.
+                .or(() -> Optional.of(Reason.LOST).filter(lost -> cutover.isFrozen() && cluster.primaryExpired()))
                 .map(reason -> state.openElection(reason, latest));
     }
 

@@ -45,6 +45,10 @@ public record Promotion(
         UNUSABLE,
         /** After the election, a member has shown that the files of a server had gone back in time. */
         OUTDATED,
+        /** The first primary after a major upgrade. */
+        UPGRADED,
+        /** The first primary after a restore or a rollback. */
+        RESTORED,
         /** A member with a later version has recorded another reason. */
         UNKNOWN;
 
@@ -69,7 +73,10 @@ public record Promotion(
 
     /** Whether the winner can lack commits that must be kept. With asynchronous replication, their loss is accepted. */
     boolean mayLackCommits() {
-        return reason == Reason.FORCED || reason == Reason.OUTDATED || reason == Reason.UNKNOWN;
+        return reason == Reason.FORCED
+                || reason == Reason.OUTDATED
+                || reason == Reason.RESTORED
+                || reason == Reason.UNKNOWN;
     }
 
     Promotion asOutdated() {

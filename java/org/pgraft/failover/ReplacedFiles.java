@@ -16,7 +16,10 @@ public final class ReplacedFiles {
      */
     public static Optional<WalEnd> end(FailoverState state, ServerReport server) {
         if (!state.isCopy(server)) {
-            return server.userData() == ServerReport.UserData.NONE ? Optional.empty() : Optional.of(WalEnd.EMPTY);
+            return server.userData() == ServerReport.UserData.NONE
+                            && !state.origin().supersedes(server)
+                    ? Optional.empty()
+                    : Optional.of(WalEnd.EMPTY);
         }
         if (state.hasOwnTimeline(server)) {
             return Optional.of(WalEnd.EMPTY);
@@ -33,7 +36,7 @@ public final class ReplacedFiles {
      * @param end the end of the WAL in the files
      */
     public static boolean mayDelete(FailoverState state, WalEnd end) {
-        if (state.primary() == 0) {
+        if (state.primary() == 0 || end.epoch() < state.origin().epoch()) {
             return false;
         }
         return state.contains(end)

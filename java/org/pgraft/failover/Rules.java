@@ -140,4 +140,31 @@ public class Rules {
     public boolean mayRebuild(Collection<CommitQuorum> recorded, int server) {
         return recorded.stream().noneMatch(quorum -> quorum.servers().contains(server));
     }
+
+    /** Whether a primary may be elected: not while a cutover makes new data from the present data. */
+    public boolean mayElect(Cutover.Phase phase) {
+        return !phase.isFrozen();
+    }
+
+    /** Whether a cutover may be canceled: only before its commit. The new data can have commits afterwards. */
+    public boolean mayCancel(Cutover.Phase phase) {
+        return phase.isOpen();
+    }
+
+    /**
+     * Whether a server may combine its tables with the catalog of an upgrade.
+     *
+     * @param from the end of the WAL from which the catalog was made
+     */
+    public boolean mayLink(WalEnd end, WalEnd from) {
+        return end.equals(from);
+    }
+
+    /**
+     * Whether an upgrade may be committed: only if the servers that have linked their tables would be enough for an
+     * election. They have the same log, so it contains all acknowledged commits.
+     */
+    public boolean mayCommit(Collection<CommitQuorum> recorded, Set<Integer> linked) {
+        return mayGrant(recorded, linked);
+    }
 }

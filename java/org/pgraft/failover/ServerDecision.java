@@ -62,10 +62,11 @@ public final class ServerDecision {
      * data.
      */
     private Desired failed(FailoverState state, ServerReport server) {
-        final boolean copy = state.orders().copies().contains(server.node())
+        final boolean ordered =
+                state.orders().copies().contains(server.node()) && state.systemId() == server.systemId();
+        final boolean copy = (ordered || state.origin().supersedes(server))
                 && state.primary() != 0
                 && state.primary() != server.node()
-                && state.systemId() == server.systemId()
                 && rules.mayRebuild(state.quorums(), server.node());
         final long promised = Math.max(state.epoch(), FailoverState.BEFORE_FIRST_PRIMARY);
         return copy
@@ -110,7 +111,7 @@ public final class ServerDecision {
             return new Desired(state.epoch(), Action.NONE, Activity.REPLAYING);
         }
         final boolean copyOfCluster = state.isCopy(server);
-        if (!copyOfCluster && server.userData() != UserData.NONE) {
+        if (!copyOfCluster && !state.origin().supersedes(server) && server.userData() != UserData.NONE) {
             return server.userData() == UserData.UNKNOWN
                     ? new Desired(state.epoch(), Action.INSPECT, Activity.INSPECTING)
                     : new Desired(state.epoch(), Action.NONE, Activity.OTHER_DATA);

@@ -38,4 +38,7 @@ public interface ServerMaintenance {
 
     /** Keeps a standby closed until it is configured, but at most until a time on the boot clock. */
     void closeUntil(long nanos);
+
+    /** Sets whether a primary admits only the sessions that create the statistics after a major upgrade. */
+    void analyzing(boolean running);
 }

@@ -27,6 +27,9 @@ final class StateCodec {
                 .setStopped(state.stopped())
                 .setOrders(write(state.orders()))
                 .setLossMax(state.lossMax());
+        if (state.origin().cutover() != 0) {
+            out.setOrigin(CutoverCodec.write(state.origin()));
+        }
         state.electing().ifPresent(reason -> out.setElecting(reason.text()));
         state.quorums().forEach(quorum -> out.addQuorums(write(quorum)));
         state.promotions().forEach(promotion -> out.addPromotions(write(promotion)));
@@ -49,7 +52,8 @@ final class StateCodec {
                 in.getFirstWal(),
                 in.getStopped(),
                 read(in.getOrders()),
-                in.getLossMax());
+                in.getLossMax(),
+                in.hasOrigin() ? CutoverCodec.read(in.getOrigin()) : Origin.NONE);
     }
 
     private static CommitQuorumProto.Builder write(CommitQuorum quorum) {
@@ -94,6 +98,9 @@ final class StateCodec {
                 .setSuccessor(orders.successor())
                 .setAcceptLoss(orders.acceptLoss())
                 .addAllCopies(sorted(orders.copies()));
+        if (orders.cutover().id() != 0) {
+            out.setCutover(CutoverCodec.write(orders.cutover()));
+        }
         return orders.restart().id() == 0 ? out : out.setRestart(write(orders.restart()));
     }
 
@@ -103,7 +110,8 @@ final class StateCodec {
                 in.getSuccessor(),
                 in.getAcceptLoss(),
                 Set.copyOf(in.getCopiesList()),
-                in.hasRestart() ? read(in.getRestart()) : RollingRestart.NONE);
+                in.hasRestart() ? read(in.getRestart()) : RollingRestart.NONE,
+                in.hasCutover() ? CutoverCodec.read(in.getCutover()) : Cutover.NONE);
     }
 
     private static RollingRestartProto.Builder write(RollingRestart restart) {

@@ -128,7 +128,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
         Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
-                .filter(column -> !List.of("name", "node_id", "address", "host", "port", "start_id")
+                .filter(column -> !List.of("name", "node_id", "address", "host", "port", "start_id", "release")
                         .contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(

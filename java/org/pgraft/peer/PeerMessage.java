@@ -46,7 +46,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         /** Offers the shared credentials of the sender. */
         CREDENTIALS(8),
         /** Asks the receiver to check a configuration, or for its settings; see {@code config.proto}. */
-        CONFIG(9);
+        CONFIG(9),
+        /** Asks for a part of the new catalog of a major upgrade; see {@code failover.proto}. */
+        CATALOG(10);
 
         private final byte code;
 

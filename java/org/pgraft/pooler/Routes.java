@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.pgraft.pooler.ServerView.State;
 
 /**
@@ -17,6 +18,9 @@ import org.pgraft.pooler.ServerView.State;
  * <p>No I/O, and the time is a parameter. Not thread-safe.
  */
 final class Routes {
+    /** After this time, there can be a new primary that the agent does not reach. */
+    private static final long CLOSED_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
+
     /** The WAL position of the primary at a time. */
     private record Position(long nanos, long lsn) {}
 
@@ -28,6 +32,13 @@ final class Routes {
 
     private final long maxLagNanos;
     private final int standbysMax;
+
+    private Address lastPrimary;
+
+    /** The answer with which the last primary has closed, and its time; null if it has not. */
+    private ServerView closed;
+
+    private long closedNanos;
 
     /** @param standbysMax number of standbys that can share the reads */
     Routes(List<Address> servers, long maxLagNanos, int standbysMax) {
@@ -44,7 +55,18 @@ final class Routes {
         if (primary().equals(Optional.of(server))) {
             positions.addLast(new Position(now, view.lsn()));
         }
-        positions.removeIf(position -> now - position.nanos() > maxLagNanos);
+        if (view.state() == State.CLOSING && server.equals(lastPrimary)) {
+            closed = view;
+            closedNanos = now;
+        }
+        if (primary().isPresent()) {
+            lastPrimary = primary().get();
+            closed = null;
+        }
+        // A primary that has closed writes nothing more. So the standbys remain recent, for example during an upgrade.
+        final boolean unchanged =
+                closed != null && now - closedNanos < CLOSED_NANOS_MAX && latestTimeline() <= closed.timeline();
+        positions.removeIf(position -> (unchanged ? closedNanos : now) - position.nanos() > maxLagNanos);
     }
 
     /**
@@ -52,12 +74,15 @@ final class Routes {
      * timeline.
      */
     Optional<Address> primary() {
-        final long latest =
-                views.values().stream().mapToLong(ServerView::timeline).max().orElseThrow();
+        final long latest = latestTimeline();
         return views.keySet().stream()
                 .filter(server ->
                         state(server) == State.PRIMARY && views.get(server).timeline() == latest)
                 .findFirst();
+    }
+
+    private long latestTimeline() {
+        return views.values().stream().mapToLong(ServerView::timeline).max().orElseThrow();
     }
 
     State state(Address server) {

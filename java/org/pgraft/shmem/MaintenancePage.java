@@ -65,4 +65,9 @@ record MaintenancePage(SharedMemory memory, int page, Runnable wakeWorker) imple
     public void closeUntil(long nanos) {
         memory.writeAndFence(page + PgraftMaintenance.CLOSED_UNTIL_NS, nanos);
     }
+
+    @Override
+    public void analyzing(boolean running) {
+        write(PgraftMaintenance.ANALYZING, running ? 1 : 0);
+    }
 }

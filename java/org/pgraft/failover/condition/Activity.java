@@ -53,6 +53,15 @@ public enum Activity {
             "has user data of another cluster",
             "If you do not need this data, stop {server}, move its data directory away, create a new one with initdb,"
                     + " and start it. It then copies the primary."),
+    OLD_DATA(
+            ServerState.WAITING,
+            "has the data from before the last upgrade or restore",
+            "Wait until the server has restarted. Do not delete its files."),
+    KEPT(
+            ServerState.WAITING,
+            "keeps the old release of PostgreSQL",
+            "To upgrade {server}, too, run pgraft upgrade --finish. To return to its data, run pgraft upgrade"
+                    + " --rollback."),
     STILL_COUNTING(
             ServerState.WAITING,
             "waiting until it no longer counts for commits",

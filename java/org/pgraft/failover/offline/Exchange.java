@@ -3,6 +3,7 @@ package org.pgraft.failover.offline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Moves the files of the server to a folder and back. Both methods can be repeated after a crash in the middle.
@@ -38,6 +39,24 @@ record Exchange(ServerFiles files, FileChanges changes) {
         changes.moveAll(data, folder, ServerFiles::isMoved);
     }
 
+    /**
+     * PostgreSQL starts only if {@code PG_VERSION} and {@code pg_control} both belong to its release. So both become
+     * links through one further link, which then changes in a single step. {@link #moveIn} makes them files again.
+     */
+    void changeRelease(String from, String to) throws IOException {
+        final Path release = releaseLink();
+        changes.link(release, files.work().relativize(files.folder(from)));
+        for (String name : List.of(VERSION, "global/" + CONTROL)) {
+            final Path file = files.data().resolve(name);
+            changes.relink(file, file.getParent().relativize(release.resolve(name)));
+        }
+        changes.relink(release, files.work().relativize(files.folder(to)));
+    }
+
+    private Path releaseLink() {
+        return files.work().resolve("release");
+    }
+
     /** Moves the files of a folder to their places. */
     void moveIn(String name) throws IOException {
         final Path data = files.data();
@@ -48,5 +67,9 @@ record Exchange(ServerFiles files, FileChanges changes) {
         changes.moveAll(folder, data, ServerFiles::isMoved);
         changes.moveAll(global, data.resolve("global"), file -> isOther(file, CONTROL));
         changes.replace(global.resolve(CONTROL), data.resolve("global").resolve(CONTROL));
+        if (Files.isSymbolicLink(data.resolve(VERSION))) {
+            changes.write(data.resolve(VERSION), Files.readAllBytes(folder.resolve(VERSION)));
+        }
+        changes.delete(releaseLink());
     }
 }

@@ -57,9 +57,9 @@ class FileChanges {
         }
     }
 
-    /** Changes the target of a symbolic link. */
+    /** Replaces a symbolic link or a file by a link. */
     void relink(Path link, Path target) throws IOException {
-        if (!Files.readSymbolicLink(link).equals(target)) {
+        if (!Files.isSymbolicLink(link) || !Files.readSymbolicLink(link).equals(target)) {
             final Path changed = link.resolveSibling(link.getFileName() + ".new");
             Files.deleteIfExists(changed);
             beforeChange();

@@ -81,6 +81,7 @@ public final class Offline {
                 }
                 exchange.moveOut(folder);
             }
+            case RELEASE -> exchange.changeRelease(step.argument(), folder);
             case IN -> exchange.moveIn(folder);
             case MARK -> {
                 log("this server is a new copy of the primary");

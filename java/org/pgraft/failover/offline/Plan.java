@@ -18,6 +18,8 @@ public record Plan(List<Step> steps) {
     enum Action {
         /** Move the server's files to the folder. */
         OUT,
+        /** Change to the release of the folder. The argument is the folder with the previous files. */
+        RELEASE,
         /** Move the folder's files to their places. */
         IN,
         /** Rewind the files in the folder. The argument is the connection string of the primary, with a database. */
@@ -45,6 +47,19 @@ public record Plan(List<Step> steps) {
     public static Plan copy(String replaced, String copy) {
         return new Plan(
                 List.of(new Step(Action.OUT, replaced), new Step(Action.IN, copy), new Step(Action.MARK, copy)));
+    }
+
+    /** Replaces the server's files by those of a cutover, which can have another release. */
+    public static Plan cutOver(String replaced, String folder) {
+        return new Plan(List.of(
+                new Step(Action.OUT, replaced),
+                new Step(Action.RELEASE, folder, replaced),
+                new Step(Action.IN, folder)));
+    }
+
+    /** Whether the recorded plan needs a folder. */
+    public static boolean uses(ServerFiles files, String folder) throws IOException {
+        return read(files).steps().stream().anyMatch(step -> step.folder().equals(folder));
     }
 
     /** Rewinds the server's files. pg_rewind deletes files that the primary does not have, so it runs in a folder. */

@@ -62,6 +62,8 @@ public record ServerFiles(Path data) {
         EMPTY,
         /** Files that were rewound, or what remains of them. */
         REWOUND,
+        /** Files that an upgrade or a restore makes, or needs for a time. */
+        CUTOVER,
         /** Replaced files. Without an end in the name, only an administrator deletes them. */
         OLD;
 
@@ -187,7 +189,8 @@ public record ServerFiles(Path data) {
         }
     }
 
-    void delete(String name) throws IOException {
+    /** Deletes a folder, with its WAL and its tablespaces. */
+    public void delete(String name) throws IOException {
         Tablespaces.delete(this, name);
         DurableFile.delete(walFolder(name));
         DurableFile.delete(folder(name));

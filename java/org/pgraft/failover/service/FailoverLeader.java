@@ -45,6 +45,9 @@ final class FailoverLeader {
     /** How long the target of a switchover may take until it can be elected. */
     private static final long PREPARATION_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** After a cutover, a server that has not started within this time counts as lost. */
+    private static final long NEW_QUORUM_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     /**
      * A server with a slow disk gets this many times as long for its promotion, which takes about 16 fsyncs. A server
      * that is replaced must restart. That takes much longer, and the cluster can need its vote meanwhile.
@@ -288,7 +291,10 @@ final class FailoverLeader {
             return Optional.of(state.withOrders(state.orders().withSuccessor(0, false)));
         }
         final boolean waitsForLease = leased && state.electing().isPresent() && mayServe(state, now);
-        if (waitsForLease || !knowsStandbys(state, members, now) || isTargetPreparing(state, now)) {
+        if (waitsForLease
+                || !knowsStandbys(state, members, now)
+                || isTargetPreparing(state, now)
+                || isNewDataStarting(state, now)) {
             return Optional.empty();
         }
         final Optional<FailoverState> next = decision.next(state, cluster(state, members, now));
@@ -348,13 +354,29 @@ final class FailoverLeader {
         return !ready && now - lease.epochNanos() < (target == null ? reportNanos : PREPARATION_NANOS);
     }
 
+    /** After a cutover, fewer servers can be enough for the election than the first commit shall be on. */
+    private boolean isNewDataStarting(FailoverState state, long now) {
+        if (!state.awaitsNewData()) {
+            return false;
+        }
+        final List<Integer> started = fresh(now).values().stream()
+                .filter(server -> state.isCopy(server) && server.ready() && server.promised() == state.epoch())
+                .map(ServerReport::node)
+                .toList();
+        final long waited = now - lease.epochNanos();
+        return started.size() < state.copies()
+                ? waited < NEW_QUORUM_NANOS
+                : !started.contains(state.orders().successor()) && waited < PREPARATION_NANOS;
+    }
+
     /** An earlier leader can have proposed the election, and this one has renewed the lease since. */
     private boolean mayServe(FailoverState state, long now) {
         final Reason reason = state.electing().orElseThrow();
         final ServerReport last = fresh(now).get(state.lastPrimary());
         return reason == Reason.LOST
                 || reason == Reason.UNUSABLE
-                || (reason == Reason.RESTARTED && (last == null || last.role() == Role.PRIMARY));
+                || ((reason == Reason.RESTARTED || state.awaitsNewData())
+                        && (last == null || last.role() == Role.PRIMARY));
     }
 
     /**

@@ -6,6 +6,7 @@ import org.pgraft.common.EventKind;
 import org.pgraft.common.EventSink;
 import org.pgraft.common.LastingProblem;
 import org.pgraft.failover.CommitQuorum;
+import org.pgraft.failover.Cutover;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Promotion;
@@ -69,6 +70,7 @@ final class FailoverReporter {
                     now.orders().paused() ? "no other server takes over" : "another server can take over");
         }
         reportRestart(before.orders().restart(), now.orders().restart());
+        reportCutover(before.orders().cutover(), now.orders().cutover());
         // During a change, several quorums are recorded.
         if (now.quorums().size() == 1 && !now.quorums().equals(before.quorums())) {
             events.report(
@@ -86,6 +88,14 @@ final class FailoverReporter {
             LOG.warn("the rolling restart has stopped at {}", names.apply(now.failed()));
         } else if (now.isActive() != before.isActive()) {
             events.report(EventKind.ROLLING_RESTART, now.isActive() ? "begun" : "ended");
+        }
+    }
+
+    private void reportCutover(Cutover before, Cutover now) {
+        if (now.id() != before.id() || now.phase() != before.phase()) {
+            final String step = now.kind().word() + ": " + now.phase().word();
+            events.report(EventKind.CUTOVER, step);
+            LOG.info("{}", step);
         }
     }
 
@@ -119,6 +129,8 @@ final class FailoverReporter {
             case SWITCHOVER -> "has handed over";
             case FORCED -> "is replaced by order of an operator";
             case UNUSABLE -> "cannot be used by clients";
+            case UPGRADED -> "has stopped for a major upgrade";
+            case RESTORED -> "has stopped for a restore";
             case OUTDATED -> "is replaced, although a server has old files";
             case UNKNOWN -> "is replaced for a reason that only a later version of pgraft knows";
         };

@@ -19,6 +19,7 @@ import org.pgraft.common.BootClock;
 import org.pgraft.common.EventSink;
 import org.pgraft.common.HostNames;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.cutover.CutoverService;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverReport;
 import org.pgraft.failover.FailoverState;
@@ -93,6 +94,7 @@ public final class FailoverService {
     private final FailoverLeader leader;
     private final ServerControl control;
     private final PlannedRestarts restarts;
+    private final CutoverService cutovers;
     private final LeaderPlacement placement;
     private final OutageMeter outages = new OutageMeter();
     private final ClientProbe probe = new ClientProbe();
@@ -129,6 +131,7 @@ public final class FailoverService {
             ArchivedTimelines archive,
             RestoreWatch restores,
             ConfigKeeper config,
+            CutoverService cutovers,
             Supplier<Optional<Store>> store,
             LeaderLease lease,
             ClusterAccess group,
@@ -182,6 +185,8 @@ public final class FailoverService {
                 clock);
         restarts = new PlannedRestarts(server, config, group, this::propose);
         config.onChange(rounds::request);
+        this.cutovers = cutovers;
+        cutovers.onChange(rounds::request);
         placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
         leader = new FailoverLeader(
                 new PrimaryDecision(rules, settings.afterShutdown()),
@@ -247,7 +252,8 @@ public final class FailoverService {
             final Fault fault = probe.check(server.probe(), rounds.plannedMillis(), now);
             if (probe.isLate()
                     || now - group.heardNanos(now) > Pace.LATE_NANOS
-                    || state.orders().restart().isActive()) {
+                    || state.orders().restart().isActive()
+                    || cutovers.isBusy()) {
                 rounds.changed();
             }
             final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
@@ -286,7 +292,8 @@ public final class FailoverService {
             act(own, seen);
         }
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
-        final ServerReport described = own.withCondition(restarts.explain(condition, self.node(), state));
+        final ServerReport described =
+                own.withCondition(restarts.explain(cutovers.explain(condition), self.node(), state));
         report(described);
         coordinate(own);
         if (knowsServers()) {
@@ -334,8 +341,10 @@ public final class FailoverService {
         server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
         final boolean planned =
                 restarts.round(own, state, seen, control.desired().action(), clock.nanos());
+        final CutoverService.Wish wish =
+                cutovers.round(own, state, seen, group.members(), this::propose, clock.nanos());
         // Without a leader, its last answer can be outdated.
-        control.apply(own, state, current, seen, planned && (lease.isHeld() || isLedElsewhere()));
+        control.apply(own, state, current, seen, planned && (lease.isHeld() || isLedElsewhere()), wish);
         if (control.desired().action() == Desired.Action.PROMOTE) {
             primary.prepare(current, self.node(), group.voters());
         }
@@ -471,8 +480,9 @@ public final class FailoverService {
         }
         final boolean hangs =
                 !own.serving().fault().allowsReads(); // a former primary that hangs cannot restart as a standby
-        if (view.served()
-                && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
+        final boolean settled =
+                view.served() && !state.orders().cutover().phase().isFrozen();
+        if (settled && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
             placement.follow(state, lease.heldNanos(now), now);
         }
     }

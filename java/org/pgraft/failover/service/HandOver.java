@@ -1,5 +1,6 @@
 package org.pgraft.failover.service;
 
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
@@ -80,6 +81,18 @@ final class HandOver {
             transfer(ANY_MEMBER, now);
         }
         return Action.NONE;
+    }
+
+    /**
+     * Whether the primary may stop for a cutover. The best leader is a member that does not restart during the pause.
+     */
+    boolean forCutover(FailoverState state, Set<Integer> responding) {
+        final Set<Integer> first = state.orders().cutover().roles().first();
+        final int best = responding.stream()
+                .filter(node -> node != state.primary() && !first.contains(node) && !isBehind.test(node))
+                .min(Integer::compare)
+                .orElse(ANY_MEMBER);
+        return (begun && epoch == state.epoch()) || mayBegin(state, best, 0);
     }
 
     private void transfer(int node, long now) {

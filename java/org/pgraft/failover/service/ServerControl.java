@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.pgraft.common.BootClock;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.cutover.CutoverService;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.LeaderView;
@@ -109,18 +110,31 @@ final class ServerControl {
      * @param seen the leader's last answer
      * @param planned whether a {@link PlannedRestarts planned restart} is due
      */
-    void apply(ServerReport own, FailoverState state, FailoverState current, LeaderView seen, boolean planned) {
+    void apply(
+            ServerReport own,
+            FailoverState state,
+            FailoverState current,
+            LeaderView seen,
+            boolean planned,
+            CutoverService.Wish wish) {
+        server.maintenance().analyzing(wish.analyzing());
+        if (wish.waiting().isPresent()) {
+            awaitNewData(own, wish);
+            return;
+        }
         final boolean correct = isHistoryCorrect(own, state, seen);
         server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
         final Desired next =
                 decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
-        if (!next.equals(desired)) {
-            reporter.next(next);
-            desired = next;
-        }
+        decide(next);
         final boolean proceeds = correct && !awaitsFiles(next, state) && isLossCounted(current, own);
-        final boolean inPlace = planned && own.role() == Role.PRIMARY && next.action() == Desired.Action.NONE;
-        final Action action = !proceeds ? Action.FENCE : inPlace ? Action.HAND_OVER : action(next, state, current, own);
+        final boolean stays = own.role() == Role.PRIMARY && next.action() == Desired.Action.NONE;
+        final boolean frozen = stays && state.orders().cutover().phase().isFrozen() && !server.isStopping();
+        final boolean inPlace =
+                frozen ? handOver.forCutover(state, seen.servers().keySet()) : planned && stays;
+        final Action action = !proceeds
+                ? Action.FENCE
+                : inPlace ? Action.HAND_OVER : frozen ? Action.NONE : action(next, state, current, own);
         server.maintenance().restart(inPlace || (planned && own.role() == Role.STANDBY && restartInTurn(true)));
         final boolean restart = server.problem().needsRestart() && restartInTurn(true);
         final String upstream =
@@ -128,6 +142,26 @@ final class ServerControl {
         final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
         server.catchUp(current.orders().successor() == self && isBehind.test(self));
         server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
+    }
+
+    private void decide(Desired next) {
+        if (!next.equals(desired)) {
+            reporter.next(next);
+            desired = next;
+        }
+    }
+
+    /** The server can neither follow nor copy the primary before it has restarted with other files. */
+    private void awaitNewData(ServerReport own, CutoverService.Wish wish) {
+        decide(wish.waiting().orElseThrow());
+        final boolean restart = switch (wish.restart()) {
+            case NO -> false;
+            case IN_TURN -> restartInTurn(true);
+            case NOW -> true;
+        };
+        final Action waits = desired.action() == Desired.Action.NONE ? Action.NONE : Action.FENCE;
+        server.maintenance().restart(restart);
+        server.apply(desired.promised(), restart && own.role() == Role.FAILED ? Action.RESTART : waits, "");
     }
 
     /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.pgraft.common.Errors;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.CommitQuorum;
+import org.pgraft.failover.Cutover;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Orders;
@@ -57,6 +58,12 @@ public final class NoPrimary {
     private Obstacle explain() {
         if (state.epoch() == 0) {
             return beforeFirstPrimary();
+        }
+        final Cutover cutover = state.orders().cutover();
+        if (state.electing().isPresent() && cutover.phase().isFrozen()) {
+            return new Obstacle(
+                    "the " + cutover.kind().word() + " is in progress",
+                    "Wait. To continue with the old data instead, run SELECT pgraft_cutover_order('cancel').");
         }
         if (state.electing().isPresent()) {
             return explain(
@@ -304,6 +311,9 @@ public final class NoPrimary {
 
     /** Why a server that responds does not take part. */
     private Obstacle delay(ServerReport server) {
+        if (state.origin().supersedes(server)) {
+            return server.condition().obstacle();
+        }
         if (server.role() != Role.FAILED && server.ready() && !state.isComparable(server)) {
             // A server with user data of another cluster copies the next primary only if an operator deletes this data.
             return state.isCopy(server)

@@ -19,11 +19,13 @@ import org.pgraft.bootstrap.Handshake;
 import org.pgraft.common.EngineStatus.Health;
 import org.pgraft.common.EngineStatus.MemberStatus;
 import org.pgraft.failover.CommitQuorum;
+import org.pgraft.failover.Cutover;
 import org.pgraft.failover.FailoverReport;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Orders;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.RollingRestart;
@@ -215,8 +217,10 @@ final class MessagesTest {
                                 Set.of(id()),
                                 new RollingRestart.Prepared(number(), new WalEnd(number(), number())),
                                 new RollingRestart.Turn(id(), number(), any(RollingRestart.Method.values())),
-                                id())),
-                number());
+                                id()),
+                        Cutover.NONE),
+                number(),
+                Origin.NONE);
     }
 
     private Promotion promotion() {

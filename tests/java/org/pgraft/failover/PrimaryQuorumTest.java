@@ -38,7 +38,8 @@ final class PrimaryQuorumTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
         final ServerReport primary = new ServerReport(
                 new Member(1, "10.0.0.1:5432", 100),
                 7,

@@ -41,7 +41,8 @@ final class ReplacedFilesTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
     }
 
     private static ServerReport server(UserData data, long ownWal, boolean ready, WalEnd end) {

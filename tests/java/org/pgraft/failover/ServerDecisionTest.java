@@ -33,7 +33,8 @@ final class ServerDecisionTest {
             0,
             false,
             Orders.NONE,
-            FailoverSettings.NO_LOSS);
+            FailoverSettings.NO_LOSS,
+            Origin.NONE);
 
     private static ServerReport standby(int node, long promised, WalEnd end, long ownWal) {
         return new ServerReport(
@@ -150,7 +151,8 @@ final class ServerDecisionTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
 
         assertEquals(Action.COPY, next(forced, 3, true, new WalEnd(2, 501)));
     }
@@ -168,7 +170,8 @@ final class ServerDecisionTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
 
         assertEquals(Action.PROMOTE, next(elected, 3, true, new WalEnd(2, 500)));
         assertEquals(Action.NONE, next(elected, 3, true, new WalEnd(2, 400)), "an old backup");
@@ -217,7 +220,8 @@ final class ServerDecisionTest {
                 0,
                 false,
                 Orders.NONE,
-                100);
+                100,
+                Origin.NONE);
         final ServerReport last = new ServerReport(
                 new Member(STANDBY, "10.0.0.2:5432", 100),
                 CLUSTER,

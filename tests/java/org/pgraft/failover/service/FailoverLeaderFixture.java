@@ -11,6 +11,7 @@ import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Orders;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.PrimaryDecision;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
@@ -75,7 +76,8 @@ abstract class FailoverLeaderFixture {
             0,
             false,
             Orders.NONE,
-            FailoverSettings.NO_LOSS);
+            FailoverSettings.NO_LOSS,
+            Origin.NONE);
 
     FailoverLeader leader = leader(EXPIRY);
 
@@ -156,7 +158,8 @@ abstract class FailoverLeaderFixture {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
     }
 
     void hearOfPrimary() {

@@ -10,6 +10,7 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Orders.Mode;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.ServerReport.Fault;
@@ -134,7 +135,8 @@ final class FailoverLeaderTest extends FailoverLeaderFixture {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
     }
 
     @Test

@@ -19,6 +19,7 @@ import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Orders.Mode;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.PostgresServer;
 import org.pgraft.failover.PrimaryQuorum.Counting;
 import org.pgraft.failover.Promotion;
@@ -51,7 +52,8 @@ final class FailoverPrimaryTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
     }
 
     private static PostgresServer countingBy(CommitQuorum quorum) {
@@ -237,7 +239,8 @@ final class FailoverPrimaryTest {
                     0,
                     false,
                     Orders.NONE,
-                    FailoverSettings.NO_LOSS);
+                    FailoverSettings.NO_LOSS,
+                    Origin.NONE);
             final FailoverPrimary primary =
                     new FailoverPrimary(settings, countingBy(both), new Rules(), Integer::toString, () -> 0);
             final LeaderView seen = new LeaderView(

@@ -12,6 +12,7 @@ import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Orders.Mode;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.WalEnd;
 
@@ -38,7 +39,8 @@ final class FailoverReporterTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
     }
 
     @Test
@@ -62,7 +64,8 @@ final class FailoverReporterTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
         reporter.changed(state(ALL), election);
         reporter.changed(state(ALL).withOutage(0), election.withOutage(0));
         assertEquals(

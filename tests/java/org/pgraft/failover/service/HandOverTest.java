@@ -13,6 +13,7 @@ import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Orders.Mode;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.PostgresServer.Action;
 
 /** A primary hands over when another node leads the Raft group. */
@@ -37,7 +38,18 @@ final class HandOverTest {
 
     private static FailoverState state(CommitQuorum quorum, Orders orders) {
         return new FailoverState(
-                7, 2, Optional.empty(), "", Set.of(quorum), List.of(), 5, 0, false, orders, FailoverSettings.NO_LOSS);
+                7,
+                2,
+                Optional.empty(),
+                "",
+                Set.of(quorum),
+                List.of(),
+                5,
+                0,
+                false,
+                orders,
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
     }
 
     @Test

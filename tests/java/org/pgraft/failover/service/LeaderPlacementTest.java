@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Orders;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.WalEnd;
 
@@ -40,7 +41,8 @@ final class LeaderPlacementTest {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
         for (long end = now + millis; now < end; now += STEP) {
             placement.follow(state, TimeUnit.HOURS.toNanos(1), TimeUnit.MILLISECONDS.toNanos(now));
         }

@@ -14,6 +14,7 @@ import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
 import org.pgraft.failover.Orders;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.condition.Obstacle;
@@ -31,7 +32,18 @@ final class OutageMeterTest {
         final Optional<Reason> electing =
                 epoch == 3 && version < 12 ? Optional.of(Reason.SWITCHOVER) : Optional.empty();
         final FailoverState state = new FailoverState(
-                version, epoch, electing, "", Set.of(), List.of(), 7, 0, false, Orders.NONE, FailoverSettings.NO_LOSS);
+                version,
+                epoch,
+                electing,
+                "",
+                Set.of(),
+                List.of(),
+                7,
+                0,
+                false,
+                Orders.NONE,
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
         meter.see(answer, state, TimeUnit.MILLISECONDS.toNanos(now), TimeUnit.MILLISECONDS.toNanos(now));
     }
 

@@ -12,6 +12,7 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Orders;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.WalEnd;
@@ -68,7 +69,8 @@ final class PrimaryLeaseSimulation {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
         committed = initial;
         for (SimulatedMember member : simulation.members()) {
             servers.add(new SimulatedFailover(this, simulation, member, mutation));

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Orders;
+import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
 import org.pgraft.failover.Promotion.Reason;
 import org.pgraft.failover.ServerReport.Role;
@@ -76,7 +77,8 @@ final class PromotionWaitTest extends FailoverLeaderFixture {
                 0,
                 false,
                 Orders.NONE,
-                FailoverSettings.NO_LOSS);
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
 
         assertEquals(2 * PROMOTION, reportUntilChange(1, 2, 3));
     }

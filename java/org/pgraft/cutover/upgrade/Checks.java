@@ -1,0 +1,159 @@
+package org.pgraft.cutover.upgrade;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.pgraft.cutover.work.Job;
+import org.pgraft.cutover.work.OwnServer;
+import org.pgraft.failover.ServerReport;
+import org.pgraft.failover.offline.FreeSpace;
+import org.pgraft.failover.offline.Tablespaces;
+
+/** Finds what would make an upgrade fail on this server, or would be lost. The rehearsal checks the schema. */
+record Checks(Job job, NewRelease next) {
+    static final String LOGICAL_SLOTS = " FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary";
+
+    /** pg_upgrade keeps logical slots, and the state of subscriptions, from this release on. */
+    static final int KEEPS_REPLICATION = 17;
+
+    /** The skeleton, the result of pg_upgrade and its WAL, the dump, and the new data. */
+    private static final int CATALOG_COPIES = 5;
+
+    private static final int SEGMENTS = 10;
+
+    private static final String UNLOGGED = """
+         SELECT left(string_agg(oid::regclass::text, ', ' ORDER BY oid), 1000) FROM pg_class
+         WHERE relpersistence = 'u' AND relkind = 'r' HAVING count(*) > 0
+         """;
+
+    void run() throws IOException, InterruptedException {
+        final boolean primary = job.own().role() == ServerReport.Role.PRIMARY;
+        final Set<String> extensions = new TreeSet<>();
+        final Set<String> libraries = new TreeSet<>();
+        for (OwnServer database : job.server().databases()) {
+            extensions.addAll(database.rows("SELECT extname FROM pg_extension"));
+            libraries.addAll(database.rows("SELECT DISTINCT probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384"));
+            if (primary) {
+                checkLosses(database);
+            }
+        }
+        checkInstalled(extensions, libraries);
+        checkFiles();
+        new WalArchive(job).check();
+        if (primary) {
+            checkReplication();
+            for (String count : job.server().rows("SELECT count(*) FROM pg_prepared_xacts HAVING count(*) > 0")) {
+                job.error(
+                        "there are prepared transactions (" + count + ")",
+                        "Commit them, or roll them back. The view pg_prepared_xacts shows them.");
+            }
+        } else {
+            checkStandby();
+        }
+    }
+
+    private void checkInstalled(Set<String> extensions, Set<String> libraries)
+            throws IOException, InterruptedException {
+        final String missing =
+                "\" is not installed for PostgreSQL " + next.release().number();
+        final Path controls = next.extensions();
+        final String libdir = next.libraries().toString();
+        for (String name : extensions) {
+            if (Files.notExists(controls.resolve(name + ".control"))
+                    && !isInPath("extension_control_path", libdir, "extension/" + name + ".control")) {
+                job.error("extension \"" + name + missing, "Install it, or drop it in all databases.");
+            }
+        }
+        for (String name : libraries) {
+            final String file = name.replaceFirst("^\\$libdir/", "").replaceFirst("(\\.so)?$", ".so");
+            if (Files.notExists(Path.of(libdir).resolve(file)) && !isInPath("dynamic_library_path", libdir, file)) {
+                job.error("library \"" + name + missing, "Install it, or drop the functions that use it.");
+            }
+        }
+    }
+
+    private boolean isInPath(String setting, String libdir, String file) {
+        return Stream.of(job.value(setting).split(":"))
+                .anyMatch(directory -> Files.exists(
+                        Path.of(directory.replace("$libdir", libdir)).resolve(file)));
+    }
+
+    private void checkLosses(OwnServer database) throws IOException, InterruptedException {
+        final List<String> unlogged = database.rows(UNLOGGED);
+        if (!unlogged.isEmpty()) {
+            job.warning(
+                    "unlogged tables of " + database.name() + " will be empty: " + String.join(" ", unlogged),
+                    "To keep their rows, run ALTER TABLE ... SET LOGGED first.");
+        }
+        for (String name :
+                database.rows("SELECT extname FROM pg_extension WHERE oid < 16384 AND extname <> 'plpgsql'")) {
+            job.error(
+                    "pg_upgrade would lose extension \"" + name + "\" of " + database.name()
+                            + ", because it was created in single-user mode",
+                    "Drop it, and create it again.");
+        }
+    }
+
+    private void checkFiles() throws IOException, InterruptedException {
+        final Path data = job.settings().pgdata();
+        final long segments = SEGMENTS * job.running().control(data).segmentBytes();
+        final FreeSpace space = new FreeSpace();
+        space.add(data, CATALOG_COPIES * Skeleton.bytes(job) + segments);
+        space.add(data.resolve("pg_wal"), segments);
+        space.require("the upgrade", "Free disk space");
+        for (Path location : Tablespaces.directories(data)) {
+            for (Path used :
+                    Tablespaces.files(location, Integer.toString(next.release().number()))) {
+                job.error(
+                        "\"" + used + "\" exists already",
+                        "The upgrade needs this name for a tablespace. Move the directory away if no server uses it.");
+            }
+        }
+    }
+
+    private void checkStandby() throws IOException, InterruptedException {
+        if (job.server().rows("SELECT pg_is_wal_replay_paused()").contains("t")) {
+            job.error("its replay is paused", "Run SELECT pg_wal_replay_resume() there.");
+        }
+        if (!job.value("recovery_min_apply_delay").equals("0")) {
+            job.info("keeps the old release until its delay has passed", "");
+        }
+        for (String slot : job.server()
+                .rows("SELECT slot_name" + LOGICAL_SLOTS
+                        + " AND to_jsonb(pg_replication_slots) ->> 'failover' IS DISTINCT FROM 'true'")) {
+            job.warning("replication slot \"" + slot + "\" of this standby will be lost", "");
+        }
+    }
+
+    private void checkReplication() throws IOException, InterruptedException {
+        final OwnServer server = job.server();
+        final boolean kept = job.running().number() >= KEEPS_REPLICATION;
+        final String loses = "pg_upgrade of PostgreSQL " + job.running().number() + " would lose ";
+        for (String row : server.rows("SELECT active, slot_name" + LOGICAL_SLOTS)) {
+            final String slot = "replication slot \"" + row.substring(2) + "\"";
+            job.mustConvert();
+            if (!kept) {
+                job.error(loses + slot, "Drop it, and create it again after the upgrade.");
+            } else if (row.startsWith("f")) {
+                job.error(
+                        "nobody reads " + slot + ", and pg_upgrade fails if it has unread WAL",
+                        "Start its subscriber, or drop it.");
+            }
+        }
+        for (String slot : server.rows(
+                "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary AND"
+                        + " slot_name !~ '^pgraft_'")) {
+            job.warning(
+                    "replication slot \"" + slot + "\" will be lost",
+                    "A standby outside the cluster needs a new base backup after the upgrade.");
+        }
+        if (!kept && !server.rows("SELECT 1 FROM pg_subscription LIMIT 1").isEmpty()) {
+            job.error(
+                    loses + "the progress of the subscriptions", "Drop them, and create them again after the upgrade.");
+        }
+    }
+}

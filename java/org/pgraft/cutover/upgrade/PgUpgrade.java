@@ -1,0 +1,128 @@
+package org.pgraft.cutover.upgrade;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.cutover.work.Job;
+import org.pgraft.cutover.work.Refusal;
+import org.pgraft.cutover.work.Release;
+import org.pgraft.disk.DurableFile;
+import org.pgraft.failover.offline.Program;
+
+/** Runs {@code pg_upgrade --link} on two temporary data directories. */
+record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
+    /** The settings of the server on which the dump, the restore or the control file depend. */
+    private static final Pattern INHERITED = Pattern.compile("(?x)" + """
+         max_(connections | locks_per_transaction | prepared_transactions | replication_slots | wal_senders
+              | stack_depth | active_replication_origins)
+         | wal_level | dynamic_library_path | extension_control_path | dynamic_shared_memory_type
+         """);
+
+    /** The servers have no clients, archive nothing, and run no jobs of extensions. */
+    private static final String PRIVATE = """
+         listen_addresses = ''
+         max_worker_processes = 0
+         shared_buffers = 64MB
+         huge_pages = off
+         fsync = off
+         wal_init_zero = off
+         wal_log_hints = on
+         max_wal_size = %dMB
+         min_wal_size = %<dMB
+         jit = off
+         log_line_prefix = ''
+         """;
+
+    /** The owner of a database can set other defaults. */
+    private static final String SESSIONS =
+            "PGOPTIONS=-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
+                    + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on";
+
+    private static final int SEGMENTS_MAX = 8;
+    private static final int JOBS_MAX = 8;
+
+    /** Writes the configuration of a temporary server. */
+    static void configure(Job job, Path data, long segmentBytes) throws IOException {
+        final Map<String, String> values = new TreeMap<>(job.values());
+        values.keySet().removeIf(name -> !INHERITED.matcher(name).matches());
+        values.put(
+                "shared_preload_libraries",
+                Stream.of(job.value("shared_preload_libraries").split(","))
+                        .filter(library -> !library.strip().matches("\"?(.*/)?pgraft(\\.so)?\"?"))
+                        .collect(Collectors.joining(",")));
+        final StringBuilder text = new StringBuilder(PRIVATE.formatted(SEGMENTS_MAX * segmentBytes >> 20));
+        values.forEach((name, value) -> text.append(name + " = '" + value.replaceAll("['\\\\]", "$0$0") + "'\n"));
+        Files.writeString(data.resolve("postgresql.conf"), text);
+        Files.writeString(data.resolve("pg_hba.conf"), "local all all trust\n");
+        Files.writeString(data.resolve("pg_ident.conf"), "");
+    }
+
+    void run() throws IOException, InterruptedException {
+        Files.copy(
+                oldData.resolve("postgresql.conf"),
+                newData.resolve("postgresql.conf"),
+                StandardCopyOption.REPLACE_EXISTING);
+        // The path of a socket must be short. Only this user can enter the directory.
+        final Path sockets = Files.createTempDirectory(
+                Files.isWritable(Path.of("/tmp"))
+                        ? Path.of("/tmp")
+                        : job.settings().dataDir(),
+                "pgraft");
+        final List<String> command = Release.in(newData.getParent());
+        command.addAll(List.of(
+                SESSIONS,
+                next.program("pg_upgrade").toString(),
+                "--link",
+                "--no-sync",
+                "--jobs=" + Math.max(2, Math.min(JOBS_MAX, Runtime.getRuntime().availableProcessors())),
+                "--old-bindir=" + job.running().programs(),
+                "--new-bindir=" + next.programs(),
+                "--old-datadir=" + oldData,
+                "--new-datadir=" + newData,
+                "--socketdir=" + sockets,
+                "--username=" + job.server().rows("SELECT pg_get_userbyid(10)").get(0)));
+        final List<String> output = new ArrayList<>();
+        try {
+            if (Program.run(command, output::add) != 0) {
+                throw failure(output);
+            }
+        } finally {
+            DurableFile.delete(sockets);
+        }
+    }
+
+    /** The output only names the files that have the reason. They are copied, because the folder is deleted. */
+    private Refusal failure(List<String> output) throws IOException {
+        final Path logs = job.settings().dataDir().resolve("pg_upgrade");
+        final Set<String> reasons = new LinkedHashSet<>();
+        DurableFile.delete(logs);
+        Files.write(Files.createDirectory(logs).resolve("output"), output);
+        try (Stream<Path> files =
+                Files.find(newData, 4, (file, attributes) -> file.toString().matches(".*\\.(log|txt)"))) {
+            for (Path file : files.sorted().toList()) {
+                Files.copy(file, logs.resolve(file.getFileName()));
+                final String wanted = file.toString().endsWith(".txt") ? "." : "(error:|FATAL:|from TOC entry)";
+                // A line can be too long for the heap.
+                Program.run(List.of("grep", "-aoEm5", wanted + ".{0,200}", file.toString()), reasons::add);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        final String last = String.join("\n", output)
+                .replaceFirst("(?s).* ok\n", "")
+                .replaceFirst("(?s)(\\*failure\\*|A list of|Failure, exiting).*", "");
+        return new Refusal(
+                "pg_upgrade has failed: " + last.replaceFirst(" +fatal", ".") + " " + String.join("; ", reasons),
+                "Its logs are in " + logs + ".");
+    }
+}

@@ -1,0 +1,72 @@
+package org.pgraft.cutover.upgrade;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.pgraft.cutover.work.Job;
+import org.pgraft.failover.offline.Program;
+
+/**
+ * The WAL of the new release needs another place in the archive, because the names of some files repeat. The commands
+ * run in the data directory, so they can choose the place by its file {@code PG_VERSION}. pgBackRest chooses it itself.
+ */
+record WalArchive(Job job) {
+    private static final Pattern PGBACKREST = Pattern.compile("\\s*(\\S*pgbackrest)\\s[^;&|]*archive-push[^;&|]*");
+
+    /** The options that all commands of pgBackRest accept. */
+    private static final Pattern OPTION =
+            Pattern.compile("--(stanza|config|pg\\d|repo\\d|lock-path|log-path)[\\w-]*[= ]\\S+");
+
+    private String command() {
+        return job.value("archive_command");
+    }
+
+    private boolean isUsed() {
+        return !job.value("archive_mode").equals("off")
+                && !(job.value("archive_library").isEmpty() && command().strip().matches("|:|(\\S*/)?true"));
+    }
+
+    void check() throws IOException, InterruptedException {
+        if (!isUsed()) {
+            return;
+        }
+        if (!job.value("archive_library").isEmpty()) {
+            job.error(
+                    "archive_library would mix the WAL of both releases",
+                    "Use archive_command until the upgrade has finished.");
+        } else if (!PGBACKREST.matcher(command()).matches() && !command().contains("PG_VERSION")) {
+            job.error(
+                    "archive_command would mix the WAL of both releases",
+                    "Name a new place with --archive-command and --restore-command.");
+        }
+        if (job.server()
+                .rows("SELECT NOT pg_is_in_recovery() AND last_failed_time > coalesce(last_archived_time,"
+                        + " '-infinity') FROM pg_stat_archiver")
+                .contains("t")) {
+            job.error("its WAL cannot be archived", "The server log has the error of archive_command.");
+        }
+    }
+
+    /** Until then, pgBackRest refuses the new WAL, and the primary keeps it. */
+    void continueWithRelease() throws InterruptedException {
+        if (!isUsed()) {
+            return;
+        }
+        final Matcher pgBackRest = PGBACKREST.matcher(command());
+        if (pgBackRest.matches()) {
+            final String upgrade = OPTION.matcher(command())
+                    .results()
+                    .map(MatchResult::group)
+                    .collect(Collectors.joining(" ", pgBackRest.group(1) + " ", " stanza-upgrade"));
+            try {
+                Program.runOrFail(List.of("timeout", "120", "sh", "-c", upgrade), line -> {});
+            } catch (IOException e) {
+                job.error("pgBackRest archives no WAL: " + e.getMessage(), "Run " + upgrade + " on the primary.");
+            }
+        }
+        job.info("the earlier base backups belong to the previous release", "Take a new one now.");
+    }
+}

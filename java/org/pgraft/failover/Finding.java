@@ -1,0 +1,33 @@
+package org.pgraft.failover;
+
+/**
+ * What a member reports to the operator during a {@link Cutover}. Immutable.
+ *
+ * @param message a clause without a period
+ * @param hint full sentences; can be empty
+ */
+public record Finding(int node, Level level, String message, String hint) {
+    private static final int LENGTH_MAX = 800;
+
+    /** Before the commit, an error ends the cutover. */
+    public enum Level {
+        ERROR,
+        WARNING,
+        INFO
+    }
+
+    /** Users choose the names in the texts, which appear in the terminal of an operator. */
+    public Finding {
+        message = printable(message);
+        hint = printable(hint);
+    }
+
+    private static String printable(String text) {
+        final String line = text.strip().replaceAll("\\s+", " ").replaceAll("\\p{C}", "?");
+        return line.length() <= LENGTH_MAX ? line : line.substring(0, LENGTH_MAX - 3) + "...";
+    }
+
+    public boolean isError() {
+        return level == Level.ERROR;
+    }
+}

@@ -1,0 +1,14 @@
+package org.pgraft.failover;
+
+/**
+ * The data that a {@link Cutover} has made. Immutable.
+ *
+ * @param systemId PostgreSQL's system identifier
+ * @param timeline the timeline on which its WAL ends
+ * @param release the major release of PostgreSQL
+ * @param from for an upgrade: the end of the old WAL. Only a server with this end can keep its tables
+ * @param checksum for an upgrade: the CRC-32C of the file with the new catalog
+ */
+public record NewData(long systemId, long timeline, int release, WalEnd from, long checksum) {
+    public static final NewData NONE = new NewData(0, 0, 0, WalEnd.EMPTY, 0);
+}
