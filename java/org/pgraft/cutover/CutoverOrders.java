@@ -98,7 +98,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .map(node -> new Finding(
                         node,
                         Finding.Level.WARNING,
-                        "does not respond, and was not checked",
+                        Finding.ABSENT,
                         "Install the new release there before you start it. It then copies the primary."))
                 .toList();
         final Cutover cutover =

@@ -20,7 +20,9 @@ public final class CutoverView {
         if (cutover.id() == 0) {
             return List.of();
         }
-        final int kept = state.origin().kept();
+        final int kept = cutover.phase().isOpen() && cutover.kind() == Cutover.Kind.UPGRADE
+                ? cutover.roles().kept()
+                : state.origin().kept();
         final List<Row> rows = new ArrayList<>();
         rows.add(new Row()
                 .value("id", cutover.id())

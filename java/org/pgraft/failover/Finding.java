@@ -7,6 +7,12 @@ package org.pgraft.failover;
  * @param hint full sentences; can be empty
  */
 public record Finding(int node, Level level, String message, String hint) {
+    /** The message for a member that is off. The tool does not wait for it. */
+    public static final String ABSENT = "does not respond, and was not checked";
+
+    /** The same for a delayed standby. */
+    public static final String DELAYED = "keeps the old release until its delay has passed";
+
     private static final int LENGTH_MAX = 800;
 
     /** Before the commit, an error ends the cutover. */

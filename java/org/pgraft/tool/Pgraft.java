@@ -30,6 +30,7 @@ import org.pgraft.tool.cluster.SwitchoverCommand;
 import org.pgraft.tool.cluster.TransferCommand;
 import org.pgraft.tool.cluster.WatchCommand;
 import org.pgraft.tool.config.ConfigCommand;
+import org.pgraft.tool.cutover.UpgradeCommand;
 import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.ToolFiles;
@@ -96,6 +97,7 @@ public final class Pgraft {
         // operation
         commands.put("config", ConfigCommand.class);
         commands.put("restart", RestartCommand.class);
+        commands.put("upgrade", UpgradeCommand.class);
         commands.put("switchover", SwitchoverCommand.class);
         commands.put("failover", FailoverCommand.class);
         commands.put("pause", PauseCommand.class);

@@ -73,6 +73,7 @@ final class ArchitectureTest {
             "tool.doctor",
             "tool.sandbox",
             "tool.setup",
+            "tool.cutover",
             "tool");
 
     /** The same for the folders of C. */

@@ -9,6 +9,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.OwnServer;
+import org.pgraft.failover.Finding;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.offline.FreeSpace;
 import org.pgraft.failover.offline.Tablespaces;
@@ -120,7 +121,7 @@ record Checks(Job job, NewRelease next) {
             job.error("its replay is paused", "Run SELECT pg_wal_replay_resume() there.");
         }
         if (!job.value("recovery_min_apply_delay").equals("0")) {
-            job.info("keeps the old release until its delay has passed", "");
+            job.info(Finding.DELAYED, "");
         }
         for (String slot : job.server()
                 .rows("SELECT slot_name" + LOGICAL_SLOTS

@@ -49,7 +49,7 @@ public record Members(List<Member> all) {
         }
 
         /** The argument for the SQL functions for failover, which call a member without a name by its id. */
-        String serverName(Session session) {
+        public String serverName(Session session) {
             return session.text(
                     "SELECT coalesce(max(name), $1::integer::text) FROM pgraft_members() WHERE node_id = $1", id());
         }

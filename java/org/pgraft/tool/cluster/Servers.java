@@ -29,7 +29,8 @@ public record Servers(List<Server> all) {
             String detail,
             String hint,
             String restart,
-            String startId) {
+            String startId,
+            Long release) {
         boolean works() {
             return Stream.of("running", "streaming", "delayed", "voting").anyMatch(this::is);
         }
@@ -63,12 +64,13 @@ public record Servers(List<Server> all) {
                         row.text("detail"),
                         row.text("hint"),
                         row.text("restart"),
-                        row.text("start_id")))
+                        row.text("start_id"),
+                        (Long) row.values().get("release")))
                 .toList());
     }
 
     /** Like {@link #read}, but fails if the server does not reach a leader. */
-    static Servers current(Session session) {
+    public static Servers current(Session session) {
         session.rows("SELECT pgraft_primary()");
         return read(session);
     }
@@ -78,7 +80,7 @@ public record Servers(List<Server> all) {
         return all.stream()
                 .filter(server -> server.name().equals(name))
                 .findFirst()
-                .orElse(new Server(name, null, null, null, null, false, null, null, null, null));
+                .orElse(new Server(name, null, null, null, null, false, null, null, null, null, null));
     }
 
     /** The name of the primary. */
@@ -87,6 +89,16 @@ public record Servers(List<Server> all) {
                 .filter(server -> "primary".equals(server.role()))
                 .map(Server::name)
                 .findFirst();
+    }
+
+    /** The major releases that the servers are known to run, the oldest first. */
+    public List<Long> releases() {
+        return all.stream()
+                .map(Server::release)
+                .filter(Objects::nonNull)
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     List<String> names(Predicate<Server> condition) {

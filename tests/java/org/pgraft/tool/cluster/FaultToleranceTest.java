@@ -79,6 +79,7 @@ final class FaultToleranceTest {
                     null,
                     null,
                     null,
+                    null,
                     null));
         }
         return FaultTolerance.of(new ClusterState(new Members(members), new Servers(servers), durability));

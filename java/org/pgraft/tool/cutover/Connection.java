@@ -1,0 +1,78 @@
+package org.pgraft.tool.cutover;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Row;
+import org.pgraft.tool.sql.Session;
+
+/** A session that is opened again while servers restart, if necessary on another member. Not thread-safe. */
+final class Connection implements AutoCloseable {
+    private static final Duration START_LIMIT = Duration.ofSeconds(20);
+    private static final Duration SILENCE_LIMIT = Duration.ofMinutes(2);
+
+    private final List<Supplier<Session>> servers = new ArrayList<>();
+    private Session session;
+
+    Connection(Target target) throws IOException, InterruptedException {
+        final long deadline = System.nanoTime() + START_LIMIT.toNanos();
+        while (servers.isEmpty()) {
+            try (Session first = target.connect()) {
+                final Endpoint login = target.memberLogin(first);
+                // The server of this machine has no extension while it copies the primary.
+                for (Row row :
+                        first.rows("SELECT host, port FROM pgraft_failover_status() WHERE port > 0 AND host <> ''")) {
+                    servers.add(() -> Session.open(login.at(row.text("host"), (int) row.number("port"))));
+                }
+                servers.add(0, target.sessions());
+            } catch (ToolException e) {
+                if (!e.isTemporary() || System.nanoTime() - deadline >= 0) {
+                    throw e;
+                }
+                Thread.sleep(500);
+            }
+        }
+    }
+
+    /** Repeats a call until a server answers or refuses it. So a repetition must do no harm. */
+    <T> T call(Function<Session, T> call) throws InterruptedException {
+        return Wait.value(SILENCE_LIMIT, () -> Optional.of(attempt(call))).orElseThrow();
+    }
+
+    private <T> T attempt(Function<Session, T> call) {
+        try {
+            if (session == null) {
+                session = servers.get(0).get();
+                session.unfenced().quiet();
+            }
+            return call.apply(session.limit(Duration.ofSeconds(5)));
+        } catch (ToolException e) {
+            if (!e.isTemporary() && !Session.UNDEFINED_FUNCTION.equals(e.sqlState())) {
+                throw e;
+            }
+            close();
+            Collections.rotate(servers, 1);
+            throw ToolException.unknown(
+                            "the result is unknown, because no server that responds reaches the leader",
+                            "The servers continue by themselves. See pgraft status, and repeat the command.")
+                    .withDetail(e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        if (session != null) {
+            session.close();
+            session = null;
+        }
+    }
+}

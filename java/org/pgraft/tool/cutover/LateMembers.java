@@ -1,0 +1,93 @@
+package org.pgraft.tool.cutover;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.pgraft.failover.Finding;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Progress;
+import org.pgraft.tool.sql.Row;
+
+/** After a cutover, waits for the members that still have the old data, and names those that follow later. */
+final class LateMembers {
+    /** How long a server can have a state on its way. A copy of the primary has no limit. */
+    private static final Map<String, Duration> PATIENCE = Map.of(
+            "unreachable", Duration.ofSeconds(30),
+            "failed", Duration.ofSeconds(90),
+            "waiting", Duration.ofMinutes(10),
+            "connecting", Duration.ofMinutes(10));
+
+    private static final long POLL_MILLIS = 300;
+
+    private static final String PENDING = """
+            SELECT s.name, coalesce(s.state, 'unknown') AS state, s.detail, s.hint, s.name = c.kept AS kept
+            FROM pgraft_cutover() c, pgraft_failover_status() s
+            WHERE (c.phase = 'done' AND strpos(', ' || c.waiting_for || ', ', ', ' || s.name || ', ') > 0)
+                OR s.state = 'waiting'""";
+
+    private final Output out;
+    private final List<Row> findings;
+
+    /** How often each member was seen in each state. A copy that fails again and again changes between two. */
+    private final Map<List<String>, Integer> polls = new HashMap<>();
+
+    LateMembers(Output out, List<Row> findings) {
+        this.out = out;
+        this.findings = findings;
+    }
+
+    void await(Connection connection) throws InterruptedException {
+        List<Row> pending = connection.call(session -> session.rows(PENDING));
+        while (pending.stream().anyMatch(server -> excuse(server).isEmpty())) {
+            pending.stream().filter(server -> excuse(server).isEmpty()).forEach(this::watch);
+            Thread.sleep(POLL_MILLIS);
+            pending = connection.call(session -> session.rows(PENDING));
+        }
+        pending.forEach(
+                server -> out.say(server.text("name") + " " + excuse(server).orElseThrow()));
+        out.field("pending", pending.stream().map(server -> server.text("name")).toList());
+    }
+
+    private void watch(Row server) {
+        final String name = server.text("name");
+        if (isOverdue(server)) {
+            throw ToolException.failed(
+                            "the primary has the new data, but " + name + " does not follow it", server.text("hint"))
+                    .withDetail(server.text("detail"));
+        }
+        polls.merge(key(server), 1, Integer::sum);
+        out.progress("waiting for the other members");
+        if (server.text("state").matches("failed|copying|rewinding") && server.text("detail") != null) {
+            out.progress(name + ": " + server.text("detail").replaceFirst("\\d %$", "0 %"));
+        }
+    }
+
+    private Optional<String> excuse(Row server) {
+        if (server.is("kept")) {
+            return Optional.of("keeps the old release; run pgraft upgrade --finish, or pgraft upgrade --rollback");
+        }
+        if (server.text("state").equals("unreachable") && (has(server, Finding.ABSENT) || isOverdue(server))) {
+            return Optional.of("does not respond; it follows when it runs again");
+        }
+        return has(server, Finding.DELAYED) ? Optional.of(Finding.DELAYED) : Optional.empty();
+    }
+
+    private boolean has(Row server, String message) {
+        return findings.stream()
+                .anyMatch(finding -> finding.text("member").equals(server.text("name"))
+                        && finding.text("message").equals(message));
+    }
+
+    private boolean isOverdue(Row server) {
+        return polls.getOrDefault(key(server), 0) * POLL_MILLIS
+                > PATIENCE.getOrDefault(server.text("state"), Progress.COPY_LIMIT)
+                        .toMillis();
+    }
+
+    private static List<String> key(Row server) {
+        return List.of(server.text("name"), server.text("state"));
+    }
+}

@@ -1,0 +1,225 @@
+package org.pgraft.tool.cutover;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.CutoverState;
+import org.pgraft.tool.cluster.Members;
+import org.pgraft.tool.cluster.Servers;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code pgraft upgrade}. */
+@Command(
+        header = "Upgrade all servers to another major release of PostgreSQL.",
+        description = {
+            "Install the new release, and pgraft for it, on all machines first. The command rehearses the"
+                    + " upgrade, shows the expected pause, and asks. Clients of the pooler wait during the pause.",
+            "If you interrupt the command after the confirmation, the servers continue. Repeat it on any"
+                    + " machine to follow the upgrade that is in progress."
+        })
+public final class UpgradeCommand implements Action {
+    private static final Map<String, String> PHASES = Map.of(
+            "checking", "checking the members",
+            "preparing", "rehearsing the upgrade",
+            "flushing", "writing a checkpoint",
+            "converting", "converting the catalog; clients wait",
+            "starting", "the upgrade is committed; starting the new release",
+            "finishing", "clients continue; updating extensions and statistics");
+
+    @Mixin
+    private Target target;
+
+    @Parameters(arity = "0..1", paramLabel = "RELEASE", description = "The new major release, such as 18.")
+    private Long release;
+
+    @Option(names = "--check", description = "Only rehearse, and show the problems and the expected pause.")
+    private boolean check;
+
+    @Option(
+            names = "--programs",
+            paramLabel = "DIR",
+            description = "Directory with the programs of the other release, on all machines. Default: the present"
+                    + " one, with the other number in its path.")
+    private Path programs;
+
+    @Option(
+            names = "--max-pause",
+            paramLabel = "SECONDS",
+            description = "Stay with the old release if the conversion takes longer. Default: 90.")
+    private Integer maxPause;
+
+    @Option(names = "--keep", paramLabel = "NAME", description = "Leave this standby on the old release.")
+    private String keep;
+
+    @Mixin
+    private ArchiveOptions archive;
+
+    @Option(names = "--cancel", description = "Cancel the upgrade or the rollback, unless it is committed.")
+    private boolean cancel;
+
+    @Option(names = "--finish", description = "Upgrade the standby that has kept the old release.")
+    private boolean finish;
+
+    @Option(names = "--rollback", description = "Return to this standby. All commits since the upgrade are lost.")
+    private boolean rollback;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        checkUsage();
+        try (Connection connection = new Connection(target)) {
+            final CutoverRun run = new CutoverRun(connection, out, rollback ? Map.of() : PHASES);
+            try {
+                if (cancel) {
+                    run.cancel("upgrade", "rollback");
+                } else if (finish) {
+                    finish(run, out);
+                } else if (rollback) {
+                    rollBack(run, out);
+                } else {
+                    upgrade(connection, run, out);
+                }
+            } catch (ToolException e) {
+                if (!e.isTemporary()) {
+                    simplifyArchive(connection);
+                }
+                throw e;
+            }
+            simplifyArchive(connection);
+        }
+    }
+
+    private void checkUsage() {
+        if (Collections.frequency(List.of(release != null, cancel, finish, rollback), true) != 1) {
+            throw ToolException.usage(
+                    "specify one of RELEASE, --cancel, --finish and --rollback", "An example is pgraft upgrade 18.");
+        }
+        if (release == null && (check || maxPause != null || keep != null || archive.areGiven())) {
+            throw ToolException.usage("these options need a release", "See pgraft upgrade --help.");
+        }
+        if ((cancel || finish) && (programs != null || confirmation.isDryRun())) {
+            throw ToolException.usage("--cancel and --finish have no --programs and no --dry-run", "Leave it out.");
+        }
+    }
+
+    private void upgrade(Connection connection, CutoverRun run, Output out) throws InterruptedException {
+        final CutoverState last = run.state();
+        out.field("release", release);
+        out.field("upgraded", false);
+        if (last.hasReached("starting") && release.equals(last.release())) {
+            run.complete();
+            report(out, !last.is("done"));
+            return;
+        }
+        final String kept = keep == null
+                ? null
+                : connection.call(session -> Members.read(session).named(keep).serverName(session));
+        if (!last.isInProgress()) {
+            final long running = connection.call(UpgradeCommand::releaseOfPrimary);
+            if (running == release && programs == null) {
+                report(out, false);
+                return;
+            }
+            // Otherwise the order is refused, and the standby needs its place in the archive.
+            if (last.kept() == null) {
+                archive.prepare(connection, running, release);
+            }
+        }
+        run.prepare(
+                "upgrade",
+                options(kept),
+                now -> release.equals(now.release()) && (kept == null || kept.equals(now.kept())));
+        out.say("the rehearsal has succeeded; expected pause: "
+                + Math.round(run.state().pauseMillis() / 1000.0) + " s");
+        if (check) {
+            run.discard();
+        } else if (run.confirm(confirmation, changes(run.state().kept()), "Upgrade now?")) {
+            run.complete();
+            report(out, true);
+        }
+    }
+
+    private static long releaseOfPrimary(Session session) {
+        final Servers servers = Servers.current(session);
+        return servers.primary()
+                .map(name -> servers.named(name).release())
+                .orElseThrow(() -> ToolException.failed("there is no primary", "See pgraft status."));
+    }
+
+    private List<String> options(String kept) {
+        return Stream.of(
+                        option("release", release),
+                        option("programs", programs),
+                        option("max_pause", maxPause),
+                        option("keep", kept))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private static Optional<String> option(String name, Object value) {
+        return Optional.ofNullable(value).map(given -> name + "=" + given);
+    }
+
+    private List<String> changes(String kept) {
+        return List.of(
+                kept == null
+                        ? "upgrade all servers to PostgreSQL " + release + "; afterwards, there is no way back"
+                        : "upgrade all servers except " + kept + " to PostgreSQL " + release);
+    }
+
+    private void report(Output out, boolean upgraded) {
+        out.say("the cluster " + (upgraded ? "now" : "already") + " runs PostgreSQL " + release);
+        out.field("upgraded", upgraded);
+    }
+
+    private static void finish(CutoverRun run, Output out) throws InterruptedException {
+        final String kept = run.state().kept();
+        out.field("finished", kept);
+        if (kept == null) {
+            out.say("no server keeps the old release");
+            return;
+        }
+        run.order(now -> now.kept() == null, "finish", List.of());
+        run.awaitMembers();
+        out.say("the upgrade is finished");
+    }
+
+    private void rollBack(CutoverRun run, Output out) throws InterruptedException {
+        if (!(run.state().kind().equals("rollback") && run.state().hasReached("starting"))) {
+            run.prepare("rollback", options(null), any -> true);
+        }
+        final String source = run.state().source();
+        if (run.confirm(
+                confirmation,
+                List.of("make " + source + " the primary, with the data from before the upgrade"),
+                "Lose all later commits?")) {
+            run.complete();
+            out.say("the cluster has returned to the data from before the upgrade");
+            out.field("source", source);
+        }
+    }
+
+    /** The commands work as they are, so this must not hide the result. */
+    private static void simplifyArchive(Connection connection) throws InterruptedException {
+        try {
+            ArchiveOptions.simplify(connection);
+        } catch (ToolException e) {
+            Output.warn("archive_command may still have the commands for both releases: " + e.getMessage());
+        }
+    }
+}
