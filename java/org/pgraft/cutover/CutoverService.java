@@ -67,6 +67,7 @@ public final class CutoverService implements AutoCloseable {
 
     private final Supplier<Settings> settings;
     private final BooleanSupplier cancelRebuild;
+    private final Consumer<Boolean> expectRestarts;
     private final Supplier<String> memberRole;
     private final int release;
     private final Rules rules = new Rules();
@@ -86,16 +87,19 @@ public final class CutoverService implements AutoCloseable {
 
     /**
      * @param cancelRebuild ends a copy of the primary, and returns true when none can replace the files any more
+     * @param expectRestarts receives whether a majority of the members restarts
      * @param memberRole the role with which the members log in; empty if the settings name it
      */
     public CutoverService(
             Supplier<Settings> settings,
             CatalogSource catalogs,
             BooleanSupplier cancelRebuild,
+            Consumer<Boolean> expectRestarts,
             Supplier<String> memberRole)
             throws IOException {
         this.settings = settings;
         this.cancelRebuild = cancelRebuild;
+        this.expectRestarts = expectRestarts;
         this.memberRole = memberRole;
         upgrade = new Upgrade(catalogs);
         release = settings.get().failover().enabled()
@@ -127,6 +131,7 @@ public final class CutoverService implements AutoCloseable {
         }
         final CutoverDecision decision = new CutoverDecision(
                 rules, state, members, own, times.see(state, seen, members, release, upgrade.cannotLink(), nowNanos));
+        expectRestarts.accept(state.awaitsNewData());
         final Task task = decision.task();
         final Optional<Result> result = task == Task.NONE ? Optional.empty() : advance(task, state, own, nowNanos);
         // While this node leaves the group, the members are unknown.

@@ -83,6 +83,7 @@ record LocalFailover(
                 config::settings,
                 catalogs,
                 rebuild::cancel,
+                raft::expectRestarts,
                 () -> parts.network().keeper().role());
         final FailoverService service = new FailoverService(
                 new ServerReport.Member(

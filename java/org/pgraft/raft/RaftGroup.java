@@ -124,6 +124,12 @@ public interface RaftGroup {
     void awaited(int member);
 
     /**
+     * Sets whether a majority restarts as planned. The leader then loses its lease as usual, but keeps its term for
+     * longer, which saves an election.
+     */
+    void expectRestarts(boolean expected);
+
+    /**
      * Replaces the connection for vote requests to a member that is reachable again. Blocks until the old one is
      * closed.
      */

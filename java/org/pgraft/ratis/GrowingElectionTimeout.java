@@ -52,6 +52,8 @@ final class GrowingElectionTimeout implements DivisionProperties {
     /** The number of terms that this node has seen since the last successful election. */
     private int elections;
 
+    private volatile boolean restartsExpected;
+
     /** @param fsyncMillis how long an fsync takes on this node. If that is long, the first election needs more time */
     GrowingElectionTimeout(DivisionProperties configured, Supplier<Progress> progress, LongSupplier fsyncMillis) {
         this.configured = configured;
@@ -74,6 +76,11 @@ final class GrowingElectionTimeout implements DivisionProperties {
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException("could not replace the election timeout of Ratis", e);
         }
+    }
+
+    /** See {@link org.pgraft.raft.RaftGroup#expectRestarts}. */
+    void expectRestarts(boolean expected) {
+        restartsExpected = expected;
     }
 
     private synchronized int shortestMillis(Progress now) {
@@ -115,6 +122,10 @@ final class GrowingElectionTimeout implements DivisionProperties {
 
     @Override
     public int maxRpcTimeoutMs() {
+        // Ratis lets a leader step down if it has no majority for this time.
+        if (restartsExpected && progress.get().leads()) {
+            return Math.max(MILLIS_MAX, configured.maxRpcTimeoutMs());
+        }
         final long shortest = Math.max(shortestMillis(progress.get()), lastMinimum.get());
         lastMinimum.set(0);
         return (int) (shortest * configured.maxRpcTimeoutMs() / configured.minRpcTimeoutMs());

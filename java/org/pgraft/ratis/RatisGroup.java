@@ -243,6 +243,15 @@ final class RatisGroup implements RaftGroup {
         commitNotifier.awaited(member);
     }
 
+    @Override
+    public void expectRestarts(boolean expected) {
+        server.division().ifPresent(member -> {
+            if (member.properties() instanceof GrowingElectionTimeout timeout) {
+                timeout.expectRestarts(expected);
+            }
+        });
+    }
+
     /**
      * Works around Ratis 3.3.0: gRPC waits longer after each failed connection attempt, for up to two minutes. Until
      * then, vote requests fail at once. On the leader, {@code NettyLogAppender} ends this wait. Remove this method when

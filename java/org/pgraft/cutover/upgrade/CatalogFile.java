@@ -38,6 +38,11 @@ public record CatalogFile(Folders folders) {
     /** The comment of entries that only the source unpacks. */
     private static final String OWN = "own";
 
+    /** Most files of a small database are the same as in template0. Their entries are empty, and have this comment. */
+    private static final String AS_TEMPLATE = "template";
+
+    private static final String TEMPLATE = "base/4";
+
     private Path path() {
         return folders.catalog().resolve("catalog.zip");
     }
@@ -57,7 +62,11 @@ public record CatalogFile(Folders folders) {
                         final boolean own = name.startsWith("pg_replslot")
                                 && name.getNameCount() > 1
                                 && skeleton.ownSlots().contains(name.getName(1).toString());
-                        add(zip, converted.resolve(name), name.toString(), own ? OWN : null);
+                        add(
+                                zip,
+                                converted.resolve(name),
+                                name.toString(),
+                                own ? OWN : isAsInTemplate(converted, name) ? AS_TEMPLATE : null);
                     }
                 }
             }
@@ -114,11 +123,20 @@ public record CatalogFile(Folders folders) {
         return true;
     }
 
+    private static boolean isAsInTemplate(Path converted, Path name) throws IOException {
+        final Path file = converted.resolve(name);
+        final Path original = converted.resolve(TEMPLATE).resolve(name.getFileName());
+        return !file.equals(original)
+                && Files.isRegularFile(file)
+                && Files.isRegularFile(original)
+                && Files.mismatch(file, original) < 0;
+    }
+
     private static void add(ZipOutputStream zip, Path file, String name, String comment) throws IOException {
         final ZipEntry entry = new ZipEntry(Files.isDirectory(file) ? name + "/" : name);
         entry.setComment(comment);
         zip.putNextEntry(entry);
-        if (!entry.isDirectory()) {
+        if (!entry.isDirectory() && !AS_TEMPLATE.equals(comment)) {
             Files.copy(file, zip);
         }
     }
@@ -175,9 +193,16 @@ public record CatalogFile(Folders folders) {
         try (ZipFile zip = new ZipFile(path().toFile())) {
             for (Iterator<? extends ZipEntry> all = zip.entries().asIterator(); all.hasNext(); ) {
                 final ZipEntry entry = all.next();
-                if (isSource || !OWN.equals(entry.getComment())) {
+                if (!AS_TEMPLATE.equals(entry.getComment()) && (isSource || !OWN.equals(entry.getComment()))) {
                     extract(zip, entry, below(folder, entry.getName()));
                 }
+            }
+            for (Iterator<? extends ZipEntry> all = zip.stream()
+                            .filter(entry -> AS_TEMPLATE.equals(entry.getComment()))
+                            .iterator();
+                    all.hasNext(); ) {
+                final Path target = below(folder, all.next().getName());
+                Files.copy(folder.resolve(TEMPLATE).resolve(target.getFileName()), target);
             }
         }
         try (BufferedReader links = Files.newBufferedReader(folder.resolve(LINKS))) {

@@ -99,12 +99,20 @@ record Checks(Job job, NewRelease next) {
         }
     }
 
+    static long spaceNeeded(Job job) throws IOException, InterruptedException {
+        return CATALOG_COPIES * Skeleton.bytes(job) + walBytes(job);
+    }
+
+    private static long walBytes(Job job) throws IOException, InterruptedException {
+        return SEGMENTS * job.running().control(job.settings().pgdata()).segmentBytes();
+    }
+
     private void checkFiles() throws IOException, InterruptedException {
         final Path data = job.settings().pgdata();
-        final long segments = SEGMENTS * job.running().control(data).segmentBytes();
+
         final FreeSpace space = new FreeSpace();
-        space.add(data, CATALOG_COPIES * Skeleton.bytes(job) + segments);
-        space.add(data.resolve("pg_wal"), segments);
+        space.add(data, spaceNeeded(job));
+        space.add(data.resolve("pg_wal"), walBytes(job));
         space.require("the upgrade", "Free disk space");
         for (Path location : Tablespaces.directories(data)) {
             for (Path used :

@@ -15,6 +15,7 @@ import org.pgraft.cutover.work.Release;
 import org.pgraft.disk.DirectorySync;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.Origin;
+import org.pgraft.failover.offline.Program;
 
 /** The release to which this server changes. */
 record NewRelease(Job job, Release release) {
@@ -132,9 +133,8 @@ record NewRelease(Job job, Release release) {
         return data;
     }
 
-    void takeEmptyServer(Path target) throws IOException, InterruptedException {
-        Files.move(emptyServer(), target);
-        DurableFile.sync(job.folders().path(EMPTY));
+    void copyEmptyServer(Path target) throws IOException, InterruptedException {
+        Program.runOrFail(List.of("cp", "-rp", emptyServer().toString(), target.toString()), line -> {});
     }
 
     void initdb(Path data, String... more) throws IOException, InterruptedException {

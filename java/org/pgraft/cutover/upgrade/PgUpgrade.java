@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -48,6 +49,24 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
             "PGOPTIONS=-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
                     + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on";
 
+    /**
+     * pg_upgrade starts and stops a server four times, and pg_ctl looks for the result only every 100 ms. That would be
+     * half of the time for a small catalog. So this script ends pg_ctl as soon as it would succeed.
+     */
+    private static final String PG_CTL = """
+        #!/usr/bin/env bash
+        for word; do [ "$previous" != -D ] || lock=$word/postmaster.pid; previous=$word; done
+        "$0.real" "$@" &
+        while [ -n "$lock" ] && kill -0 $! 2>/dev/null; do
+            case $word in
+                start) { mapfile -t lines <"$lock"; } 2>/dev/null && [[ ${lines[7]} == ready* ]] ;;
+                *) [ ! -e "$lock" ] ;;
+            esac && { kill $!; wait; exit 0; }
+            sleep 0.004
+        done
+        wait $!
+        """;
+
     private static final int SEGMENTS_MAX = 8;
     private static final int JOBS_MAX = 8;
 
@@ -85,8 +104,8 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
                 "--link",
                 "--no-sync",
                 "--jobs=" + Math.max(2, Math.min(JOBS_MAX, Runtime.getRuntime().availableProcessors())),
-                "--old-bindir=" + job.running().programs(),
-                "--new-bindir=" + next.programs(),
+                "--old-bindir=" + programs(job.running()),
+                "--new-bindir=" + programs(next),
                 "--old-datadir=" + oldData,
                 "--new-datadir=" + newData,
                 "--socketdir=" + sockets,
@@ -99,6 +118,19 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
         } finally {
             DurableFile.delete(sockets);
         }
+    }
+
+    /** Returns a directory with links to the programs of a release, and with {@link #PG_CTL}. */
+    private Path programs(Release release) throws IOException {
+        final Path directory = job.folders().scratch();
+        for (Path program : DurableFile.list(release.programs())) {
+            Files.createSymbolicLink(
+                    directory.resolve(program.getFileName() + (program.endsWith("pg_ctl") ? ".real" : "")), program);
+        }
+        final Path script = Files.writeString(directory.resolve("pg_ctl"), PG_CTL);
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+        // The file system can forbid programs.
+        return Files.isExecutable(script) ? directory : release.programs();
     }
 
     /** The output only names the files that have the reason. They are copied, because the folder is deleted. */

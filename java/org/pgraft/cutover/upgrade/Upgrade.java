@@ -46,6 +46,9 @@ public final class Upgrade implements Procedure {
     private final CatalogSource catalogs;
     private final AtomicInteger failedLinks = new AtomicInteger();
 
+    /** A directory with an empty server for the next conversion; null if there is none, as after a restart. */
+    private Path workplace;
+
     public Upgrade(CatalogSource catalogs) {
         this.catalogs = catalogs;
     }
@@ -85,7 +88,7 @@ public final class Upgrade implements Procedure {
         final Path scratch = job.folders().scratch();
         final Skeleton skeleton = new Skeleton(job, scratch.resolve("old"));
         skeleton.copyRunning();
-        next.takeEmptyServer(scratch.resolve(NEW));
+        next.copyEmptyServer(scratch.resolve(NEW));
         final long begun = System.nanoTime();
         new PgUpgrade(job, next.release(), skeleton.data(), scratch.resolve(NEW)).run();
         final long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
@@ -93,7 +96,6 @@ public final class Upgrade implements Procedure {
                 + millis
                 + (next.release().number() < Aftercare.KEEPS_STATISTICS ? millis / STATISTICS_DIVISOR : 0));
         job.folders().deleteScratch();
-        next.emptyServer();
     }
 
     /** The operator can have confirmed long after the rehearsal. */
@@ -102,6 +104,11 @@ public final class Upgrade implements Procedure {
         requireSlotsConverted(job);
         NewRelease.ordered(job).launcher().install();
         job.server().rows("CHECKPOINT");
+        if (job.own().node() == job.cutover().roles().source()) {
+            workplace = job.folders().fastScratch(Checks.spaceNeeded(job));
+            NewRelease.ordered(job).copyEmptyServer(workplace.resolve(NEW));
+        }
+        // The next sync is in the pause, and shall have little to do.
         job.folders().create(NEW);
         job.folders().sync(NEW);
     }
@@ -109,12 +116,15 @@ public final class Upgrade implements Procedure {
     @Override
     public void convert(Job job) throws IOException, InterruptedException {
         final NewRelease next = NewRelease.ordered(job);
-        final Path scratch = job.folders().scratch();
+        final Path scratch = workplace != null ? workplace : job.folders().scratch();
+        workplace = null;
         final Path converted = scratch.resolve(NEW);
         final Skeleton skeleton = new Skeleton(job, scratch.resolve("old"));
         requireFinalFiles(job);
         skeleton.copyStopped();
-        next.takeEmptyServer(converted);
+        if (Files.notExists(converted)) {
+            next.copyEmptyServer(converted);
+        }
         new PgUpgrade(job, next.release(), skeleton.data(), converted).run();
         final ControlData control = next.release().control(converted);
         final long checksum = new CatalogFile(job.folders()).pack(converted, skeleton);
@@ -131,14 +141,20 @@ public final class Upgrade implements Procedure {
      * Their sizes can differ.
      */
     private static void requireFinalFiles(Job job) throws IOException, InterruptedException {
-        job.server().rows("CHECKPOINT");
+        if (!hasFinalCheckpoint(job)) {
+            job.server().rows("CHECKPOINT");
+            if (!hasFinalCheckpoint(job)) {
+                throw new IOException("its WAL does not end with a clean shutdown of the primary");
+            }
+        }
+    }
+
+    private static boolean hasFinalCheckpoint(Job job) throws IOException, InterruptedException {
         final ControlData control = job.running().control(job.settings().pgdata());
         final WalEnd end = job.own().end();
-        if (control.timeline() != end.epoch()
-                || control.redo() != control.position("Latest checkpoint location")
-                || end.position() - control.redo() > CHECKPOINT_BYTES_MAX) {
-            throw new IOException("its WAL does not end with a clean shutdown of the primary");
-        }
+        return control.timeline() == end.epoch()
+                && control.redo() == control.position("Latest checkpoint location")
+                && end.position() - control.redo() <= CHECKPOINT_BYTES_MAX;
     }
 
     /** Only the primary has all logical slots. */
@@ -146,6 +162,8 @@ public final class Upgrade implements Procedure {
         final Cutover.Roles roles = job.cutover().roles();
         if (job.own().node() == roles.primary()
                 && roles.source() != roles.primary()
+                && DurableFile.list(job.settings().pgdata().resolve("pg_replslot")).stream()
+                        .anyMatch(slot -> !slot.getFileName().toString().startsWith("pgraft_"))
                 && !job.server().rows("SELECT 1" + Checks.LOGICAL_SLOTS).isEmpty()) {
             throw new Refusal("a logical replication slot was created after the rehearsal", "Repeat the command.");
         }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,11 @@ public record Folders(ServerFiles files, long id) {
     private static final Logger LOG = LoggerFactory.getLogger(Folders.class);
     private static final String CATALOG = "catalog";
     private static final String SCRATCH = "scratch";
+    private static final Path MEMORY = Path.of("/dev/shm");
+    private static final long MEMORY_BYTES_MAX = 300 << 20;
+
+    /** The link to a directory in memory. */
+    private static final String IN_MEMORY = "in_memory";
 
     /** The name of the folder for a purpose, which is one word. */
     public String name(String purpose) {
@@ -46,6 +52,20 @@ public record Folders(ServerFiles files, long id) {
     /** Creates a directory with a new name. After a crash of the worker, programs can still use an earlier one. */
     public Path scratch() throws IOException {
         return Files.createTempDirectory(Files.createDirectories(path(SCRATCH)), "");
+    }
+
+    /**
+     * As {@link #scratch}, but in memory if that has much more space than needed. pg_upgrade syncs some files even with
+     * {@code --no-sync}.
+     */
+    public Path fastScratch(long bytes) throws IOException {
+        if (bytes > MEMORY_BYTES_MAX
+                || !Files.isWritable(MEMORY)
+                || Files.getFileStore(MEMORY).getUsableSpace() < 4 * bytes) {
+            return scratch();
+        }
+        final Path link = create("memory").resolve(IN_MEMORY);
+        return Files.readSymbolicLink(Files.createSymbolicLink(link, Files.createTempDirectory(MEMORY, "pgraft")));
     }
 
     public void deleteScratch() throws IOException {
@@ -78,6 +98,14 @@ public record Folders(ServerFiles files, long id) {
         }
         if (Files.exists(files.folder(name))) {
             stopServers(files.folder(name).toRealPath());
+        }
+        final Path link = files.folder(name).resolve(IN_MEMORY);
+        // After a reboot, any user can create a directory with this name.
+        if (Files.isDirectory(link)
+                && Files.getOwner(Files.readSymbolicLink(link), LinkOption.NOFOLLOW_LINKS)
+                        .equals(Files.getOwner(files.data()))) {
+            stopServers(link.toRealPath());
+            DurableFile.delete(link.toRealPath());
         }
         final Path wal = files.walFolder(name);
         if (DurableFile.list(wal.resolve("archive_status")).stream()
