@@ -69,6 +69,16 @@ sync_with(int (*real)(int), int fd)
 	return result;
 }
 
+/* Only the simulated disk is synced. The real one also has the files of other servers. */
+int
+syncfs(int fd)
+{
+	if (!succeeds_on('s', fd))
+		return -1;
+	record_all();
+	return 0;
+}
+
 int
 fsync(int fd)
 {

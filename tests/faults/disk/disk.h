@@ -56,6 +56,9 @@ extern bool path_of(int fd, char *path);
 /* Records the synced state of a file, after a successful fsync. */
 extern void record(int fd);
 
+/* Records the state of all files as synced. */
+extern void record_all(void);
+
 /* ---------- fault.c ---------- */
 
 /*

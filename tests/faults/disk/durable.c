@@ -17,15 +17,15 @@
  *
  * FILE is the inode number and birth time, because inode numbers are reused.
  * If two names refer to the same file, a rename was interrupted, and the newer
- * name is valid.
+ * name is valid, unless files/FILE.linked marks a file with hard links. A symbolic
+ * link is kept with "link:" before its target.
  *
  * As on ext4 and xfs, fsync of a file makes its content and its name durable.
  * fsync of a directory makes its list of names durable, so a rename without it
  * can be undone. To simulate a power failure, a test kills the server, restores
  * this state, and starts the server again.
  *
- * Not simulated: symbolic links, and a directory that replaces another one of the
- * same name.
+ * Not simulated: a directory that replaces another one of the same name.
  *
  * Locks serialize the changes of all processes and threads, so that an older copy
  * never replaces a newer one. The kernel releases them when a process is killed.
@@ -168,16 +168,14 @@ keep_content(int fd, const file_id id, bool in_place)
  * the old or the new name must always exist.
  */
 static void
-keep_name(const char *relative, const file_id id)
+keep_link(const char *relative, const char *target)
 {
 	char name[PATH_MAX];
 	char fresh[PATH_MAX];
-	char target[PATH_MAX];
 	char before[PATH_MAX];
 	ssize_t length;
 
 	format(name, "%s/tree%s", getenv("POWERCUT_DISK"), relative);
-	format(target, "%s/files/%s", getenv("POWERCUT_DISK"), id);
 	length = readlink(name, before, sizeof(before));
 	if (length == (ssize_t) strlen(target) && memcmp(before, target, strlen(target)) == 0)
 		return;
@@ -189,6 +187,30 @@ keep_name(const char *relative, const file_id id)
 		fail("symlink", fresh);
 	if (rename(fresh, name) != 0)
 		fail("rename", name);
+}
+
+static void
+keep_name(const char *relative, const file_id id, nlink_t names)
+{
+	char path[PATH_MAX];
+
+	if (names > 1)
+	{
+		format(path, "%s/files/%s.linked", getenv("POWERCUT_DISK"), id);
+		make_directory(path);
+	}
+	format(path, "%s/files/%s", getenv("POWERCUT_DISK"), id);
+	keep_link(relative, path);
+}
+
+static void
+keep_symbolic_link(const char *relative, const char *path)
+{
+	char target[PATH_MAX] = "link:";
+	size_t prefix = strlen(target);
+
+	if (readlink(path, target + prefix, sizeof(target) - prefix - 1) > 0)
+		keep_link(relative, target);
 }
 
 static void
@@ -275,7 +297,9 @@ mirror(const char *relative)
 			continue; /* removed meanwhile */
 		/* a file that was never synced is empty after a power failure */
 		if (S_ISREG(status.st_mode) && identify(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, id))
-			keep_name(child, id);
+			keep_name(child, id, status.st_nlink);
+		else if (S_ISLNK(status.st_mode))
+			keep_symbolic_link(child, path);
 		else if (S_ISDIR(status.st_mode))
 		{
 			format(path, "%s/tree%s", getenv("POWERCUT_DISK"), child);
@@ -316,7 +340,7 @@ record(int fd)
 				mirror(relative);
 			/* a deleted file has no name */
 			else if (is_file && identify(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, named) && strcmp(named, id) == 0)
-				keep_name(relative, id);
+				keep_name(relative, id, status.st_nlink);
 		}
 		close(lock);
 	}
@@ -346,13 +370,13 @@ keep_entry(const char *path, const struct stat *status, int type, struct FTW *po
  * Files come before their directory, which removes the names of files that were
  * deleted meanwhile.
  */
-static void __attribute__((constructor))
-keep_all(void)
+void
+record_all(void)
 {
 	static const char *const suffixes[] = {"", ".pgraft"};
 	char path[PATH_MAX];
 
-	if (getenv("POWERCUT_KEEP_ALL") == NULL)
+	if (!is_state_kept())
 		return;
 	for (int i = 0; i < 2; i++)
 	{
@@ -360,4 +384,11 @@ keep_all(void)
 		if (nftw(path, keep_entry, 16, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
 			fail("nftw", path);
 	}
+}
+
+static void __attribute__((constructor))
+keep_all(void)
+{
+	if (getenv("POWERCUT_KEEP_ALL") != NULL)
+		record_all();
 }

@@ -17,7 +17,7 @@
  * With KILL, BYTES is a number of calls. The process is killed before the next
  * call, and the fault ends.
  *
- * With STALL, calls wait until the fault ends.
+ * With STALL, calls wait until the fault ends or is replaced.
  *
  * With SLOW, BYTES is the time in milliseconds that each call takes.
  *
@@ -74,10 +74,12 @@ count_down(const char *control, char call, const char *path, long calls_left)
 }
 
 static void
-stall(const char *control, char call, const char *path)
+stall(const char *control, ino_t fault, char call, const char *path)
 {
+	struct stat status;
+
 	log_failure(control, call, path);
-	while (access(control, F_OK) == 0)
+	while (stat(control, &status) == 0 && status.st_ino == fault)
 		usleep(10000);
 }
 
@@ -115,7 +117,7 @@ allowed(char call, const char *path, ssize_t bytes)
 			  fstat(fileno(file), &status) == 0 && strchr(calls, call) != NULL && strstr(path, part) != NULL;
 	fclose(file);
 	if (matches && strcmp(error, "STALL") == 0)
-		stall(control, call, path);
+		stall(control, status.st_ino, call, path);
 	else if (matches && strcmp(error, "SLOW") == 0)
 		delay(control, call, path, after);
 	else if (matches)

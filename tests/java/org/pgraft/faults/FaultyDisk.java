@@ -21,8 +21,9 @@ public final class FaultyDisk {
         umask 077
         root=$1
         cd "$2"
+        find tree* -lname 'link:*' -printf '%p %l\\n' -delete >links
         find tree* -type l -printf '%l %T@ %p\\n' | sort -k 1,1 -k 2,2rn | while read -r file time name; do
-          if [ "$file" = "$last" ]; then rm "$name"; fi
+          if [ "$file" = "$last" ] && [ ! -e "$file.linked" ]; then rm "$name"; fi
           last=$file
         done
         # files that were never synced are empty
@@ -32,11 +33,12 @@ public final class FaultyDisk {
           dir=$root${tree#tree}
           mkdir "$dir.lost"
           find "$dir" -mindepth 1 -maxdepth 1 -exec mv -t "$dir.lost" {} +
-          cp -rL "$tree/." "$dir"
+          cp -rL --preserve=links "$tree/." "$dir"
           diff -rq --no-dereference "$dir.lost" "$dir" || [ $? = 1 ]
           rm -rf "$dir.lost"
         done | wc -l
-        rm -rf files tree*
+        while read -r name target; do ln -s "${target#link:}" "$root${name#tree}"; done <links
+        rm -rf files links tree*
         """;
 
     private static final String LIBRARY = "disk.so";
@@ -104,6 +106,11 @@ public final class FaultyDisk {
     /** Lets PostgreSQL and pgraft wait in each fsync. */
     public void stall() {
         inject("STALL s 0 " + node.data());
+    }
+
+    /** Lets system calls wait until the fault ends or is replaced. The parameters are those of {@link #fail}. */
+    public void stall(String calls, String part) {
+        inject("STALL " + calls + " 0 " + part);
     }
 
     /** As {@link #stall}, for some time. It is one command, because the start of another would prolong the fault. */

@@ -219,12 +219,21 @@ public final class TestNode {
 
     /** Tries once to start the server. */
     public Output tryStart() {
+        return runStart("--wait");
+    }
+
+    /** Starts the server without waiting for it. */
+    public void launch() {
+        runStart("--no-wait").orFail("pg_ctl start");
+    }
+
+    private Output runStart(String wait) {
         writeSettings();
         List<String> command = new ArrayList<>(launcher);
         // the language of messages, if lc_messages is not C
         command.addAll(List.of("env", "LANGUAGE=de"));
         command.addAll(environment);
-        command.addAll(List.of(binaries + "/pg_ctl", "-D", data, "-l", log, "-w", "-t", "60", "-s", "start"));
+        command.addAll(List.of(binaries + "/pg_ctl", "-D", data, "-l", log, wait, "-t", "60", "-s", "start"));
         return host.run(command.toArray(String[]::new));
     }
 

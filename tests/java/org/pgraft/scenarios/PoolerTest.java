@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.pgraft.scenarios.Step.inBackground;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -418,20 +418,6 @@ final class PoolerTest extends ClusterTest {
                 return fresh.truth("SELECT NOT pg_is_in_recovery()");
             }
         });
-    }
-
-    /** Something that a test does. */
-    private interface Step {
-        void run() throws Exception;
-    }
-
-    private static Future<Void> inBackground(Step step) {
-        FutureTask<Void> task = new FutureTask<>(() -> {
-            step.run();
-            return null;
-        });
-        new Thread(task, "client").start();
-        return task;
     }
 
     private static Future<Void> insert(Session session, String name) {
