@@ -206,7 +206,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             case FLUSH, LINK -> record(cutover.without(own.node()));
             case CONVERT ->
                 record(cutover.with(result.data())
-                        .in(Phase.LINKING, cutover.kind() == Kind.UPGRADE ? needed() : Set.of()));
+                        .in(Phase.LINKING, cutover.kind() == Kind.UPGRADE ? roles.needed() : Set.of()));
             case ANALYZE -> record(cutover.in(Phase.FINISHING, cutover.pending()));
             case FINISH -> record(cutover.in(Phase.DONE, cutover.pending()));
             default -> Optional.empty();
@@ -227,14 +227,6 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
     private long pauseMillisMax() {
         final String seconds = cutover().option("max_pause");
         return 1000 * (seconds.isEmpty() ? USUAL_PAUSE_SECONDS_MAX : Long.parseLong(seconds));
-    }
-
-    /** The standby that is kept must have all commits, too. */
-    private Set<Integer> needed() {
-        final Set<Integer> needed = new HashSet<>(cutover().roles().first());
-        needed.add(cutover().roles().kept());
-        needed.remove(0);
-        return needed;
     }
 
     /** Returns the change that is due without a task. */
@@ -280,7 +272,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
         final Cutover cutover = cutover();
         final Phase phase = cutover.phase();
         final Roles roles = cutover.roles();
-        for (int node : phase.isFrozen() ? needed() : cutover.pending()) {
+        for (int node : phase.isFrozen() ? roles.needed() : cutover.pending()) {
             if (local.lost().contains(node) || !members.contains(node)) {
                 return error(node, "does not respond");
             }

@@ -16,7 +16,18 @@ final class CutoverOptions {
 
     /** The options of each action, with the pattern of their values. */
     private static final Map<String, Map<String, String>> KNOWN = Map.of(
-            "upgrade", Map.of("release", NUMBER, "programs", PATH, "keep", ANY, "max_pause", NUMBER),
+            "upgrade",
+                    Map.of(
+                            "release",
+                            NUMBER,
+                            "programs",
+                            PATH,
+                            "keep",
+                            ANY,
+                            "trust_functions",
+                            "on",
+                            "max_pause",
+                            NUMBER),
             "restore", Map.of("server", ANY, "max_pause", NUMBER),
             "rollback", Map.of("programs", PATH),
             "begin", Map.of("id", NUMBER),

@@ -1,11 +1,13 @@
 package org.pgraft.cutover;
 
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.PgraftException;
 import org.pgraft.command.SqlState;
@@ -38,7 +40,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         return switch (order.action()) {
             case "upgrade" -> record(upgrade(options));
             case "restore" -> record(restore(options));
-            case "rollback" -> record(prepare(Kind.ROLLBACK, options, alone(kept()), Set.of(kept())));
+            case "rollback" -> record(rollback(options));
             case "begin" -> {
                 CutoverOptions.require(options, "id");
                 yield record(begin());
@@ -91,8 +93,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         CutoverOptions.require(options, "release");
         final int kept = options.containsKey("keep") ? member(options.get("keep")) : 0;
         final int source = standbys(kept).stream().findFirst().orElse(state.primary());
-        final Set<Integer> responding = new HashSet<>(cluster.members());
-        responding.retainAll(cluster.reports().keySet());
+        final Set<Integer> responding = responding();
         final List<Finding> absent = cluster.members().stream()
                 .filter(node -> !responding.contains(node))
                 .map(node -> new Finding(
@@ -165,6 +166,24 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         return prepare(Kind.RESTORE, options, alone(source), Set.of(source));
     }
 
+    /** The other members must still have the old release. The kept standby reports which one that is. */
+    private Cutover rollback(Map<String, String> options) throws PgraftException {
+        final Roles roles = alone(kept());
+        final Map<String, String> all = new HashMap<>(options);
+        cluster.reports()
+                .get(kept())
+                .columns()
+                .lines()
+                .map(line -> line.split("=", 2))
+                .filter(column -> column[0].equals("release"))
+                .forEach(column -> all.put(column[0], column[1]));
+        return prepare(Kind.ROLLBACK, all, roles, responding());
+    }
+
+    private Set<Integer> responding() {
+        return cluster.members().stream().filter(cluster.reports()::containsKey).collect(Collectors.toSet());
+    }
+
     /** The other servers copy this one afterwards. */
     private Roles alone(int node) throws PgraftException {
         requireNoOrders();
@@ -200,7 +219,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
             throw refused("the servers have changed since the rehearsal", "Repeat the command.");
         }
         final Roles roles = roles(before.source(), before.kept());
-        return cutover.with(roles).in(Phase.FLUSHING, roles.first());
+        return cutover.with(roles).in(Phase.FLUSHING, roles.needed());
     }
 
     private FailoverState cancel() throws PgraftException {

@@ -45,6 +45,9 @@ public final class CutoverService implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CutoverService.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** Clients do not wait longer for the statistics, whatever hangs. */
+    private static final long ANALYZING_MILLIS_MAX = 60_000;
+
     /** Whether the server shall restart to use its new files. */
     public enum Restart {
         NO,
@@ -148,7 +151,9 @@ public final class CutoverService implements AutoCloseable {
         return new Wish(
                 decision.waiting(),
                 !planned ? Restart.NO : decision.restartsAtOnce() ? Restart.NOW : Restart.IN_TURN,
-                cutover.phase() == Cutover.Phase.STARTING && Aftercare.lacksStatistics(state.origin()));
+                cutover.phase() == Cutover.Phase.STARTING
+                        && decision.local().stepMillis() < ANALYZING_MILLIS_MAX
+                        && Aftercare.lacksStatistics(state.origin()));
     }
 
     /** Begins a task, unless it runs or has run. Returns its result as soon as there is one. */

@@ -102,6 +102,13 @@ public record Cutover(
         public Roles {
             first = Set.copyOf(first);
         }
+
+        /** The servers without which the cutover fails. The standby that is kept must have all commits, too. */
+        public Set<Integer> needed() {
+            return Stream.concat(first.stream(), Stream.of(kept))
+                    .filter(node -> node != 0)
+                    .collect(Collectors.toSet());
+        }
     }
 
     public Cutover {

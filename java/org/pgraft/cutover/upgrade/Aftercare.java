@@ -46,8 +46,16 @@ public record Aftercare(Job job) {
             "c.oid IN (SELECT stxrelid FROM pg_statistic_ext) OR (c.oid NOT IN (SELECT starelid FROM"
                     + " pg_statistic) AND reltuples <> 0)";
 
-    private static final String OUTDATED =
-            "SELECT quote_ident(name) FROM pg_available_extensions WHERE installed_version <> default_version";
+    /**
+     * If an extension needs no superuser, its owner can change its tables. An update could fire the owner's triggers.
+     */
+    private static final String OUTDATED = """
+        SELECT rolsuper
+               OR (SELECT bool_and(superuser) FROM pg_available_extension_versions v WHERE v.name = extname),
+               quote_ident(name)
+        FROM pg_available_extensions JOIN pg_extension ON extname = name JOIN pg_roles r ON r.oid = extowner
+        WHERE installed_version <> default_version
+        """;
 
     /** Whether clients wait for {@link #analyze}. */
     public static boolean lacksStatistics(Origin origin) {
@@ -87,8 +95,15 @@ public record Aftercare(Job job) {
         new WalArchive(job).continueWithRelease();
         for (OwnServer database : job.server().databases()) {
             try {
-                for (String name : database.rows(OUTDATED)) {
-                    update(database, name);
+                for (String row : database.rows(OUTDATED)) {
+                    final String name = row.substring(row.indexOf('|') + 1);
+                    if (row.startsWith("t")) {
+                        update(database, name);
+                    } else {
+                        job.warning(
+                                "extension " + name + " in " + database.name() + " was not updated",
+                                "Its owner must run ALTER EXTENSION " + name + " UPDATE.");
+                    }
                 }
             } catch (IOException e) {
                 job.warning("could not list the extensions of " + database.name() + ": " + e.getMessage(), "");

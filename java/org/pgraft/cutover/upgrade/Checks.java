@@ -3,12 +3,12 @@ package org.pgraft.cutover.upgrade;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.OwnServer;
+import org.pgraft.failover.Cutover;
 import org.pgraft.failover.Finding;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.offline.FreeSpace;
@@ -26,10 +26,8 @@ record Checks(Job job, NewRelease next) {
 
     private static final int SEGMENTS = 10;
 
-    private static final String UNLOGGED = """
-         SELECT left(string_agg(oid::regclass::text, ', ' ORDER BY oid), 1000) FROM pg_class
-         WHERE relpersistence = 'u' AND relkind = 'r' HAVING count(*) > 0
-         """;
+    /** The pause would also last until a subscriber or a standby has processed more WAL than this. */
+    private static final long LAG_BYTES_MAX = 64 << 20;
 
     void run() throws IOException, InterruptedException {
         final boolean primary = job.own().role() == ServerReport.Role.PRIMARY;
@@ -39,9 +37,10 @@ record Checks(Job job, NewRelease next) {
             extensions.addAll(database.rows("SELECT extname FROM pg_extension"));
             libraries.addAll(database.rows("SELECT DISTINCT probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384"));
             if (primary) {
-                checkLosses(database);
+                new DatabaseChecks(job, database).run();
             }
         }
+        libraries.addAll(job.server().rows("SELECT DISTINCT plugin" + LOGICAL_SLOTS));
         checkInstalled(extensions, libraries);
         checkFiles();
         new WalArchive(job).check();
@@ -83,24 +82,13 @@ record Checks(Job job, NewRelease next) {
                         Path.of(directory.replace("$libdir", libdir)).resolve(file)));
     }
 
-    private void checkLosses(OwnServer database) throws IOException, InterruptedException {
-        final List<String> unlogged = database.rows(UNLOGGED);
-        if (!unlogged.isEmpty()) {
-            job.warning(
-                    "unlogged tables of " + database.name() + " will be empty: " + String.join(" ", unlogged),
-                    "To keep their rows, run ALTER TABLE ... SET LOGGED first.");
-        }
-        for (String name :
-                database.rows("SELECT extname FROM pg_extension WHERE oid < 16384 AND extname <> 'plpgsql'")) {
-            job.error(
-                    "pg_upgrade would lose extension \"" + name + "\" of " + database.name()
-                            + ", because it was created in single-user mode",
-                    "Drop it, and create it again.");
-        }
-    }
-
+    /** pg_upgrade reads all WAL that logical slots retain. */
     static long spaceNeeded(Job job) throws IOException, InterruptedException {
-        return CATALOG_COPIES * Skeleton.bytes(job) + walBytes(job);
+        final String retained =
+                "SELECT greatest(0, max(" + job.own().end().position() + " - (restart_lsn - '0/0')))" + LOGICAL_SLOTS;
+        return CATALOG_COPIES * Skeleton.bytes(job)
+                + walBytes(job)
+                + Long.parseLong(job.server().rows(retained).get(0));
     }
 
     private static long walBytes(Job job) throws IOException, InterruptedException {
@@ -130,6 +118,11 @@ record Checks(Job job, NewRelease next) {
         }
         if (!job.value("recovery_min_apply_delay").equals("0")) {
             job.info(Finding.DELAYED, "");
+        } else if (job.cutover().phase() == Cutover.Phase.FLUSHING
+                && job.server()
+                        .rows("SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > " + LAG_BYTES_MAX)
+                        .contains("t")) {
+            job.error("its replay is far behind", "Wait until it has caught up.");
         }
         for (String slot : job.server()
                 .rows("SELECT slot_name" + LOGICAL_SLOTS
@@ -159,6 +152,20 @@ record Checks(Job job, NewRelease next) {
             job.warning(
                     "replication slot \"" + slot + "\" will be lost",
                     "A standby outside the cluster needs a new base backup after the upgrade.");
+        }
+        for (String slot : server.rows("SELECT slot_name" + LOGICAL_SLOTS
+                + " AND active AND pg_current_wal_lsn() - confirmed_flush_lsn > " + LAG_BYTES_MAX)) {
+            job.error(
+                    "the subscriber of replication slot \"" + slot + "\" is far behind",
+                    "Wait until it has caught up.");
+        }
+        for (String origin : server.rows("SELECT roname FROM pg_replication_origin WHERE roname !~ '^pg_'")) {
+            job.error(
+                    loses + "replication origin \"" + origin + "\"",
+                    "Note its position, drop it, and create it again after the upgrade.");
+        }
+        if (job.value("track_commit_timestamp").equals("on")) {
+            job.warning("the recorded commit timestamps will be lost", "");
         }
         if (!kept && !server.rows("SELECT 1 FROM pg_subscription LIMIT 1").isEmpty()) {
             job.error(

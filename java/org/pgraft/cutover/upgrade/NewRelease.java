@@ -14,6 +14,7 @@ import org.pgraft.cutover.work.Refusal;
 import org.pgraft.cutover.work.Release;
 import org.pgraft.disk.DirectorySync;
 import org.pgraft.disk.DurableFile;
+import org.pgraft.failover.Cutover;
 import org.pgraft.failover.Origin;
 import org.pgraft.failover.offline.Program;
 
@@ -151,7 +152,9 @@ record NewRelease(Job job, Release release) {
             options.addAll(job.server().rows(INITDB_OPTIONS));
         } catch (Refusal e) {
             // Only pg_upgrade needs these options. A witness or a server with broken files need not admit anybody.
-            if (job.cutover().phase().isOpen() && !job.own().member().isWitness()) {
+            if (job.cutover().kind() == Cutover.Kind.UPGRADE
+                    && job.cutover().phase().isOpen()
+                    && !job.own().member().isWitness()) {
                 throw e;
             }
             options.addAll(List.of("--username=postgres", "--encoding=UTF8"));

@@ -26,7 +26,8 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
     private static final Pattern INHERITED = Pattern.compile("(?x)" + """
          max_(connections | locks_per_transaction | prepared_transactions | replication_slots | wal_senders
               | stack_depth | active_replication_origins)
-         | wal_level | dynamic_library_path | extension_control_path | dynamic_shared_memory_type
+         | (?!pgraft\\.)\\w+\\.\\w+
+            | wal_level | dynamic_library_path | extension_control_path | dynamic_shared_memory_type
          """);
 
     /** The servers have no clients, archive nothing, and run no jobs of extensions. */
@@ -47,7 +48,11 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
     /** The owner of a database can set other defaults. */
     private static final String SESSIONS =
             "PGOPTIONS=-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
-                    + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on";
+                    + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on"
+                    + " -c lock_timeout=0 -c idle_in_transaction_session_timeout=0";
+
+    /** This release has added {@code transaction_timeout}, and triggers for logins, which would read the stand-ins. */
+    private static final int LOGIN_TRIGGERS = 17;
 
     /**
      * pg_upgrade starts and stops a server four times, and pg_ctl looks for the result only every 100 ms. That would be
@@ -99,7 +104,10 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
                 "pgraft");
         final List<String> command = Release.in(newData.getParent());
         command.addAll(List.of(
-                SESSIONS,
+                SESSIONS
+                        + (job.running().number() >= LOGIN_TRIGGERS
+                                ? " -c transaction_timeout=0 -c event_triggers=off"
+                                : ""),
                 next.program("pg_upgrade").toString(),
                 "--link",
                 "--no-sync",

@@ -10,8 +10,14 @@ import org.pgraft.failover.WalEnd;
 /** Returns to the standby that has kept the old release. Its files are the new data, so they need no work. */
 public final class Rollback implements Procedure {
     @Override
-    public void check(Job job) throws IOException {
+    public void check(Job job) throws IOException, InterruptedException {
         final Origin origin = job.state().origin();
+        if (job.own().node() != origin.kept()) {
+            final NewRelease old = NewRelease.ordered(job);
+            old.requireInstalled();
+            old.requireStart();
+            return;
+        }
         if (!origin.supersedes(job.own())
                 || !job.own().end().equals(origin.data().from())) {
             throw new IOException("no longer has the data from before the upgrade");
@@ -22,8 +28,8 @@ public final class Rollback implements Procedure {
     public void prepare(Job job) {
         job.warning(
                 "all commits since the upgrade will be lost",
-                "The other servers keep their files, and copy this one. They need PostgreSQL "
-                        + job.running().number() + " for that.");
+                "The other servers keep their files, and copy this one. A later upgrade needs an empty place in"
+                        + " the WAL archive.");
     }
 
     @Override

@@ -49,12 +49,14 @@ final class Skeleton {
 
     private final Job job;
     private final Path real;
+    private final List<OwnServer> databases;
     private final Path data;
 
     /** The logical slots that the standbys do not copy. */
     private final Set<String> ownSlots = new HashSet<>();
 
-    Skeleton(Job job, Path data) {
+    Skeleton(Job job, Path data) throws IOException, InterruptedException {
+        this.databases = job.server().databases();
         this.job = job;
         this.real = job.settings().pgdata();
         this.data = data;
@@ -160,6 +162,9 @@ final class Skeleton {
     }
 
     private void recover() throws IOException, InterruptedException {
+        for (OwnServer database : databases) {
+            new DatabaseChecks(job, database).requireSafe();
+        }
         job.running().run("postgres", "--single", "-D", data, "template1");
     }
 
@@ -183,7 +188,7 @@ final class Skeleton {
             copyTree(real.resolve(directory));
         }
         final List<Path> directories = createDatabaseDirectories();
-        for (OwnServer database : job.server().databases()) {
+        for (OwnServer database : databases) {
             for (String path : database.rows(COPIED)) {
                 for (Path file : files(real.resolve(path))) {
                     copy(file);

@@ -91,6 +91,7 @@ public final class Upgrade implements Procedure {
         next.copyEmptyServer(scratch.resolve(NEW));
         final long begun = System.nanoTime();
         new PgUpgrade(job, next.release(), skeleton.data(), scratch.resolve(NEW)).run();
+        new CatalogFile(job.folders()).pack(scratch.resolve(NEW), skeleton);
         final long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
         job.expectPause(RESTART_MILLIS
                 + millis

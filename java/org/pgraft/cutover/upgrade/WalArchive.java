@@ -1,7 +1,10 @@
 package org.pgraft.cutover.upgrade;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +22,8 @@ record WalArchive(Job job) {
     /** The options that all commands of pgBackRest accept. */
     private static final Pattern OPTION =
             Pattern.compile("--(stanza|config|pg\\d|repo\\d|lock-path|log-path)[\\w-]*[= ]\\S+");
+
+    private static final int FIRST_FILE_SECONDS = 30;
 
     private String command() {
         return job.value("archive_command");
@@ -51,7 +56,7 @@ record WalArchive(Job job) {
     }
 
     /** Until then, pgBackRest refuses the new WAL, and the primary keeps it. */
-    void continueWithRelease() throws InterruptedException {
+    void continueWithRelease() throws IOException, InterruptedException {
         if (!isUsed()) {
             return;
         }
@@ -67,6 +72,25 @@ record WalArchive(Job job) {
                 job.error("pgBackRest archives no WAL: " + e.getMessage(), "Run " + upgrade + " on the primary.");
             }
         }
+        awaitFirstFile();
         job.info("the earlier base backups belong to the previous release", "Take a new one now.");
+    }
+
+    /** The new place may not exist, or may have the WAL of an upgrade that was rolled back. */
+    private void awaitFirstFile() throws IOException, InterruptedException {
+        // The switch also wakes the archiver after a failure.
+        final String file = job.server()
+                .rows("SELECT pg_walfile_name(pg_create_restore_point('pgraft upgrade'))", "SELECT pg_switch_wal()")
+                .get(0);
+        final Path ready = job.settings().pgdata().resolve("pg_wal/archive_status/" + file + ".ready");
+        for (int waited = 0; Files.exists(ready); waited++) {
+            if (waited == FIRST_FILE_SECONDS) {
+                job.error(
+                        "has not archived its new WAL within " + waited + " s",
+                        "The server log has the error of archive_command. Correct it before the disk is full.");
+                return;
+            }
+            TimeUnit.SECONDS.sleep(1);
+        }
     }
 }

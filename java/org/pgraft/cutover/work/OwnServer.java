@@ -43,6 +43,7 @@ public record OwnServer(Release release, String connection, String database, lon
         final String local =
                 "host='" + socket + "' port=" + failover.serverPort() + " application_name='" + APPLICATION + "'";
         final String member = failover.connection(job.own().member().address(), APPLICATION)
+                        .replaceAll("(^|\\s)dbname\\s*=\\s*('[^']*'|\\S*)", " ")
                 + (memberRole.isEmpty() ? "" : " user=" + memberRole);
         final Set<String> errors = new LinkedHashSet<>();
         for (String database : List.of("postgres", "template1")) {

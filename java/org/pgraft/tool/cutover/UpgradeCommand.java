@@ -61,6 +61,11 @@ public final class UpgradeCommand implements Action {
             description = "Stay with the old release if the conversion takes longer. Default: 90.")
     private Integer maxPause;
 
+    @Option(
+            names = "--trust-functions",
+            description = "Accept that pg_upgrade can run functions of other roles as a superuser.")
+    private boolean trustFunctions;
+
     @Option(names = "--keep", paramLabel = "NAME", description = "Leave this standby on the old release.")
     private String keep;
 
@@ -166,6 +171,7 @@ public final class UpgradeCommand implements Action {
                         option("release", release),
                         option("programs", programs),
                         option("max_pause", maxPause),
+                        option("trust_functions", trustFunctions ? "on" : null),
                         option("keep", kept))
                 .flatMap(Optional::stream)
                 .toList();
