@@ -152,12 +152,14 @@ mutations: all ## check that the fault tests detect known bugs (MUTATION=name, s
 # pooled_switchover,isolation,freeze,backend_crash,engine_crash,standbys_restart,pause,disk_stall,connection_reset,
 # busy_core,cpu_quota,packet_loss,standbys_pause;
 # PATRONI=0 compares with Patroni's last results, without running it
+# For PARTS=upgrades: NEXT_PG_CONFIG=/path/to/pg_config MEGABYTES=5000 TABLES=5000
 bench: all ## measure the performance, compared with etcd and Patroni (PARTS=name,name, CAUSES=name,name)
 	@scripts/bench $(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups= \
 		$(if $(PARTS),-Dpgraft.bench.parts=$(PARTS)) $(if $(CAUSES),-Dpgraft.bench.causes=$(CAUSES)) \
 		$(if $(RUN_SECONDS),-Dpgraft.bench.seconds=$(RUN_SECONDS)) \
 		$(if $(RUNS),-Dpgraft.bench.repetitions=$(RUNS)) $(if $(OUTAGES),-Dpgraft.bench.outages=$(OUTAGES)) \
 		$(if $(SETTINGS),-Dpgraft.bench.settings='$(SETTINGS)') $(if $(WRITE_DOCS),-Dpgraft.bench.docs=true) \
+		$(if $(MEGABYTES),-Dpgraft.bench.megabytes=$(MEGABYTES)) $(if $(TABLES),-Dpgraft.bench.tables=$(TABLES)) \
 		-Dpgraft.bench.output=$(PGRAFT_TARGET)/bench
 
 panels: all ## create the picture of the dashboard for docs/reference/metrics.md

@@ -78,6 +78,7 @@ nav:
           - Run a delayed standby: how-to/delayed-standby.md
           - Recover from a lost majority: how-to/recover-from-a-lost-majority.md
           - Upgrade: how-to/upgrade.md
+          - Major upgrade: how-to/major-upgrade.md
           - Uninstall: how-to/uninstall.md
           - Troubleshooting: how-to/troubleshooting.md
   - Reference:

@@ -27,7 +27,6 @@
 #include "failover/tablespace.h"
 #include "failover/timeline.h"
 #include "failover/tls_reload.h"
-#include "failover/unlogged.h"
 #include "guc.h"
 #include "notifier/notifier.h"
 #include "shmem/shared.h"
@@ -64,8 +63,6 @@ _PG_init(void)
 		pgraft_timeline_install();
 		return;
 	}
-	if (pgraft_failover_enabled)
-		pgraft_unlogged_install();
 	/* Servers started by pg_upgrade must change nothing. */
 	if (IsBinaryUpgrade)
 	{

@@ -17,7 +17,7 @@ public record CutoverState(
     public static final List<String> PHASES = List.of(
             "checking", "preparing", "prepared", "flushing", "converting", "linking", "starting", "finishing", "done");
 
-    static final CutoverState NONE = new CutoverState(0, "", "", null, null, null, null, null);
+    private static final CutoverState NONE = new CutoverState(0, "", "", null, null, null, null, null);
 
     /** Fails without a leader. */
     public static CutoverState read(Session session) {

@@ -8,6 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -33,8 +34,10 @@ public final class StatusCommand implements Action {
 
     static void show(Target target, Output out) throws IOException, InterruptedException {
         final ClusterState cluster;
+        final List<String> cutover;
         try (Session session = target.connect()) {
             cluster = ClusterState.read(session);
+            cutover = cluster.servers().areKnown() ? cutover(session, out) : List.of();
         }
         out.table(
                 "members",
@@ -52,7 +55,35 @@ public final class StatusCommand implements Action {
                             out.say(member.name() + " has no vote yet; if pgraft join was interrupted, repeat it"));
         }
         showRestart(cluster.servers(), out);
+        cutover.forEach(out::say);
+        showReleases(cluster.servers(), out);
         FaultTolerance.of(cluster).report(out);
+    }
+
+    private static List<String> cutover(Session session, Output out) {
+        try {
+            final CutoverState state = CutoverState.read(session);
+            if (!state.isInProgress()) {
+                return List.of();
+            }
+            out.field("cutover", Map.of("kind", state.kind(), "phase", state.phase()));
+            return List.of(state.kind() + " in progress: " + state.phase()
+                    + (state.waitingFor() == null ? "" : ", waiting for " + state.waitingFor())
+                    + (state.is("prepared")
+                            ? "; confirm or repeat its command, or run " + state.command() + " --cancel"
+                            : ""));
+        } catch (ToolException e) {
+            return List.of("it is unknown whether an upgrade or a restore is in progress: " + e.getMessage());
+        }
+    }
+
+    private static void showReleases(Servers servers, Output out) {
+        if (servers.releases().size() > 1) {
+            for (Long release : servers.releases()) {
+                out.say("PostgreSQL " + release + " runs on "
+                        + String.join(", ", servers.names(server -> release.equals(server.release()))));
+            }
+        }
     }
 
     private static void showRestart(Servers servers, Output out) {
@@ -88,6 +119,7 @@ public final class StatusCommand implements Action {
             row.put("detail", server.detail());
             row.put("hint", server.hint());
             row.put("restart", server.restart());
+            row.put("release", server.release());
         }
         return row;
     }

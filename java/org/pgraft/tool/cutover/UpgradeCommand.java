@@ -14,6 +14,7 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.CutoverState;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.cluster.Servers;
+import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -106,6 +107,10 @@ public final class UpgradeCommand implements Action {
                 throw e;
             }
             simplifyArchive(connection);
+        }
+        final Optional<Sandbox> sandbox = target.sandbox();
+        if (sandbox.isPresent()) {
+            Sandbox.open(sandbox.get().directory()).adoptRelease();
         }
     }
 

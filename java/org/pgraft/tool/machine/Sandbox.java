@@ -5,8 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.pgraft.disk.DurableFile;
@@ -36,6 +38,10 @@ public record Sandbox(
 
         public LocalServer server() {
             return new LocalServer(directory.resolve(name()), directory.resolve(name()));
+        }
+
+        private String release() throws IOException {
+            return Files.readString(server().data().resolve("PG_VERSION")).strip();
         }
 
         public Path log() {
@@ -158,6 +164,25 @@ public record Sandbox(
 
     public Sandbox with(List<Node> others) {
         return new Sandbox(directory, installation, sockets, others, settings);
+    }
+
+    /** The program that starts a node. During a major upgrade, the nodes can need different releases. */
+    public Path serverProgram(Node node) throws IOException, InterruptedException {
+        final Path script = directory.resolve(node.name() + ".pgraft/postgres");
+        return Files.exists(script) && !node.release().equals(installation.version())
+                ? script
+                : installation.program("postgres");
+    }
+
+    /** Uses the programs of another release from now on, if all nodes have it. */
+    public void adoptRelease() throws IOException, InterruptedException {
+        final Set<String> releases = new HashSet<>();
+        for (Node node : nodes) {
+            releases.add(node.release());
+        }
+        if (releases.size() == 1 && !releases.contains(installation.version())) {
+            new Sandbox(directory, nodes.get(0).server().installation(), sockets, nodes, settings).save();
+        }
     }
 
     public boolean hasFailover() {

@@ -186,6 +186,7 @@ final class Nodes {
                     sandbox.installation().program("pg_ctl"),
                     "start",
                     "--silent",
+                    "-p" + sandbox.serverProgram(node),
                     "--pgdata=" + node.server().data(),
                     "--log=" + node.log());
             if (result.succeeded()) {

@@ -18,7 +18,7 @@ final class FailoverBenchTest {
     private static final String FENCING = "fencing";
 
     /** The parts of this class. Each has its own report. */
-    static final Set<String> PARTS = Set.of(Failovers.PART, FENCING);
+    static final Set<String> PARTS = Set.of(Failovers.PART, FENCING, UpgradePauses.PART);
 
     private static Options options(String part) {
         Options options = Options.given();
@@ -58,5 +58,13 @@ final class FailoverBenchTest {
         Fencing fencing = new Fencing(bench);
         fencing.run();
         Report.write(FENCING, bench.conditions() + " " + fencing.runs(), bench.rows(), List.of(), List.of());
+    }
+
+    @Test
+    void when_major_upgrades_are_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(UpgradePauses.PART, options(UpgradePauses.PART));
+        UpgradePauses pauses = new UpgradePauses(bench);
+        pauses.run();
+        Report.write(UpgradePauses.PART, bench.conditions() + " " + pauses.runs(), bench.rows(), List.of(), List.of());
     }
 }

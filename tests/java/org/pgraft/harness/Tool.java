@@ -49,10 +49,15 @@ public record Tool(List<String> options) {
         if (options.contains("--dir") && Arrays.asList(arguments).contains("destroy")) {
             KeptLogs.keep(Path.of(options.get(options.indexOf("--dir") + 1)));
         }
+        return Command.run(command(arguments));
+    }
+
+    /** The command line. */
+    public List<String> command(String... arguments) {
         List<String> command = new ArrayList<>(List.of(PROGRAM));
         command.addAll(Arrays.asList(arguments));
         command.addAll(options);
-        return Command.run(command);
+        return command;
     }
 
     /** Returns the text output. */

@@ -220,36 +220,4 @@ final class OverriddenSettingsTest extends ClusterTest {
                 shown.lines().filter(line -> line.contains("in the database")).toList(),
                 shown);
     }
-
-    @Test
-    @Tag("long")
-    void when_pg_upgrade_reads_a_member_then_it_warns_of_unlogged_tables() throws Exception {
-        FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
-        closeAfterTest(cluster.cluster());
-        cluster.nodes().forEach(each -> each.set("unix_socket_directories", each.data()));
-        cluster.form();
-        TestNode node = cluster.primary();
-        node.rows("CREATE UNLOGGED TABLE cache AS SELECT 1 AS number");
-        String check = """
-            cd "$3"
-            [ -d next ] || "$1/initdb" -D next -U postgres -E UTF8 --no-locale --no-sync -A trust
-            "$1/pg_upgrade" --check -U postgres -b "$1" -B "$1" -d "$2" -D next -p "$4" -P 50999 2>&1\
-            """;
-        String[] command = {
-            "sh",
-            "-c",
-            check,
-            "sh",
-            node.host().binaries(),
-            node.data(),
-            node.host().directory(),
-            Integer.toString(node.host().serverPort())
-        };
-        String warning = "unlogged tables of database \"postgres\" will be empty after the upgrade: public.cache";
-        String whileRunning = node.host().run(command).text();
-        assertTrue(whileRunning.contains(warning), whileRunning);
-        cluster.stop(node, "fast");
-        String whileStopped = node.host().run(command).text();
-        assertTrue(whileStopped.contains(warning), whileStopped);
-    }
 }

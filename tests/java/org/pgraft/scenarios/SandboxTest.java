@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Command;
+import org.pgraft.harness.NextRelease;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Ports;
 import org.pgraft.harness.Tool;
@@ -393,5 +394,28 @@ final class SandboxTest {
         return Command.run(List.of("cat", parent + "/cluster/n1/pgraft-ca.crt"))
                 .orFail("cat")
                 .text();
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_sandbox_is_upgraded_then_its_nodes_start_and_new_ones_have_the_new_release() throws Exception {
+        NextRelease next = NextRelease.local();
+        creator("cluster").text("sandbox", "init", "--failover", "--set", "pgraft.election_timeout=3s");
+        text("sandbox", "start");
+        String kept = tool().json("[.members[] | select(.role == \"standby\")][0].name", "status");
+        text(next.upgrade("--yes", "--keep", kept));
+
+        text("sandbox", "stop");
+        text("sandbox", "start");
+        assertEquals("[]", tool().json(".pending", "upgrade", "--finish"));
+        text("sandbox", "add");
+
+        assertEquals(
+                next.number(),
+                Files.readString(parent.resolve("cluster/n4/PG_VERSION")).strip());
+        Await.until(
+                "all standbys stream",
+                () -> sql("primary", "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")
+                        .equals("3"));
     }
 }
