@@ -193,7 +193,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
 	shellcheck -x -P scripts scripts/* tools/pgraft tools/class_archive .ci/run packaging/container/entrypoint \
 		$(addprefix tests/,analyze check coverage/run style docs/answer docs/servers docs/systemctl pooler/pgbench) \
-		$(addprefix tests/container/,build package images.sh) \
+		$(addprefix tests/container/,build package images.sh) tests/releases/boot tests/releases/build \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
 		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*

@@ -6,9 +6,10 @@
 # BASE must be the distribution on which the packages were built. See docs/how-to/containers.md.
 ARG BASE=debian:trixie
 FROM ${BASE}
+# The release for new data directories. For a major upgrade, the context has the packages of two releases.
 ARG PG=17
 
-COPY postgresql-${PG}-pgraft_*.deb pgraft-pooler_*.deb /tmp/
+COPY postgresql-*-pgraft_*.deb pgraft-pooler_*.deb /tmp/
 RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \

@@ -15,6 +15,7 @@ import org.pgraft.common.EngineThreads;
 import org.pgraft.config.Settings;
 import org.pgraft.cutover.upgrade.Aftercare;
 import org.pgraft.cutover.upgrade.CatalogSource;
+import org.pgraft.cutover.upgrade.DebianStart;
 import org.pgraft.cutover.upgrade.Rollback;
 import org.pgraft.cutover.upgrade.Upgrade;
 import org.pgraft.cutover.work.Job;
@@ -85,6 +86,11 @@ public final class CutoverService implements AutoCloseable {
 
     private boolean busy;
 
+    /** Empty until there has been a cutover, and on other systems. */
+    private Optional<DebianStart> debian = Optional.empty();
+
+    private boolean standbyKept;
+
     /** Why the server could not get its new files. */
     private Optional<Finding> failure = Optional.empty();
 
@@ -132,6 +138,10 @@ public final class CutoverService implements AutoCloseable {
         if (cutover.id() == 0) {
             return Wish.NONE;
         }
+        if (attempt == null) {
+            debian = DebianStart.of(settings.get());
+        }
+        standbyKept = state.origin().kept() != 0;
         final CutoverDecision decision = new CutoverDecision(
                 rules, state, members, own, times.see(state, seen, members, release, upgrade.cannotLink(), nowNanos));
         expectRestarts.accept(state.awaitsNewData());
@@ -235,16 +245,22 @@ public final class CutoverService implements AutoCloseable {
             case SWITCH_EMPTY -> upgrade.switchToEmpty(job);
             case ANALYZE -> new Aftercare(job).analyze();
             case FINISH -> procedure.finish(job);
-            case CLEAN -> job.folders().clean(origin.cutover());
-            case CLEAN_ALL -> job.folders().clean(0);
+            case CLEAN, CLEAN_ALL -> {
+                job.folders().clean(task == Task.CLEAN ? origin.cutover() : 0);
+                final Optional<DebianStart> start = DebianStart.of(job.settings());
+                if (start.isPresent()) {
+                    start.get().removeUnusedLauncher(release);
+                }
+            }
         }
     }
 
-    /** Replaces a condition if the server cannot get its new files. */
+    /** Replaces a condition if the server cannot get its new files. Warns of an outdated name on Debian. */
     public Condition explain(Condition condition) {
         return failure.map(found -> new Condition(
                         ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
+                .or(() -> debian.map(start -> start.explain(condition, release, standbyKept)))
                 .orElse(condition);
     }
 

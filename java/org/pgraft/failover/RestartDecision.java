@@ -28,8 +28,6 @@ public record RestartDecision(
         Set<Integer> voters,
         ServerReport own,
         Local local) {
-    private static final Set<ServerState> WORKING =
-            Set.of(ServerState.RUNNING, ServerState.STREAMING, ServerState.DELAYED, ServerState.VOTING);
 
     /**
      * What only the server itself knows; see {@link ServerMaintenance}.
@@ -87,7 +85,7 @@ public record RestartDecision(
     }
 
     private static boolean works(int node, LeaderView seen) {
-        return seen.servers().containsKey(node) && WORKING.contains(stateOf(node, seen));
+        return seen.servers().containsKey(node) && stateOf(node, seen).works();
     }
 
     private static ServerState stateOf(int node, LeaderView seen) {

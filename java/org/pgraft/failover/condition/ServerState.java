@@ -54,4 +54,9 @@ public enum ServerState {
                 .findFirst()
                 .orElse(UNKNOWN);
     }
+
+    /** Whether the server does what its role requires. */
+    public boolean works() {
+        return this == RUNNING || this == STREAMING || this == DELAYED || this == VOTING;
+    }
 }

@@ -293,7 +293,7 @@ public final class FailoverService {
         }
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
         final ServerReport described =
-                own.withCondition(restarts.explain(cutovers.explain(condition), self.node(), state));
+                own.withCondition(cutovers.explain(restarts.explain(condition, self.node(), state)));
         report(described);
         coordinate(own);
         if (knowsServers()) {

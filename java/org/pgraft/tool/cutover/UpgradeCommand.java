@@ -16,6 +16,7 @@ import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.cluster.Servers;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.setup.DebianNames;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,7 +30,9 @@ import picocli.CommandLine.Parameters;
             "Install the new release, and pgraft for it, on all machines first. The command rehearses the"
                     + " upgrade, shows the expected pause, and asks. Clients of the pooler wait during the pause.",
             "If you interrupt the command after the confirmation, the servers continue. Repeat it on any"
-                    + " machine to follow the upgrade that is in progress."
+                    + " machine to follow the upgrade that is in progress.",
+            "On Debian and Ubuntu, run it as root on each machine. After the upgrade, it renames the server of"
+                    + " that machine, such as 17/main to 18/main, and waits for the others."
         })
 public final class UpgradeCommand implements Action {
     private static final Map<String, String> PHASES = Map.of(
@@ -88,6 +91,9 @@ public final class UpgradeCommand implements Action {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         checkUsage();
+        if (release != null && !check && !target.isRemote()) {
+            new DebianNames(release, out, confirmation).renameStopped();
+        }
         try (Connection connection = new Connection(target)) {
             final CutoverRun run = new CutoverRun(connection, out, rollback ? Map.of() : PHASES);
             try {
@@ -107,6 +113,11 @@ public final class UpgradeCommand implements Action {
                 throw e;
             }
             simplifyArchive(connection);
+            final CutoverState last = run.state();
+            final Long reached = finish ? last.release() : release;
+            if (reached != null && !check && last.kept() == null) {
+                new DebianNames(reached, out, confirmation).renameAll(target);
+            }
         }
         final Optional<Sandbox> sandbox = target.sandbox();
         if (sandbox.isPresent()) {

@@ -128,11 +128,22 @@ public record LocalServer(Path data, Path config) {
         return this;
     }
 
+    /** The major release of its data; empty if that is unknown. */
+    public Optional<String> release() throws IOException {
+        final Path file = data.resolve("PG_VERSION");
+        return Files.isRegularFile(file) && Files.isReadable(file)
+                ? Optional.of(Files.readString(file).strip()).filter(text -> text.matches("\\d+"))
+                : Optional.empty();
+    }
+
     /** The installation that runs this server, or else one with its version. */
     public Installation installation() throws IOException, InterruptedException {
         if (debianName().isPresent()) {
-            return new Installation(
-                    Path.of("/usr/lib/postgresql/" + config.getParent().getFileName() + "/bin"));
+            // After an upgrade, the name can have another release than the data.
+            return new Installation(Path.of(
+                    "/usr/lib/postgresql",
+                    release().orElse(config.getParent().getFileName().toString()),
+                    "bin"));
         }
         final List<Installation> candidates = new ArrayList<>(Installation.all());
         final Path lastStart = data.resolve("postmaster.opts");
@@ -145,11 +156,9 @@ public record LocalServer(Path data, Path config) {
                 candidates.add(0, new Installation(program.getParent()));
             }
         }
-        final String version = Files.readString(data.resolve("PG_VERSION")).strip();
-        if (!version.matches("\\d+")) {
-            throw ToolException.failed(
-                    "the file PG_VERSION is invalid", "Check that " + data + " is a data directory.");
-        }
+        final String version = release()
+                .orElseThrow(() -> ToolException.failed(
+                        "the file PG_VERSION is invalid", "Check that " + data + " is a data directory."));
         for (Installation candidate : candidates) {
             if (candidate.version().equals(version)) {
                 return candidate;

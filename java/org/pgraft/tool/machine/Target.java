@@ -35,7 +35,18 @@ public final class Target {
     private Path directory;
 
     private List<Endpoint> endpoints;
+
+    /** The same, except for a witness. */
+    private List<Endpoint> selected = List.of();
+
     private Sandbox sandbox;
+
+    /** The cluster of the server with this data directory. */
+    public static Target at(Path pgdata) {
+        final Target target = new Target();
+        target.pgdata = pgdata;
+        return target;
+    }
 
     /** Whether the user has chosen the login. Otherwise the tool works as the user of a server of this machine. */
     public boolean isRemote() {
@@ -52,8 +63,16 @@ public final class Target {
     public List<Endpoint> endpoints() throws IOException, InterruptedException {
         if (endpoints == null) {
             endpoints = select();
+            selected = endpoints;
         }
         return endpoints;
+    }
+
+    /** Whether {@link #endpoints} has chosen this server of the machine. */
+    public boolean selects(LocalServer server) throws IOException, InterruptedException {
+        final String port = server.endpoint().parameters().get("port");
+        return selected.stream()
+                .anyMatch(endpoint -> port.equals(endpoint.parameters().get("port")));
     }
 
     private List<Endpoint> select() throws IOException, InterruptedException {

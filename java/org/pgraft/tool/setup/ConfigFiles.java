@@ -27,6 +27,7 @@ import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.config.ConfigText;
 import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.LocalServer;
 
 /**
  * Prepares changes of the configuration files of a server. The settings of pgraft are in {@code pgraft.conf}. In other
@@ -67,6 +68,14 @@ final class ConfigFiles {
         this.access = access;
         this.maps = maps;
         cluster = auto.resolveSibling(Sharing.FILE);
+    }
+
+    static ConfigFiles of(LocalServer server) throws IOException, InterruptedException {
+        return new ConfigFiles(
+                server.config().resolve("postgresql.conf"),
+                server.data().resolve("postgresql.auto.conf"),
+                Path.of(server.setting("hba_file")),
+                Path.of(server.setting("ident_file")));
     }
 
     /** Sets a parameter in {@code pgraft.conf}, or removes it if the value is empty, and disables it in other files. */

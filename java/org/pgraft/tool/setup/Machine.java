@@ -128,11 +128,7 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     }
 
     ConfigFiles configFiles() throws IOException, InterruptedException {
-        return new ConfigFiles(
-                server.config().resolve("postgresql.conf"),
-                server.data().resolve("postgresql.auto.conf"),
-                Path.of(server.setting("hba_file")),
-                Path.of(server.setting("ident_file")));
+        return ConfigFiles.of(server);
     }
 
     /** Creates the directories next to the data directory. Its parent can belong to root. */
@@ -155,15 +151,23 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
 
     /** Only in a place that no other user can redirect. */
     private static void createAsRoot(Path directory) throws IOException, InterruptedException {
-        for (int depth = 1; depth < directory.getNameCount(); depth++) {
-            final Path parent = directory.getRoot().resolve(directory.subpath(0, depth));
-            if (Files.isSymbolicLink(parent) || Account.ownerOf(parent).uid() != 0 || Files.isWritable(parent)) {
-                throw new AccessDeniedException(directory.getParent().toString());
-            }
+        if (!isBelowRoot(directory)) {
+            throw new AccessDeniedException(directory.getParent().toString());
         }
         final Account owner = Account.current();
         Account.asRoot(() ->
                         Programs.run("install", "-d", "-m", "700", "-o", owner.uid(), "-g", owner.gid(), directory))
                 .orFail("could not create " + directory, "Run this command as root.");
+    }
+
+    /** Whether only root can change the directories on the path to a file. */
+    static boolean isBelowRoot(Path file) throws IOException {
+        for (int depth = 1; depth < file.getNameCount(); depth++) {
+            final Path parent = file.getRoot().resolve(file.subpath(0, depth));
+            if (Files.isSymbolicLink(parent) || Account.ownerOf(parent).uid() != 0 || Files.isWritable(parent)) {
+                return false;
+            }
+        }
+        return true;
     }
 }

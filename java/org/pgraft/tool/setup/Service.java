@@ -24,7 +24,7 @@ import org.pgraft.tool.machine.Programs;
  * @param log the output of a server that pg_ctl starts
  */
 record Service(LocalServer server, Optional<String> unit, Path log) {
-    private static final Path UNITS = Path.of("/etc/systemd/system");
+    static final Path UNITS = Path.of("/etc/systemd/system");
     private static final int START_ATTEMPTS = 5;
 
     /** The reasons are in docs/how-to/systemd.md. */
@@ -83,7 +83,7 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
                 : Optional.empty();
     }
 
-    private static boolean hasSystemd() {
+    static boolean hasSystemd() {
         return Files.isDirectory(Path.of("/run/systemd/system"));
     }
 
@@ -205,7 +205,7 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
                 .toArray());
     }
 
-    private static String systemctl(String... arguments) throws IOException, InterruptedException {
+    static String systemctl(String... arguments) throws IOException, InterruptedException {
         return Account.asRoot(() -> Programs.run(Stream.concat(Stream.of("systemctl"), Stream.of(arguments))
                         .toArray()))
                 .orFail("systemctl " + arguments[0] + " failed", "Remove the cause, and repeat the command.");

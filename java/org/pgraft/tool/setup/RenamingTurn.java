@@ -1,0 +1,129 @@
+package org.pgraft.tool.setup;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.FaultTolerance;
+import org.pgraft.tool.machine.LocalServer;
+import org.pgraft.tool.machine.NodeFiles;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Session;
+
+/**
+ * Lets the servers stop one after the other. A lock covers the time until the others see that a server is down. So it
+ * may expire, also if the command was killed.
+ */
+final class RenamingTurn {
+    private final Output out;
+    private String lease;
+    private String shown = "";
+
+    RenamingTurn(Output out) {
+        this.out = out;
+    }
+
+    /** Returns when the server may stop. A primary first hands over. */
+    void take(LocalServer server) throws IOException, InterruptedException {
+        await(server, (session, self) -> {
+            release(session);
+            if (!canSpare(session)) {
+                return false;
+            }
+            lease = session.text(
+                    "SELECT lease FROM pgraft_lock('pgraft upgrade', '60 s', '0', $1, false)", self.name());
+            if (lease == null) {
+                return waitFor("Another machine has its turn.");
+            }
+            if (!canSpare(session)) {
+                return false;
+            }
+            if (self.state().equals("running")
+                    && Boolean.TRUE.equals(FaultTolerance.of(session).survives())) {
+                handOver(session);
+                return false;
+            }
+            return true;
+        });
+    }
+
+    private void handOver(Session session) {
+        final String slots = session.text("""
+                SELECT string_agg(slot_name, ', ') FROM pg_replication_slots s
+                 WHERE slot_type = 'logical' AND NOT temporary AND to_jsonb(s) ->> 'failover' IS DISTINCT FROM 'true'
+                """);
+        if (slots != null) {
+            release(session);
+            throw ToolException.failed(
+                    "the new name needs a switchover, which would lose these replication slots: " + slots,
+                    "Give them the option failover, or run pgraft switchover yourself. Then repeat the command.");
+        }
+        out.progress(session.limit(Primary.PATIENCE).text("SELECT pgraft_switchover()") + " takes over");
+    }
+
+    /** With fewer than three votes, the time never gets better. */
+    private boolean canSpare(Session session) {
+        final List<Member> members = Member.all(session);
+        for (Member member : members) {
+            if (!member.isReady() && !member.isGone()) {
+                return waitFor(member.name() + " is not ready.");
+            }
+        }
+        final FaultTolerance tolerance = FaultTolerance.of(session);
+        return Boolean.TRUE.equals(tolerance.survives())
+                || members.stream().filter(Member::votes).count() < 3
+                || waitFor(tolerance.message());
+    }
+
+    /** Returns when the server works under its new name. */
+    void end(LocalServer server) throws IOException, InterruptedException {
+        await(server, (session, self) -> {
+            if (!self.isReady() || DebianNames.isMisnamed(self.detail())) {
+                return waitFor(self.name() + " is not ready.");
+            }
+            release(session);
+            return true;
+        });
+    }
+
+    private void release(Session session) {
+        if (lease != null) {
+            session.rows("SELECT pgraft_unlock($1::bigint)", lease);
+            lease = null;
+        }
+    }
+
+    private boolean waitFor(String reason) {
+        if (!reason.equals(shown)) {
+            out.progress("waiting: " + reason);
+        }
+        shown = reason;
+        return false;
+    }
+
+    private void await(LocalServer server, BiPredicate<Session, Member> condition)
+            throws IOException, InterruptedException {
+        final int node = new NodeFiles(server.data(), server.pgraftDirectory()).nodeId();
+        long deadline = System.nanoTime() + Primary.PATIENCE.toNanos();
+        while (true) {
+            try (Session session = Target.at(server.data()).connect()) {
+                final Member self = Member.all(session).stream()
+                        .filter(member -> member.id() == node)
+                        .findAny()
+                        .orElseThrow(() -> ToolException.failed(
+                                "this server is not a member", "Stop it, and repeat the command."));
+                deadline = System.nanoTime() + Primary.PATIENCE.toNanos();
+                if (condition.test(session, self)) {
+                    return;
+                }
+            } catch (ToolException e) {
+                if (!e.isTemporary() || System.nanoTime() - deadline > 0) {
+                    throw e;
+                }
+            }
+            TimeUnit.SECONDS.sleep(1);
+        }
+    }
+}
