@@ -6,6 +6,7 @@
  */
 #include "prelude.h"
 
+#include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "libpq/pqformat.h"
 #include "utils/array.h"
