@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.TestInfo;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
@@ -248,7 +249,7 @@ abstract class ReleasesFixture {
                         .formatted(release)));
         assertEquals("", host.root("""
                 find /etc/postgresql/%d /var/lib/postgresql/%<d -mindepth 1 -maxdepth 1 -not -name '*_unused'
-                grep -rE '%<d[-/]main\\b|pgraft-postgres' /etc/postgresql /etc/systemd/system /etc/pgbackrest.conf || true
+                grep -rE '%<d[-/]main\\b|pgraft-postgres' /etc/{postgresql,systemd/system,pgbackrest.conf} || true
                 """.formatted(previous)));
     }
 }
