@@ -116,7 +116,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
 
     /** Whether the end of this server's WAL is final. */
     private boolean isReady() {
-        return own.role() == Role.STANDBY && own.ready() && own.promised() == state.epoch();
+        return own.role() == Role.STANDBY && own.ready() && own.promised() == state.epoch() && own.promoting() == 0;
     }
 
     /** Whether the server would count in an election. */
@@ -151,7 +151,8 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             return Task.NONE;
         }
         if (origin.kind() == Kind.RESTORE && state.awaitsNewData()) {
-            return own.node() == origin.source() ? Task.SWITCH : Task.NONE;
+            // Until its recovery begins, a server does not know whether it has the restored data already.
+            return own.node() == origin.source() && own.end().epoch() != 0 ? Task.SWITCH : Task.NONE;
         }
         final boolean waits = cutover().phase() == Phase.STARTING && local.stepMillis() < START_MILLIS && !isFirst();
         final boolean mayEmpty = state.primary() != 0 && rules.mayRebuild(state.quorums(), own.node());
@@ -168,6 +169,9 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
 
     /** What the server does until it restarts with other files; empty if it needs none. */
     public Optional<Desired> waiting() {
+        if (own.role() == Role.FAILED && !task().switches()) {
+            return afterFailedRecovery();
+        }
         if (!needsOtherFiles()) {
             return Optional.empty();
         }
@@ -178,6 +182,19 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
                 state.epoch(),
                 readable ? Desired.Action.NONE : Desired.Action.WAIT_DIVERGED,
                 own.node() == state.origin().kept() ? Activity.KEPT : Activity.OLD_DATA));
+    }
+
+    /** The cause can be temporary. But another attempt is a restart, which would interrupt a restore. */
+    private Optional<Desired> afterFailedRecovery() {
+        final boolean restores = cutover().kind() == Kind.RESTORE
+                && cutover().phase().isOpen()
+                && cutover().roles().source() == own.node();
+        return restores || needsOtherFiles()
+                ? Optional.of(new Desired(
+                        state.epoch(),
+                        restores ? Desired.Action.WAIT_DIVERGED : Desired.Action.RECOVER,
+                        Activity.RECOVERY_FAILED))
+                : Optional.empty();
     }
 
     /** Whether clients wait for the restart of this server. Otherwise it waits for its turn. */
@@ -343,14 +360,20 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
                 former);
         return state.cutOver(
                 origin,
-                cutover.kind() == Kind.UPGRADE ? nextQuorum(state, roles.first()) : CommitQuorum.of(roles.first(), 0),
+                cutover.kind() == Kind.UPGRADE
+                        ? nextQuorum(state, roles.first(), roles.kept())
+                        : CommitQuorum.of(roles.first(), 0),
                 state.orders().with(cutover.in(Phase.STARTING, members)).withSuccessor(roles.primary(), false));
     }
 
-    /** After an upgrade, all standbys count as before. So another one can stand in for a server that does not start. */
-    static CommitQuorum nextQuorum(FailoverState state, Set<Integer> first) {
+    /**
+     * After an upgrade, the upgraded standbys count as before. So another one can stand in for a server that does not
+     * start.
+     */
+    static CommitQuorum nextQuorum(FailoverState state, Set<Integer> first, int kept) {
         final Set<Integer> servers = new HashSet<>(first);
         state.quorums().forEach(quorum -> servers.addAll(quorum.servers()));
+        servers.remove(kept);
         return CommitQuorum.of(servers, servers.size() / 2);
     }
 }

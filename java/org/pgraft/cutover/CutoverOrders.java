@@ -62,9 +62,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
     private Cutover prepare(Kind kind, Map<String, String> options, Roles roles, Set<Integer> checking)
             throws PgraftException {
         final Phase phase = current().phase();
-        if (phase.isOpen()
-                ? phase != Phase.PREPARED
-                : kind == Kind.UPGRADE && phase.isCommitted() && phase != Phase.DONE) {
+        if (phase.isOpen() ? phase != Phase.PREPARED : phase.isCommitted() && phase != Phase.DONE && hasPrimary()) {
             throw refused(
                     "the " + current().kind().word() + " is in progress", "Wait until it has finished, or cancel it.");
         }
@@ -115,15 +113,21 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         return cutover;
     }
 
+    private boolean hasPrimary() {
+        final ServerReport primary = cluster.reports().get(state.primary());
+        return primary != null && primary.serving().admitted();
+    }
+
     /** The standbys that stream and can take over, the best first. */
     private List<Integer> standbys(int except) throws PgraftException {
         final ServerReport primary = cluster.reports().get(state.primary());
-        if (primary == null || !primary.serving().admitted()) {
+        if (!hasPrimary()) {
             throw refused("there is no primary", SEE_STATUS);
         }
         return cluster.reports().values().stream()
                 .filter(server ->
                         server.node() != except && primary.serving().standbys().containsKey(server.node()))
+                .filter(server -> !state.orders().copies().contains(server.node()))
                 .filter(server -> rules.mayJoinQuorum(
                         server.promotable() && !server.outdated(),
                         server.member().priority()))
@@ -146,18 +150,18 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         }
         final Set<Integer> first = new HashSet<>(List.of(state.primary(), source));
         for (int node : others) {
-            if (!suffice(first)) {
+            if (!suffice(first, kept)) {
                 first.add(node);
             }
         }
-        if (!suffice(first)) {
+        if (!suffice(first, kept)) {
             throw refused("too few standbys stream from the primary", SEE_STATUS);
         }
         return new Roles(state.primary(), source, kept, first);
     }
 
-    private boolean suffice(Set<Integer> first) {
-        return first.size() > CutoverDecision.nextQuorum(state, first).copies()
+    private boolean suffice(Set<Integer> first, int kept) {
+        return first.size() > CutoverDecision.nextQuorum(state, first, kept).copies()
                 && rules.mayCommit(state.quorums(), first);
     }
 

@@ -234,7 +234,10 @@ public final class CutoverService implements AutoCloseable {
         switch (task) {
             case NONE -> throw new IllegalArgumentException();
             case CHECK -> {
-                job.folders().clean(origin.cutover());
+                // If this cutover is canceled, the last one continues with its folders.
+                if (!job.state().awaitsNewData()) {
+                    job.folders().clean(origin.cutover());
+                }
                 procedure.check(job);
             }
             case PREPARE -> procedure.prepare(job);

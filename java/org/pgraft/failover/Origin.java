@@ -31,8 +31,10 @@ public record Origin(
      * on a later timeline than all others.
      */
     public boolean supersedes(ServerReport server) {
+        // After a rollback, the others can still have the old data, but also the plan to upgrade it.
+        final long first = kind == Cutover.Kind.ROLLBACK && server.node() != source ? epoch : data.timeline();
         return formerIds.contains(server.systemId())
-                && (server.systemId() != data.systemId() || server.end().epoch() < data.timeline());
+                && (server.systemId() != data.systemId() || server.end().epoch() < first);
     }
 
     public Origin withoutKept() {

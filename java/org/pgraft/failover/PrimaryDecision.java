@@ -99,7 +99,22 @@ public final class PrimaryDecision {
                 .or(() -> givesUpPrimary(state, cluster) ? Optional.of(Reason.UNUSABLE) : Optional.empty())
                 // A restore must also work if no server can be elected.
                 .or(() -> Optional.of(Reason.LOST).filter(lost -> cutover.isFrozen() && cluster.primaryExpired()))
+                .filter(reason -> reason == Reason.UNUSABLE || !awaitsLastWal(state, cluster))
                 .map(reason -> state.openElection(reason, latest));
+    }
+
+    /**
+     * An election ends streaming. In an upgrade, a standby that lacks the last record would have to copy all data. But
+     * clients do not wait for one that is far behind.
+     */
+    private static boolean awaitsLastWal(FailoverState state, Cluster cluster) {
+        final Cutover cutover = state.orders().cutover();
+        return cutover.kind() == Cutover.Kind.UPGRADE
+                && cutover.phase().isFrozen()
+                && cluster.reports().values().stream()
+                        .filter(server -> server.upstream().receiving())
+                        .anyMatch(server -> !OperatorRequests.isFarBehind(
+                                server.flushed().position(), cluster.written().position()));
     }
 
     /**

@@ -155,7 +155,7 @@ final class ServerControl {
     private void awaitNewData(ServerReport own, CutoverService.Wish wish) {
         decide(wish.waiting().orElseThrow());
         final boolean restart = switch (wish.restart()) {
-            case NO -> false;
+            case NO -> desired.action() == Desired.Action.RECOVER && restartInTurn(isRecoveryDue());
             case IN_TURN -> restartInTurn(true);
             case NOW -> true;
         };
@@ -245,10 +245,7 @@ final class ServerControl {
                 if (!state.orders().copies().contains(self)) {
                     rebuild.cancel();
                 }
-                final boolean due = server.failedRecovery()
-                        .filter(failed -> failed.isDue(clock.nanos()))
-                        .isPresent();
-                yield restartInTurn(due) ? Action.RESTART : Action.FENCE;
+                yield restartInTurn(isRecoveryDue()) ? Action.RESTART : Action.FENCE;
             }
         };
     }
@@ -260,5 +257,11 @@ final class ServerControl {
     private boolean restartInTurn(boolean prepared) {
         needsRestart = prepared;
         return prepared && mayRestart.getAsBoolean();
+    }
+
+    private boolean isRecoveryDue() {
+        return server.failedRecovery()
+                .filter(failed -> failed.isDue(clock.nanos()))
+                .isPresent();
     }
 }

@@ -1,6 +1,8 @@
 package org.pgraft.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Optional;
 import java.util.Set;
@@ -402,5 +404,18 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
 
         assertEquals(3, state.primary());
         assertEquals(Set.of(CommitQuorum.of(Set.of(3), 0)), state.quorums());
+    }
+
+    @Test
+    void when_the_primary_stops_for_an_upgrade_then_the_election_waits_for_standbys_that_are_not_far_behind() {
+        state = state.withOrders(state.orders().with(Cutover.NONE.in(Cutover.Phase.CONVERTING)));
+        written = new WalEnd(2, 1L << 30);
+        reports.remove(1);
+        report(2, Role.STANDBY, written, new Upstream(false, 2));
+        report(3, Role.STANDBY, new WalEnd(2, written.position() - 100), new Upstream(true, 0));
+        assertFalse(decide());
+
+        report(3, Role.STANDBY, new WalEnd(2, 400), new Upstream(true, 0));
+        assertTrue(decide());
     }
 }

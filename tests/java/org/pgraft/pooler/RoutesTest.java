@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.pooler.ServerView.State;
 
@@ -99,5 +100,32 @@ final class RoutesTest {
     @Test
     void when_a_later_server_has_an_unknown_state_then_it_is_not_used() {
         assertEquals(State.UNAVAILABLE, State.of("resting"));
+    }
+
+    private void closePrimary() {
+        seeHealthyCluster();
+        routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
+        routes.see(A, ServerView.withoutAnswer(State.UNREACHABLE), 2);
+    }
+
+    @Test
+    void when_the_primary_has_closed_then_reads_continue_for_two_minutes() {
+        final long twoMinutes = TimeUnit.MINUTES.toNanos(2);
+        closePrimary();
+        routes.see(C, new ServerView(State.STANDBY, 2, 99), twoMinutes);
+        assertEquals(to(B), reads());
+
+        routes.see(B, new ServerView(State.STANDBY, 2, 100), twoMinutes + 1);
+        assertEquals(to(), reads());
+    }
+
+    @Test
+    void when_a_later_timeline_follows_the_closed_primary_then_standbys_with_the_old_data_receive_no_reads() {
+        closePrimary();
+        routes.see(B, new ServerView(State.UNAVAILABLE, 1, 200), 10 * MAX_LAG);
+        assertEquals(to(C), reads());
+
+        routes.see(B, new ServerView(State.UNAVAILABLE, 4, 200), 10 * MAX_LAG);
+        assertEquals(to(), reads());
     }
 }

@@ -5,6 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import org.pgraft.failover.CommitQuorum;
+import org.pgraft.failover.Cutover;
+import org.pgraft.failover.Rules;
 import org.pgraft.failover.WalEnd;
 
 /** Every rule, broken on its own. */
@@ -163,5 +165,38 @@ final class Mutations {
             }
         });
         return all;
+    }
+
+    /** The rules of upgrades and restores, which only {@link CutoverSimulation} uses. */
+    static Map<String, Rules> ofCutovers() {
+        return Map.of(
+                "a primary is elected while its data is converted",
+                new Rules() {
+                    @Override
+                    public boolean mayElect(Cutover.Phase phase) {
+                        return true;
+                    }
+                },
+                "a cutover is canceled after its commit",
+                new Rules() {
+                    @Override
+                    public boolean mayCancel(Cutover.Phase phase) {
+                        return phase.isOpen() || phase == Cutover.Phase.STARTING;
+                    }
+                },
+                "a standby links its tables without the last WAL",
+                new Rules() {
+                    @Override
+                    public boolean mayLink(WalEnd end, WalEnd from) {
+                        return end.epoch() == from.epoch();
+                    }
+                },
+                "an upgrade is committed although other standbys count",
+                new Rules() {
+                    @Override
+                    public boolean mayCommit(Collection<CommitQuorum> recorded, Set<Integer> linked) {
+                        return true;
+                    }
+                });
     }
 }

@@ -42,6 +42,15 @@ final class SimulatedServer {
     long ended;
     int copied;
     int firstRecord;
+    boolean off;
+    boolean admitted;
+    boolean receiving;
+
+    /** Whether the primary shuts down. Its engine has ended, and it only sends the rest of its WAL. */
+    boolean closing;
+
+    /** Changes the files while the server is stopped. */
+    Runnable offline = () -> {};
 
     /** The epoch for which the server is being promoted, 0 for none. */
     long promoting;
@@ -101,11 +110,22 @@ final class SimulatedServer {
         return new WalEnd(records.get(records.size() - 1) & (1L << EPOCH_BITS) - 1, records.size());
     }
 
+    /** The same commits on the first timeline, as after pg_upgrade. A second conversion changes nothing. */
+    static List<Long> converted(List<Long> records) {
+        return records.stream()
+                .map(each -> each >> EPOCH_BITS == 0 ? each << EPOCH_BITS | CREATED_BY_INITDB : each)
+                .toList();
+    }
+
     boolean consistent() {
         return role != Role.FAILED && wal.size() >= copied;
     }
 
     ServerReport report() {
+        return report(end());
+    }
+
+    ServerReport report(WalEnd end) {
         final Map<Integer, Standby> standbys = new HashMap<>();
         confirmed.forEach((standby, position) -> standbys.put(standby, new Standby(position, 0)));
         return new ServerReport(
@@ -117,9 +137,9 @@ final class SimulatedServer {
                 promised,
                 role == Role.STANDBY && (follows == 0 || follows == promised),
                 consistent(),
-                end(),
-                new Upstream(false, ended),
-                new Serving(firstRecord, 0, 0, false, standbys),
+                end,
+                new Upstream(receiving, ended),
+                new Serving(firstRecord, 0, 0, admitted, standbys),
                 Activity.STARTING.condition(),
                 promoting,
                 new ServerReport.Flushed(wal.size(), false),
@@ -143,6 +163,10 @@ final class SimulatedServer {
         confirmed.clear();
         counting = PrimaryQuorum.Counting.NONE;
         proposed = 0;
+        admitted = false;
+        receiving = false;
+        closing = false;
+        offline.run();
     }
 
     /** The data directory goes back in time, but the pgraft directory does not. */
@@ -194,6 +218,10 @@ final class SimulatedServer {
     }
 
     boolean startsWith(List<Long> prefix) {
+        return startsWith(wal, prefix);
+    }
+
+    static boolean startsWith(List<Long> wal, List<Long> prefix) {
         return wal.size() >= prefix.size() && wal.subList(0, prefix.size()).equals(prefix);
     }
 

@@ -11,6 +11,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
@@ -30,27 +31,30 @@ import org.pgraft.failover.WalEnd;
  * and with crashes. No acknowledged commit may be lost, and without faults the cluster must recover. At the start, the
  * servers have different data.
  */
-final class Simulation {
+class Simulation {
     private static final int STEPS = 800;
-    private static final int STEPS_TO_RECOVER = 20_000;
+    static final int STEPS_TO_RECOVER = 20_000;
     private static final int RESTORE_STEPS = 50;
     private static final int PRIORITY = 100;
 
     /** Number of steps of a slow promotion, on average. */
     private static final int SLOW = 10;
 
-    private final Rules rules;
+    final Rules rules;
     private final ServerDecision serverDecision;
     private final PrimaryDecision primaryDecision;
     private final PrimaryQuorum quorums;
-    private final Random random;
-    private final Map<Integer, SimulatedServer> servers = new HashMap<>();
+    final Random random;
+    final Map<Integer, SimulatedServer> servers = new HashMap<>();
 
     /** The servers up to this id can become the primary. */
-    private final int candidates;
+    final int candidates;
 
     /** Number of standbys that must have a commit, also if fewer count. */
-    private final int copiesMin;
+    int copiesMin;
+
+    /** With another value, commits do not wait for standbys. */
+    long lossMax = FailoverSettings.NO_LOSS;
 
     /** Whether a promotion can take longer than an election waits for it. */
     private final boolean slow;
@@ -66,12 +70,12 @@ final class Simulation {
     /** The data of users before the first primary was elected. */
     private List<Long> used = List.of();
 
-    private FailoverState state = FailoverState.INITIAL;
-    private List<Long> acknowledged = List.of();
+    FailoverState state = FailoverState.INITIAL;
+    List<Long> acknowledged = List.of();
     private boolean admitted;
 
     /** Changes of the state that were proposed, and may be applied or not. */
-    private final List<FailoverState> proposed = new ArrayList<>();
+    final List<FailoverState> proposed = new ArrayList<>();
 
     /**
      * @param candidates number of servers that can become the primary
@@ -165,7 +169,7 @@ final class Simulation {
         return conflict;
     }
 
-    private void require(boolean holds, String guarantee) {
+    void require(boolean holds, String guarantee) {
         if (!holds) {
             throw new Violation(guarantee + "; acknowledged " + acknowledged + "\n" + state + "\n" + servers.values());
         }
@@ -190,7 +194,7 @@ final class Simulation {
     }
 
     /** The report of a server, with what all members know about its WAL. */
-    private ServerReport checked(SimulatedServer server) {
+    ServerReport checked(SimulatedServer server) {
         final FlushedWal known =
                 servers.values().stream().map(each -> each.flushed).reduce(FlushedWal.NONE, FlushedWal::with);
         return known.check(server.report(), state, rules);
@@ -220,8 +224,11 @@ final class Simulation {
                         .equals(IntStream.rangeClosed(1, candidates).boxed().collect(Collectors.toSet()));
     }
 
-    private void step(boolean faults) {
+    void step(boolean faults) {
         final SimulatedServer server = servers.get(1 + random.nextInt(servers.size()));
+        if (server.off) {
+            return;
+        }
         switch (random.nextInt(faults ? 17 : 15)) {
             case 0, 1 -> coordinate(faults);
             case 2, 3 -> server.read(state);
@@ -247,7 +254,7 @@ final class Simulation {
     }
 
     /** An operator pauses or resumes failover, or requests another primary. */
-    private void order(SimulatedServer server) {
+    void order(SimulatedServer server) {
         if (state.epoch() > 0) {
             state = state.withOrders(
                     random.nextBoolean()
@@ -257,20 +264,28 @@ final class Simulation {
     }
 
     /** Some servers do not respond, and a primary that does not respond loses its lease. */
-    private void coordinate(boolean faults) {
+    PrimaryDecision.Cluster cluster(boolean faults) {
         final Map<Integer, ServerReport> reports = new HashMap<>();
         servers.values().stream()
+                .filter(server -> !server.off && !server.closing)
                 .filter(server -> !faults || random.nextInt(4) > 0)
                 .forEach(server -> reports.put(server.node, checked(server)));
         final ServerReport primary = reports.get(state.primary());
         final boolean expired = primary == null || !primary.leads(state.epoch()) && random.nextInt(20) == 0;
-        final Optional<FailoverState> next = primaryDecision.next(
-                state, new PrimaryDecision.Cluster(servers.keySet(), reports, expired, 0, Map.of(), WalEnd.EMPTY, 0));
+        final SimulatedServer last = servers.get(state.lastPrimary());
+        final WalEnd written = last == null ? WalEnd.EMPTY : new WalEnd(state.lastEpoch(), last.wal.size());
+        return new PrimaryDecision.Cluster(servers.keySet(), reports, expired, 0, Map.of(), written, 0);
+    }
+
+    private void coordinate(boolean faults) {
+        final PrimaryDecision.Cluster cluster = cluster(faults);
+        final ServerReport primary = cluster.reports().get(state.primary());
+        final Optional<FailoverState> next = primaryDecision.next(state, cluster);
         final boolean served = admitted && primary != null && primary.leads(state.epoch()) && state.lastOutageUnknown();
         propose(next.isEmpty() && served ? Optional.of(state.withOutage(0)) : next);
     }
 
-    private void propose(Optional<FailoverState> change) {
+    void propose(Optional<FailoverState> change) {
         if (change.isPresent() && change.get().version() == state.version() + 1) {
             final FailoverState next = change.get();
             require(
@@ -288,14 +303,18 @@ final class Simulation {
         }
     }
 
+    Desired decide(SimulatedServer server) {
+        return serverDecision.next(server.seen, checked(server), false);
+    }
+
     private void act(SimulatedServer server) {
         if (server.promoting != 0 && random.nextInt(SLOW) == 0) {
             endPromotion(server);
         }
-        if (!server.informed) {
+        if (!server.informed || server.closing) {
             return;
         }
-        final Desired desired = serverDecision.next(server.seen, checked(server), false);
+        final Desired desired = decide(server);
         if (server.role == Role.STANDBY && desired.promised() > server.promised) {
             server.promised = desired.promised();
             server.follows = 0;
@@ -321,11 +340,15 @@ final class Simulation {
                 require(
                         server.userData != UserData.PRESENT || state.epoch() == 0 || primary.startsWith(used),
                         "data of users was replaced");
-                if (primary.report().leads(server.promised)) {
-                    server.copy(primary, desired.action() == Desired.Action.REWIND ? server.commonRecords(primary) : 0);
+                if (primary.report().leads(desired.promised())) {
+                    rebuild(server, primary, desired.action() == Desired.Action.REWIND);
                 }
             }
         }
+    }
+
+    void rebuild(SimulatedServer server, SimulatedServer primary, boolean rewind) {
+        server.copy(primary, rewind ? server.commonRecords(primary) : 0);
     }
 
     private void endPromotion(SimulatedServer server) {
@@ -335,7 +358,7 @@ final class Simulation {
     }
 
     /** A normal shutdown sends the complete WAL to the standbys that respond. */
-    private void shutDown(SimulatedServer primary) {
+    void shutDown(SimulatedServer primary) {
         for (SimulatedServer standby : servers.values()) {
             if (standby.follows == primary.end().epoch()
                     && standby.promised == standby.follows
@@ -348,15 +371,16 @@ final class Simulation {
         primary.restart();
     }
 
-    private Optional<SimulatedServer> source(SimulatedServer standby) {
+    Optional<SimulatedServer> source(SimulatedServer standby) {
         return standby.follows == 0
                 ? Optional.empty()
                 : servers.values().stream()
-                        .filter(server -> server.report().leads(standby.follows))
+                        .filter(server ->
+                                server.role == Role.PRIMARY && server.end().epoch() == standby.follows)
                         .findFirst();
     }
 
-    private void stream(SimulatedServer standby) {
+    void stream(SimulatedServer standby) {
         source(standby)
                 .filter(primary -> standby.wal.size() < primary.wal.size())
                 .ifPresent(primary -> {
@@ -372,7 +396,7 @@ final class Simulation {
     }
 
     private void write(SimulatedServer server) {
-        if (server.role == Role.PRIMARY) {
+        if (server.role == Role.PRIMARY && !server.closing) {
             server.wal.addAll(
                     Collections.nCopies(1 + random.nextInt(5), server.end().epoch()));
         }
@@ -382,12 +406,17 @@ final class Simulation {
      * The primary changes its quorum and acknowledges commits, also if another one was elected that it does not know.
      */
     private void lead(SimulatedServer server, boolean faults) {
-        if (!server.report().leads(server.seen.epoch())
+        if (server.closing
+                || !server.report().leads(server.seen.epoch())
                 || server.seen.electing().isPresent()) {
             return;
         }
         if (!rules.knowsQuorums(server.seen.version(), server.proposed)) {
             proposed.add(server.seen.renewed());
+            return;
+        }
+        if (!rules.mayServe(server.seen.lossMax(), lossMax)) {
+            proposed.add(server.seen.withLossMax(lossMax));
             return;
         }
         final Set<Integer> standbys = servers.values().stream()
@@ -401,6 +430,9 @@ final class Simulation {
             server.seen.quorums().forEach(quorum -> standbys.addAll(quorum.servers()));
             standbys.remove(server.node);
         }
+        if (lossMax != FailoverSettings.NO_LOSS) {
+            standbys.clear();
+        }
         final PrimaryQuorum.Step step =
                 quorums.next(server.seen, server.report(), server.counting, standbys, copiesMin);
         step.change().ifPresent(change -> {
@@ -411,7 +443,6 @@ final class Simulation {
             server.counting = new PrimaryQuorum.Counting(step.countBy(), server.wal.size());
         }
         if (step.admit()) {
-            requireCopies(server);
             acknowledge(server);
         }
         admitted = step.admit();
@@ -431,7 +462,8 @@ final class Simulation {
                 "clients see a commit that waits");
     }
 
-    private void acknowledge(SimulatedServer primary) {
+    void acknowledge(SimulatedServer primary) {
+        requireCopies(primary);
         final CommitQuorum quorum = primary.counting.quorum();
         final int copies = Math.max(quorum.copies(), copiesMin);
         if (copies >= quorum.servers().size()) {

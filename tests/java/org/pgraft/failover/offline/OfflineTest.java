@@ -160,6 +160,11 @@ final class OfflineTest {
 
     /** Carries out a plan as often as it has changes, and stops it before another one each time. */
     private void stopEverywhere(Plan plan, Rewound rewound, Check check) throws Exception {
+        stopEverywhere(plan, rewound, files -> {}, files -> {}, check);
+    }
+
+    private void stopEverywhere(Plan plan, Rewound rewound, Check prepare, Check whenStopped, Check check)
+            throws Exception {
         final int[] left = {0};
         final FileChanges changes = new FileChanges() {
             @Override
@@ -173,12 +178,14 @@ final class OfflineTest {
         for (int number = 1; stopped; number++) {
             final ServerFiles files = server(number);
             createServer(files.folder("new-1"), files.walFolder("new-1"), "new");
+            prepare.accept(files);
             plan.write(files);
             left[0] = number;
             try {
                 new Offline(files, changes, new Programs(rewound, false)).run();
                 stopped = false;
             } catch (Killed e) {
+                whenStopped.accept(files);
                 assertTrue(
                         Files.size(files.data().resolve("PG_VERSION")) > 0,
                         "PostgreSQL loads pgraft only if this file exists");
@@ -203,6 +210,32 @@ final class OfflineTest {
             assertServer("old", files.folder("old-1"));
             assertTrue(files.isCopied());
         });
+    }
+
+    @Test
+    void when_a_change_of_the_release_is_stopped_anywhere_then_one_release_can_start_and_finishes_it()
+            throws Exception {
+        stopEverywhere(
+                Plan.cutOver("old-1", "new-1"),
+                Rewound.DONE,
+                files -> {
+                    final Path folder = Tablespaces.folder(tablespace(files), "new-1");
+                    Files.move(folder.resolve("PG_old_1"), folder.resolve("PG_new_2"));
+                },
+                files -> assertEquals(files.version(), read(files.data(), "global/pg_control")),
+                files -> {
+                    for (String name : DATA) {
+                        assertEquals("new", read(files.data(), name.replace("PG_old_1", "PG_new_2")), name);
+                        assertFalse(Files.isSymbolicLink(files.data().resolve(name)), name);
+                    }
+                    assertEquals(
+                            tablespace(files),
+                            Files.readSymbolicLink(files.data().resolve("pg_tblspc/16385")));
+                    assertFalse(Files.exists(tablespace(files).resolve("PG_old_1")));
+                    assertServer("old", files.folder("old-1"));
+                    assertEquals("old", read(files.folder("old-1"), "PG_VERSION"));
+                    assertFalse(files.isCopied());
+                });
     }
 
     @Test

@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.failover.CommitQuorum;
+import org.pgraft.failover.Cutover;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.NewData;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
@@ -141,5 +144,32 @@ final class PromotionWaitTest extends FailoverLeaderFixture {
         assertEquals(SWITCHOVER + 2 * STEP, now - start);
         assertEquals(0, change.get().orders().successor());
         assertEquals(Optional.empty(), change.get().electing());
+    }
+
+    /** Commits an upgrade after which node 1 shall be the primary again. */
+    private void upgrade(Set<Integer> quorum) {
+        final NewData data = new NewData(7, 2, 18, WalEnd.EMPTY, 0);
+        state = state.cutOver(
+                new Origin(4, Cutover.Kind.UPGRADE, 4, data, "", 2, 0, Set.of(6L)),
+                new CommitQuorum(quorum, 1),
+                Orders.NONE.withSuccessor(1, false));
+    }
+
+    @Test
+    void when_only_one_server_has_started_after_an_upgrade_then_the_election_waits_for_a_standby() {
+        upgrade(Set.of(1, 2));
+        assertEquals(30_000, reportUntilChange(1));
+    }
+
+    @Test
+    void when_a_quorum_has_started_after_an_upgrade_then_the_election_does_not_wait() {
+        upgrade(ALL);
+        assertEquals(0, reportUntilChange(1, 2));
+    }
+
+    @Test
+    void when_the_last_primary_does_not_start_after_an_upgrade_then_another_server_wins_later() {
+        upgrade(ALL);
+        assertEquals(PROMOTION, reportUntilChange(2, 3));
     }
 }
