@@ -108,26 +108,31 @@ public record Upgrades(FailoverCluster cluster) {
 
     /** Lets a shell command run before pg_upgrade, in upgrades that have the returned option. */
     public String beforePgUpgrade(String command) {
-        for (TestNode node : cluster.nodes()) {
-            node.host()
-                    .run("sh", "-ec", """
-                    [ -d "$1" ] || { mkdir "$1" && ln -s "$2"/* "$1"; }
-                    rm -f "$1/pg_upgrade" "$1/hangs"
-                    printf '#!/bin/sh\\n%s\\nexec %s/pg_upgrade "$@"\\n' "$3" "$2" >"$1/pg_upgrade"
-                    chmod +x "$1/pg_upgrade"
-                    """, "sh", programs(), node.host().binaries(), command)
-                    .orFail("replacing pg_upgrade");
-        }
+        wrap("pg_restore", "");
+        wrap("pg_upgrade", command);
         return "programs=" + programs();
     }
 
-    /** Prepares and begins an upgrade, and waits until pg_upgrade hangs in the pause. */
+    private void wrap(String program, String command) {
+        for (TestNode node : cluster.nodes()) {
+            node.host().run("sh", "-ec", """
+                    [ -d "$1" ] || { mkdir "$1" && ln -s "$2"/* "$1"; }
+                    rm -f "$1/$3" "$1/hangs"
+                    printf '#!/bin/sh\\n%s\\nexec %s "$@"\\n' "$4" "$2/$3" >"$1/$3"
+                    chmod +x "$1/$3"
+                    """, "sh", programs(), node.host().binaries(), program, command).orFail("replacing " + program);
+        }
+    }
+
+    /** Prepares and begins an upgrade, and waits until pg_upgrade hangs in the pause. Its temporary server runs. */
     public void runUntilPgUpgrade(String... options) throws InterruptedException {
         prepare(Stream.concat(Stream.of(beforePgUpgrade("")), Stream.of(options))
                 .toArray(String[]::new));
         TestNode source = source();
         String mark = programs() + "/hangs";
-        beforePgUpgrade("touch %s; while [ -e %<s ]; do sleep 0.1; done".formatted(mark));
+        wrap("pg_restore", """
+ case "$*" in *dump_1.custom) touch %s; while [ -e %<s ]; do sleep 0.1; done; esac
+ """.formatted(mark));
         begin();
         await("converting");
         Await.until(

@@ -38,7 +38,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
         CHECKING("c", "_empty"),
         PREPARING("w", "/new/pg_wal/"),
         FLUSHING("c", "_new"),
-        CONVERTING("w", "/new/pg_wal/"),
+        CONVERTING("c", "_catalog"),
         LINKING("r", "/pg_snapshots/complete"),
         /** The first step after the deciding entry. */
         STARTING("r", "/pgsql_tmp_pgraft/plan"),
@@ -128,11 +128,10 @@ final class UpgradeCrashTest extends UpgradeFixture {
             throws Exception {
         startWithFaultyDisks(false);
         underLoad(load -> {
-            attempt(Point.CONVERTING, Who.SOURCE);
-            reach(Point.CONVERTING, Who.SOURCE);
+            upgrades.runUntilPgUpgrade(); source = upgrades.source();
             // The temporary server of pg_upgrade survives this.
             cluster.killPostmaster(source);
-            continueWithout(source, "failed", load);
+            continueWithout(source, "failed", load); upgrades.continuePgUpgrade();
             awaitCleaned();
 
             attempt(Point.LINKING, Who.PRIMARY);

@@ -119,7 +119,7 @@ abstract class UpgradeFixture extends ClusterTest {
     final void awaitCleaned() throws InterruptedException {
         String find = """
                 find "$1/" "$1/pg_wal/" -name 'cutover-*' -prune
-                find /proc/[0-9]*/cwd -lname "$1/*/cutover-*" 2>/dev/null
+                find /proc/[0-9]*/cwd -lname "$1/*/cutover-*" -o -lname '/dev/shm/pgraft* (deleted)' 2>/dev/null
                 """;
         for (TestNode node : cluster.nodes()) {
             Await.value(
