@@ -94,6 +94,13 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
     private Task beforeCommit() {
         final Cutover cutover = cutover();
         final int primary = cutover.roles().primary();
+        // After a restart, the primary is a standby for a moment. It would omit the checks that only it can make.
+        if (cutover.kind() == Kind.UPGRADE
+                && !cutover.phase().isFrozen()
+                && own.node() == primary
+                && own.role() != Role.PRIMARY) {
+            return Task.NONE;
+        }
         return switch (cutover.phase()) {
             case CHECKING -> Task.CHECK;
             case PREPARING -> Task.PREPARE;

@@ -45,11 +45,12 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
          log_line_prefix = ''
          """;
 
-    /** The owner of a database can set other defaults. */
+    /** The owner of a database can set other defaults. With SQL_ASCII, names and comments are not converted. */
     private static final String SESSIONS =
             "PGOPTIONS=-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
                     + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on"
-                    + " -c lock_timeout=0 -c idle_in_transaction_session_timeout=0";
+                    + " -c lock_timeout=0 -c idle_in_transaction_session_timeout=0"
+                    + " -c array_nulls=on -c client_min_messages=error -c client_encoding=SQL_ASCII";
 
     /** This release has added {@code transaction_timeout}, and triggers for logins, which would read the stand-ins. */
     private static final int LOGIN_TRIGGERS = 17;
@@ -160,6 +161,7 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
         }
         final String last = String.join("\n", output)
                 .replaceFirst("(?s).* ok\n", "")
+                .replaceFirst("(?s)SQL command failed\n.*?\n(?=ERROR:)", "")
                 .replaceFirst("(?s)(\\*failure\\*|A list of|Failure, exiting).*", "");
         return new Refusal(
                 "pg_upgrade has failed: " + last.replaceFirst(" +fatal", ".") + " " + String.join("; ", reasons),

@@ -115,12 +115,14 @@ public record Upgrades(FailoverCluster cluster) {
 
     private void wrap(String program, String command) {
         for (TestNode node : cluster.nodes()) {
-            node.host().run("sh", "-ec", """
+            node.host()
+                    .run("sh", "-ec", """
                     [ -d "$1" ] || { mkdir "$1" && ln -s "$2"/* "$1"; }
                     rm -f "$1/$3" "$1/hangs"
                     printf '#!/bin/sh\\n%s\\nexec %s "$@"\\n' "$4" "$2/$3" >"$1/$3"
                     chmod +x "$1/$3"
-                    """, "sh", programs(), node.host().binaries(), program, command).orFail("replacing " + program);
+                    """, "sh", programs(), node.host().binaries(), program, command)
+                    .orFail("replacing " + program);
         }
     }
 

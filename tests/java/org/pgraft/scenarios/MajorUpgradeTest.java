@@ -90,7 +90,7 @@ final class MajorUpgradeTest extends UpgradeFixture {
         try (Session writer = pooler.connect();
                 Session reader = pooler.connectForReads()) {
             upgrades.runUntilPgUpgrade();
-            assertContains(upgrades.await("converting"), "will be empty: public.cache");
+            assertContains(upgrades.await("converting"), "will be empty: public.cache_number_seq, public.cache:");
             Future<Void> first = inBackground(
                     () -> assertContains(writer.text(FIRST_COMMIT), "2 columns have statistics, ANY 1 (pgraft_"));
             // Reads continue for longer than the standbys may lag.

@@ -2,10 +2,12 @@ package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,7 +44,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
         LINKING("r", "/pg_snapshots/complete"),
         /** The first step after the deciding entry. */
         STARTING("r", "/pgsql_tmp_pgraft/plan"),
-        MOVING_OUT("r", "_rest/base"),
+        MOVING_OUT("r", "/base"),
         CHANGING_RELEASE("r", "/pgsql_tmp_pgraft/release"),
         MOVING_IN("r", "/data/global/pg_filenode.map");
 
@@ -67,6 +69,10 @@ final class UpgradeCrashTest extends UpgradeFixture {
             END $$;
             CREATE STATISTICS slow ON (held(n)) FROM hold
             """;
+
+    /** Why a failure of servers may end an upgrade. */
+    private static final Pattern EXPECTED =
+            Pattern.compile("n.: error: (does not respond|is no longer the primary|the primary .* has just changed.*)");
 
     private TestNode primary;
     private TestNode source;
@@ -128,10 +134,12 @@ final class UpgradeCrashTest extends UpgradeFixture {
             throws Exception {
         startWithFaultyDisks(false);
         underLoad(load -> {
-            upgrades.runUntilPgUpgrade(); source = upgrades.source();
+            upgrades.runUntilPgUpgrade();
+            source = upgrades.source();
             // The temporary server of pg_upgrade survives this.
             cluster.killPostmaster(source);
-            continueWithout(source, "failed", load); upgrades.continuePgUpgrade();
+            continueWithout(source, "failed", load);
+            upgrades.continuePgUpgrade();
             awaitCleaned();
 
             attempt(Point.LINKING, Who.PRIMARY);
@@ -223,7 +231,8 @@ final class UpgradeCrashTest extends UpgradeFixture {
         if (step.compareTo(Point.STARTING) > 0) {
             Await.until("the servers are at " + step, () -> isAt(step, victim));
         } else if (!proceedsTo(step, victim)) {
-            System.out.println("before " + step + ": " + upgrades.await("failed"));
+            String reason = upgrades.await("failed");
+            assertTrue(EXPECTED.matcher(reason).matches(), reason);
             attempt(step, victim);
             if (!proceedsTo(step, victim)) {
                 throw new AssertionError(upgrades.await("failed"));
@@ -250,7 +259,8 @@ final class UpgradeCrashTest extends UpgradeFixture {
 
     private boolean isAt(Point step, Who victim) {
         return waiting(step, victim).stream()
-                .allMatch(node -> FaultyDisk.of(node).failedCalls() > 0);
+                .allMatch(node ->
+                        FaultyDisk.of(node).affectedCalls().stream().anyMatch(call -> call.contains(step.file)));
     }
 
     private List<TestNode> crash(Who victim, boolean power) throws Exception {

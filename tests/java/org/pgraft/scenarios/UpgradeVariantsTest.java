@@ -33,6 +33,7 @@ final class UpgradeVariantsTest extends UpgradeFixture {
             node.host()
                     .run("sh", "-ec", """
                     "$1/pg_resetwal" --wal-segsize=4 "$2"
+                    "$1/postgres" --single -D "$2" -c config_file=/dev/null postgres </dev/null
                     "$1/pg_checksums" --no-sync --enable "$2" || "$1/pg_checksums" --no-sync --disable "$2"
                     mv "$2/pg_wal" "$2-wal"
                     ln -s "$2-wal" "$2/pg_wal"
@@ -75,6 +76,10 @@ final class UpgradeVariantsTest extends UpgradeFixture {
         delayed.reload();
         cluster.stop(off, "fast");
         awaitCounted(2);
+        Await.value(
+                "the leader misses " + off,
+                () -> cluster.primary().text("SELECT state FROM pgraft.failover_status WHERE name = ?", off.name()),
+                "unreachable"::equals);
         cluster.primary().rows("DELETE FROM item WHERE number > 900");
 
         underLoad(load -> {
@@ -195,13 +200,19 @@ final class UpgradeVariantsTest extends UpgradeFixture {
                 "idle_in_transaction_session_timeout = 1")) {
             mallory.run("template1", "ALTER DATABASE " + odd + " SET " + setting);
         }
+        if (cluster.primary().truth("SELECT current_setting('server_version_num')::int >= 170000")) {
+            mallory.run("template1", "ALTER DATABASE " + odd + " SET transaction_timeout = 1");
+        }
         List<String> calls = mallory.calls();
 
-        upgrades.run();
+        upgrades.rehearse();
+        assertContains(upgrades.await("failed"), "could run functions of other roles as a superuser", "endless");
+        upgrades.run("trust_functions=on");
 
         assertContains(upgrades.await("done"), "are incomplete", "refused as mallory");
         assertEquals("upgraded", cluster.elections().get(0).get(1));
         cluster.primary().rows("DROP DATABASE " + odd);
+        cluster.primary().rows("DROP TABLE " + odd);
         mallory.assertNoCallsSince(calls);
     }
 }
