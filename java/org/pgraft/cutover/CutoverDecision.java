@@ -145,6 +145,10 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
         if (origin.cutover() == 0 || own.role() == Role.PRIMARY) {
             return false;
         }
+        if (origin.kind() == Kind.RESTORE && state.awaitsNewData() && own.node() == origin.source()) {
+            // It can also be an empty server, if the cluster has lost all data.
+            return !state.isCopy(own);
+        }
         final boolean otherRelease = local.release() != origin.data().release();
         if (own.member().isWitness() || !origin.supersedes(own)) {
             return otherRelease && (own.member().isWitness() || own.userData() == ServerReport.UserData.NONE);

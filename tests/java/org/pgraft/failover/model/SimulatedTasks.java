@@ -118,6 +118,12 @@ final class SimulatedTasks {
     }
 
     private boolean link(SimulatedDisk disk, long id) {
+        final Cutover last = simulation.state.orders().cutover();
+        final boolean open = id == last.id() && last.phase().isOpen();
+        if (!open && id > simulation.state.origin().cutover()) {
+            // The task can end after a cancel, but nothing uses its folder.
+            return true;
+        }
         if (disks.stream().noneMatch(other -> !other.server.off && other.catalogs.contains(id))) {
             disk.failedLinks++;
             return false;
