@@ -27,6 +27,10 @@ final class Connection implements AutoCloseable {
         final long deadline = System.nanoTime() + START_LIMIT.toNanos();
         while (servers.isEmpty()) {
             try (Session first = target.connect()) {
+                if (!first.text("SHOW pgraft.failover").equals("on")) {
+                    throw ToolException.failed(
+                            "failover is turned off", "Upgrade or restore each server with the tools of PostgreSQL.");
+                }
                 final Endpoint login = target.memberLogin(first);
                 // The server of this machine has no extension while it copies the primary.
                 for (Row row :
