@@ -114,7 +114,7 @@ public final class UpgradeCommand implements Action {
             }
             simplifyArchive(connection);
             final CutoverState last = run.state();
-            final Long reached = finish ? last.release() : release;
+            final Long reached = finish ? connection.call(UpgradeCommand::releaseOfPrimary) : release;
             if (reached != null && !check && last.kept() == null) {
                 new DebianNames(reached, out, confirmation).renameAll(target);
             }
@@ -130,7 +130,7 @@ public final class UpgradeCommand implements Action {
             throw ToolException.usage(
                     "specify one of RELEASE, --cancel, --finish and --rollback", "An example is pgraft upgrade 18.");
         }
-        if (release == null && (check || maxPause != null || keep != null || archive.areGiven())) {
+        if (release == null && (check || trustFunctions || maxPause != null || keep != null || archive.areGiven())) {
             throw ToolException.usage("these options need a release", "See pgraft upgrade --help.");
         }
         if ((cancel || finish) && (programs != null || confirmation.isDryRun())) {
@@ -175,7 +175,7 @@ public final class UpgradeCommand implements Action {
         }
     }
 
-    private static long releaseOfPrimary(Session session) {
+    private static Long releaseOfPrimary(Session session) {
         final Servers servers = Servers.current(session);
         return servers.primary()
                 .map(name -> servers.named(name).release())

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NextRelease;
 import org.pgraft.harness.NodeHost;
@@ -135,9 +134,7 @@ final class UpgradePauses {
         Await.until("the node of the primary leads, as usual", primary::leads);
         shell(pooler, LOAD);
         awaitCommit(cluster);
-        String result = Command.run(Tool.through(primary).command(next.upgrade("--yes", "--json")), 600)
-                .orFail("pgraft upgrade")
-                .text();
+        String result = Tool.through(primary).text(next.upgrade("--yes", "--json"));
         awaitCommit(cluster);
         return new Pause(
                 Double.parseDouble(shell(pooler, LONGEST_GAP)),

@@ -49,7 +49,10 @@ public record Tool(List<String> options) {
         if (options.contains("--dir") && Arrays.asList(arguments).contains("destroy")) {
             KeptLogs.keep(Path.of(options.get(options.indexOf("--dir") + 1)));
         }
-        return Command.run(command(arguments));
+        // An upgrade runs pg_upgrade twice, and restarts all servers.
+        return List.of(arguments).contains("upgrade")
+                ? Command.run(command(arguments), 600)
+                : Command.run(command(arguments));
     }
 
     /** The command line. */

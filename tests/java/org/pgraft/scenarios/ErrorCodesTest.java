@@ -165,7 +165,9 @@ final class ErrorCodesTest extends ClusterTest {
                                                WHEN 'jsonb'::regtype
                                                  THEN quote_literal(CASE p.proargnames[n] WHEN 'settings' THEN '{}'
                                                                       ELSE '[]' END) || '::jsonb'
-                                               WHEN 'text[]'::regtype THEN 'ARRAY[' || quote_literal('a') || ']'
+                                               WHEN 'text[]'::regtype
+                                                 THEN CASE WHEN p.provariadic <> 0 THEN 'VARIADIC ' ELSE '' END
+                                                      || 'ARRAY[' || quote_literal('a') || ']'
                                                WHEN 'boolean'::regtype THEN 'true'
                                                WHEN 'interval'::regtype THEN quote_literal('2 s') || '::interval'
                                                WHEN 'name'::regtype THEN quote_literal('public') || '::name'

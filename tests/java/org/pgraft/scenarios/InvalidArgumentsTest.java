@@ -82,7 +82,8 @@ final class InvalidArgumentsTest extends ClusterTest {
         TestNode node = cluster.node(1);
         List<List<String>> functions = node.rows("""
             SELECT p.oid::regproc, array_to_string(ARRAY(
-                SELECT t.typname FROM unnest(p.proargtypes) WITH ORDINALITY a(type, place)
+                SELECT CASE WHEN p.provariadic <> 0 AND a.place = p.pronargs THEN 'VARIADIC ' ELSE '' END || t.typname
+                  FROM unnest(p.proargtypes) WITH ORDINALITY a(type, place)
                   JOIN pg_type t ON t.oid = a.type ORDER BY a.place), ',')
               FROM pg_proc p
               JOIN pg_depend d ON d.classid = 'pg_proc'::regclass AND d.objid = p.oid AND d.deptype = 'e'
@@ -143,11 +144,13 @@ final class InvalidArgumentsTest extends ClusterTest {
             return calls;
         }
         List<List<String>> choices = new ArrayList<>();
-        for (String type : types.split(",")) {
+        for (String declared : types.split(",")) {
+            String mode = declared.substring(0, declared.indexOf(' ') + 1);
+            String type = declared.substring(mode.length());
             List<String> values = VALUES.get(type);
             assertTrue(values != null, () -> "no values for the type " + type + " of " + name);
             choices.add(values.stream()
-                    .map(value -> "(" + value + ")::" + typeName(type))
+                    .map(value -> mode + "(" + value + ")::" + typeName(type))
                     .toList());
         }
         int most = choices.stream().mapToInt(List::size).max().orElseThrow();

@@ -91,8 +91,11 @@ class UpgradeToolTest extends ClusterTest {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            Await.promptly(
-                    text, () -> !process.isAlive() || Files.readString(log).contains(text));
+            Await.value(
+                    text,
+                    Await.SLOW_DEADLINE,
+                    () -> Files.readString(log),
+                    output -> output.contains(text) || !process.isAlive());
             assertTrue(process.isAlive() || process.exitValue() == 0, Files.readString(log));
         } finally {
             process.destroyForcibly().waitFor();
