@@ -168,6 +168,9 @@ define_failover(void)
 	define_text("pgraft.replication_options", "Connection parameters for replication between the members.",
 				"In the format of libpq, without host and port.", &pgraft_replication_options, "user=postgres",
 				PGC_POSTMASTER, GUC_SUPERUSER_ONLY, pgraft_check_replication_options);
+	define_text("pgraft.base_backup", "Base backups for new standbys and for restores.",
+				"A directory, or \"pgbackrest\". If empty, a new standby copies the primary.", NULL, "", PGC_SIGHUP,
+				GUC_SUPERUSER_ONLY, pgraft_check_base_backup);
 	define_text("pgraft.tablespace_mapping", "Directories for tablespaces whose directories on other members differ.",
 				"The format is \"/old=/new, ...\". An entry also applies to directories below.",
 				&pgraft_tablespace_mapping, "", PGC_POSTMASTER, 0, pgraft_tablespace_check_mapping);

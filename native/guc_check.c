@@ -109,3 +109,12 @@ pgraft_check_failover(bool *newval, void **extra, GucSource source)
 	take_over_settings(source);
 	return true;
 }
+
+bool
+pgraft_check_base_backup(char **newval, void **extra, GucSource source)
+{
+	if (**newval == '\0' || is_absolute_path(*newval) || strcmp(*newval, "pgbackrest") == 0)
+		return true;
+	GUC_check_errdetail("The value must be an absolute path, or \"pgbackrest\".");
+	return false;
+}

@@ -15,6 +15,7 @@
 
 #include "postmaster/postmaster.h"
 
+#include "failover/backup_recovery.h"
 #include "failover/commit.h"
 #include "failover/explain.h"
 #include "failover/guard.h"
@@ -57,6 +58,8 @@ _PG_init(void)
 	if (!process_shared_preload_libraries_in_progress)
 		return;
 	pgraft_define_settings();
+	if (pgraft_backup_recovery_install())
+		return;
 	if (pgraft_start_needs_install())
 	{
 		/* Another library can use the same id for its WAL records. */
@@ -91,7 +94,7 @@ _PG_init(void)
 		pgraft_isolation_install();
 		pgraft_commit_install();
 		pgraft_subscription_install();
-		pgraft_tablespace_install();
+		pgraft_tablespace_install(NULL);
 	}
 	pgraft_kv_lease_install_hook();
 	pgraft_worker_register();

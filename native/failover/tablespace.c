@@ -17,11 +17,14 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "commands/tablespace.h"
+#include "storage/fd.h"
 
 #include "failover/tablespace.h"
 #include "guc.h"
+#include "failover/work_directory.h"
 
 static void (*original_redo)(XLogReaderState *record);
+static const char *own_folder = NULL;
 
 /*
  * Reads the next "/old=/new" from a list that is separated by commas.  Returns false
@@ -87,6 +90,21 @@ pgraft_tablespace_map(const char *location)
 	return pstrdup(location);
 }
 
+/* A temporary server must not use the files of the running one; see org.pgraft.failover.offline.Tablespaces. */
+static char *
+own_directory(char *location)
+{
+	if (own_folder == NULL)
+		return location;
+
+	/* Recovery reports a directory that is missing. */
+	location = psprintf("%s/" PGRAFT_WORK_DIRECTORY, location);
+	(void) MakePGDirectory(location);
+	location = psprintf("%s/%s", location, own_folder);
+	(void) MakePGDirectory(location);
+	return location;
+}
+
 /*
  * Returns the directory for a tablespace that recovery creates.  It may have created it
  * before, also under another mapping.
@@ -101,7 +119,7 @@ find_location(Oid tablespace, const char *location)
 	snprintf(link, sizeof(link), "pg_tblspc/%u", tablespace);
 	length = readlink(link, target, sizeof(target) - 1);
 	if (length <= 0)
-		return pgraft_tablespace_map(location);
+		return own_directory(pgraft_tablespace_map(location));
 	target[length] = '\0';
 	return pstrdup(target);
 }
@@ -132,10 +150,11 @@ redo(XLogReaderState *record)
 	pfree(location);
 }
 
-/* Called while the library is preloaded. */
+/* Called while the library is preloaded.  "folder" is NULL, except for a temporary server. */
 void
-pgraft_tablespace_install(void)
+pgraft_tablespace_install(const char *folder)
 {
+	own_folder = folder;
 	original_redo = RmgrTable[RM_TBLSPC_ID].rm_redo;
 	RmgrTable[RM_TBLSPC_ID].rm_redo = redo;
 }

@@ -6,6 +6,6 @@
 
 extern bool pgraft_tablespace_check_mapping(char **newval, void **extra, GucSource source);
 extern char *pgraft_tablespace_map(const char *location);
-extern void pgraft_tablespace_install(void);
+extern void pgraft_tablespace_install(const char *folder);
 
 #endif /* PGRAFT_TABLESPACE_H */

@@ -159,3 +159,11 @@ pgraft_timeline_install(void)
 	previous_log_hook = emit_log_hook;
 	emit_log_hook = end_without_replay;
 }
+
+/* The same for a server without an engine, which ends its recovery in another way. */
+void
+pgraft_timeline_install_with(void (*at_end)(void))
+{
+	resource_manager.rm_cleanup = at_end;
+	pgraft_timeline_install();
+}

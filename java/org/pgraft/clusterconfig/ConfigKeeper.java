@@ -119,6 +119,11 @@ public final class ConfigKeeper implements AutoCloseable {
         return store.version() > 0;
     }
 
+    /** Whether the server has tried to use its latest version. */
+    public boolean isCurrent() {
+        return caughtUp && outcome.version() == store.version();
+    }
+
     /** Whether the server cannot use it. */
     public boolean hasFailed() {
         return outcome.version() > 0 && !outcome.error().isEmpty();

@@ -227,6 +227,11 @@ public final class Settings {
         return raw.text("restore_command");
     }
 
+    /** A directory with base backups, or {@code pgbackrest}; empty if standbys copy the primary. */
+    public String baseBackup() {
+        return raw.text("base_backup");
+    }
+
     /** The directory with the credentials that pgraft manages; empty if the operator manages them. */
     public Optional<Path> credentialsDir() {
         return Optional.of(raw.text("credentials_dir"))

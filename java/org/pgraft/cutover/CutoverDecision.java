@@ -35,6 +35,9 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
     /** The pooler lets clients wait for two minutes. */
     private static final long USUAL_PAUSE_SECONDS_MAX = 90;
 
+    /** A restore replays the WAL since the last checkpoint before its target, and the present data is unwanted. */
+    private static final long RESTORE_PAUSE_SECONDS_MAX = 3600;
+
     /** For checks and checkpoints, while clients work. */
     private static final long STEP_MILLIS_MAX = 600_000;
 
@@ -254,7 +257,8 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
 
     private long pauseMillisMax() {
         final String seconds = cutover().option("max_pause");
-        return 1000 * (seconds.isEmpty() ? USUAL_PAUSE_SECONDS_MAX : Long.parseLong(seconds));
+        final long usual = cutover().kind() == Kind.RESTORE ? RESTORE_PAUSE_SECONDS_MAX : USUAL_PAUSE_SECONDS_MAX;
+        return 1000 * (seconds.isEmpty() ? usual : Long.parseLong(seconds));
     }
 
     /** Returns the change that is due without a task. */

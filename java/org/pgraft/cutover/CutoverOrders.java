@@ -167,7 +167,13 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
 
     private Cutover restore(Map<String, String> options) throws PgraftException {
         final int source = options.containsKey("server") ? member(options.get("server")) : state.lastPrimary();
-        return prepare(Kind.RESTORE, options, alone(source), Set.of(source));
+        // The primary archives its latest WAL.
+        final Set<Integer> checking = new HashSet<>(List.of(source, state.primary()));
+        checking.retainAll(cluster.reports().keySet());
+        if (source != 0 && !checking.contains(source)) {
+            throw refused(server(source) + " does not respond", "Name another server with --server.");
+        }
+        return prepare(Kind.RESTORE, options, alone(source), checking);
     }
 
     /** The other members must still have the old release. The kept standby reports which one that is. */

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.pgraft.common.EngineThreads;
 import org.pgraft.config.Settings;
+import org.pgraft.cutover.restore.Restore;
 import org.pgraft.cutover.upgrade.Aftercare;
 import org.pgraft.cutover.upgrade.CatalogSource;
 import org.pgraft.cutover.upgrade.DebianStart;
@@ -229,7 +230,8 @@ public final class CutoverService implements AutoCloseable {
         final Procedure procedure =
                 switch (task.switches() ? origin.kind() : job.cutover().kind()) {
                     case UPGRADE -> upgrade;
-                    case RESTORE, ROLLBACK -> new Rollback();
+                    case RESTORE -> new Restore();
+                    case ROLLBACK -> new Rollback();
                 };
         switch (task) {
             case NONE -> throw new IllegalArgumentException();

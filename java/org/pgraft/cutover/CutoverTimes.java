@@ -14,6 +14,9 @@ import org.pgraft.failover.LeaderView;
 final class CutoverTimes {
     private static final long LOST_MILLIS = 15_000;
 
+    /** The recovery of a backup can have taken hours, so a slow restart must not discard it. */
+    private static final long RESTORE_LOST_MILLIS = 60_000;
+
     /** When each of the conditions that hold now was first seen. */
     private Map<List<Object>, Long> since = Map.of();
 
@@ -26,9 +29,10 @@ final class CutoverTimes {
         before = since;
         since = new HashMap<>();
         nowNanos = now;
+        final long lostMillis = cutover.kind() == Cutover.Kind.RESTORE ? RESTORE_LOST_MILLIS : LOST_MILLIS;
         final Set<Integer> lost = new HashSet<>();
         for (int node : members) {
-            if (!seen.servers().containsKey(node) && millis("silent", node) > LOST_MILLIS) {
+            if (!seen.servers().containsKey(node) && millis("silent", node) > lostMillis) {
                 lost.add(node);
             }
         }

@@ -15,6 +15,7 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.config.HostPort;
 import org.pgraft.config.Settings;
 import org.pgraft.cutover.CutoverService;
+import org.pgraft.cutover.restore.StandbyBackup;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.rebuild.ServerRebuild;
@@ -66,8 +67,11 @@ record LocalFailover(
             throws IOException {
         final Settings settings = parts.settings();
         final FailoverSettings failover = settings.failover();
-        final ServerRebuild rebuild =
-                new ServerRebuild(settings.pgdata(), Path.of(failover.programs()), failover.tablespaceMapping());
+        final ServerRebuild rebuild = new ServerRebuild(
+                settings.pgdata(),
+                Path.of(failover.programs()),
+                failover.tablespaceMapping(),
+                new StandbyBackup(config));
         final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
         final RestoreWatch restores = new RestoreWatch(settings.pgdata(), settings.dataDir());
         final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);

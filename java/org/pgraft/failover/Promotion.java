@@ -67,7 +67,7 @@ public record Promotion(
     }
 
     /** Whether the server has become the primary, and has admitted clients. */
-    boolean hasServed() {
+    public boolean hasServed() {
         return outageMillis != UNKNOWN;
     }
 

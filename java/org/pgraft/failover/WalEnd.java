@@ -17,6 +17,12 @@ public record WalEnd(long epoch, long position) implements Comparable<WalEnd> {
         return String.format("%X/%X", position >>> Integer.SIZE, position & 0xFFFFFFFFL);
     }
 
+    /** The reverse of {@link #lsn}. */
+    public static long parseLsn(String lsn) {
+        final String[] parts = lsn.split("/", 2);
+        return Long.parseLong(parts[0], 16) << Integer.SIZE | Long.parseLong(parts[1], 16);
+    }
+
     /** Orders logs as Raft does (Raft paper, section 5.4.1): the later last epoch wins, then the longer log. */
     @Override
     public int compareTo(WalEnd other) {

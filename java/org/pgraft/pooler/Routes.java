@@ -22,7 +22,7 @@ final class Routes {
     private static final long CLOSED_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
     /** The WAL position of the primary at a time. */
-    private record Position(long nanos, long lsn) {}
+    private record Position(long nanos, long timeline, long lsn) {}
 
     private final Map<Address, ServerView> views = new LinkedHashMap<>();
     private final Deque<Position> positions = new ArrayDeque<>();
@@ -53,7 +53,9 @@ final class Routes {
             answered.put(server, view.state());
         }
         if (primary().equals(Optional.of(server))) {
-            positions.addLast(new Position(now, view.lsn()));
+            // After a restore, standbys with the old data seem to be ahead.
+            positions.removeIf(position -> position.lsn() > view.lsn());
+            positions.addLast(new Position(now, view.timeline(), view.lsn()));
         }
         if (view.state() == State.CLOSING && server.equals(lastPrimary)) {
             closed = view;
@@ -131,7 +133,8 @@ final class Routes {
     private boolean isRecentStandby(Address server) {
         return state(server) == State.STANDBY
                 && positions.stream()
-                        .anyMatch(
-                                position -> position.lsn() <= views.get(server).lsn());
+                        .anyMatch(position ->
+                                position.timeline() <= views.get(server).timeline()
+                                        && position.lsn() <= views.get(server).lsn());
     }
 }

@@ -30,6 +30,7 @@ import org.pgraft.tool.cluster.SwitchoverCommand;
 import org.pgraft.tool.cluster.TransferCommand;
 import org.pgraft.tool.cluster.WatchCommand;
 import org.pgraft.tool.config.ConfigCommand;
+import org.pgraft.tool.cutover.RestoreCommand;
 import org.pgraft.tool.cutover.UpgradeCommand;
 import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
@@ -98,6 +99,7 @@ public final class Pgraft {
         commands.put("config", ConfigCommand.class);
         commands.put("restart", RestartCommand.class);
         commands.put("upgrade", UpgradeCommand.class);
+        commands.put("restore", RestoreCommand.class);
         commands.put("switchover", SwitchoverCommand.class);
         commands.put("failover", FailoverCommand.class);
         commands.put("pause", PauseCommand.class);

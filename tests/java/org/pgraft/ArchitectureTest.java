@@ -54,6 +54,7 @@ final class ArchitectureTest {
             "clusterconfig",
             "cutover.work",
             "cutover.upgrade",
+            "cutover.restore",
             "cutover",
             "failover.service",
             "ratis.storage",

@@ -2,6 +2,7 @@ package org.pgraft.cutover.work;
 
 import java.io.IOException;
 import java.util.List;
+import org.pgraft.failover.WalEnd;
 
 /** The output of {@code pg_controldata}. */
 public record ControlData(List<String> lines) {
@@ -19,8 +20,7 @@ public record ControlData(List<String> lines) {
 
     /** A position in the WAL. */
     public long position(String field) throws IOException {
-        final String[] parts = text(field).split("/", 2);
-        return Long.parseLong(parts[0], 16) << Integer.SIZE | Long.parseLong(parts[1], 16);
+        return WalEnd.parseLsn(text(field));
     }
 
     public long systemId() throws IOException {

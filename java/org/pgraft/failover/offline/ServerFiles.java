@@ -195,4 +195,20 @@ public record ServerFiles(Path data) {
         DurableFile.delete(walFolder(name));
         DurableFile.delete(folder(name));
     }
+
+    /**
+     * Directories can be moved only within one file system. In containers (overlayfs), other files have another device
+     * number.
+     */
+    public void checkMounts() throws IOException {
+        final Object device = Files.getAttribute(data, "unix:dev");
+        for (Path file : DurableFile.list(data)) {
+            if (isMoved(file)
+                    && Files.isDirectory(file)
+                    && !Files.getAttribute(file, "unix:dev").equals(device)) {
+                throw new IOException(
+                        "\"" + file + "\" is on another file system than the data directory. Only pg_wal can be");
+            }
+        }
+    }
 }

@@ -5,7 +5,9 @@ import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.pgraft.disk.DurableFile;
@@ -46,6 +48,15 @@ public final class Tablespaces {
             directories.add(existing(Files.readSymbolicLink(link)));
         }
         return directories;
+    }
+
+    /** The location of each tablespace, by its object id. For a folder, it is the place to which its files move. */
+    public static Map<String, Path> locations(Path data) throws IOException {
+        final Map<String, Path> locations = new HashMap<>();
+        for (Path link : links(data)) {
+            locations.put(link.getFileName().toString(), location(link));
+        }
+        return locations;
     }
 
     /** The object ids of the tablespaces. */

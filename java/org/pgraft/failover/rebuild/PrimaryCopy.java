@@ -116,28 +116,12 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
             throw new IOException(
                     "the primary runs PostgreSQL " + version + ", this server PostgreSQL " + files.version());
         }
-        checkMounts();
+        files.checkMounts();
         final FreeSpace space = new FreeSpace();
         final List<String> arguments = mapping.prepare(source.rows(TABLESPACES), files, name, space);
         space.require("the copy", "The present files stay until the copy works");
         RewindCheck.checkWritable(files.data());
         source.checkCopy();
         return arguments;
-    }
-
-    /**
-     * Directories can be moved only within one file system. In containers (overlayfs), other files have another device
-     * number.
-     */
-    private void checkMounts() throws IOException {
-        final Object device = Files.getAttribute(files.data(), "unix:dev");
-        for (Path file : DurableFile.list(files.data())) {
-            if (ServerFiles.isMoved(file)
-                    && Files.isDirectory(file)
-                    && !Files.getAttribute(file, "unix:dev").equals(device)) {
-                throw new IOException(
-                        "\"" + file + "\" is on another file system than the data directory. Only pg_wal can be");
-            }
-        }
     }
 }

@@ -49,6 +49,7 @@ public final class ServerRebuild implements AutoCloseable {
 
     private final ServerFiles files;
     private final PrimaryCopy copy;
+    private final BackupSource backups;
     private final int rewinds;
     private final ExecutorService thread =
             Executors.newSingleThreadExecutor(work -> EngineThreads.daemon("pgraft-rebuild", work));
@@ -60,6 +61,7 @@ public final class ServerRebuild implements AutoCloseable {
     private volatile FailoverState state = FailoverState.INITIAL;
     private volatile boolean planned;
     private volatile boolean copied;
+    private volatile boolean backupFailed;
 
     /** Whether the thread only deletes files, which may continue while the server is promoted. */
     private volatile boolean deleting;
@@ -73,7 +75,8 @@ public final class ServerRebuild implements AutoCloseable {
      * @param tablespaces value of {@code pgraft.tablespace_mapping}
      * @throws IOException if the data directory cannot be read
      */
-    public ServerRebuild(Path data, Path programs, String tablespaces) throws IOException {
+    public ServerRebuild(Path data, Path programs, String tablespaces, BackupSource backups) throws IOException {
+        this.backups = backups;
         files = new ServerFiles(data);
         copy = new PrimaryCopy(files, programs, TablespaceMapping.parse(tablespaces));
         rewinds = files.names(Kind.REWOUND).size();
@@ -186,11 +189,33 @@ public final class ServerRebuild implements AutoCloseable {
 
     private void copyNow(String primary) throws IOException, InterruptedException {
         deleteUnneeded();
-        final String folder = copy.take(
-                primary + CONNECTION,
-                percent -> progress = progress(ServerState.COPYING, COPY + ", " + percent + " %"));
+        final Optional<String> filled = fromBackup(primary);
+        final String folder = filled.isPresent()
+                ? filled.get()
+                : copy.take(
+                        primary + CONNECTION,
+                        percent -> progress = progress(ServerState.COPYING, COPY + ", " + percent + " %"));
         final Kind kind = replaced.isPresent() ? Kind.OLD : Kind.EMPTY;
         plan(Plan.copy(files.unused(kind, replaced.orElse(WalEnd.EMPTY)), folder));
+    }
+
+    /** Returns the folder. If the present files are a copy that has never streamed, the backup can be the reason. */
+    private Optional<String> fromBackup(String primary) throws IOException, InterruptedException {
+        if (copied || backupFailed) {
+            return Optional.empty();
+        }
+        final String folder = files.unused(Kind.NEW, WalEnd.EMPTY);
+        files.delete(Kind.NEW);
+        try {
+            return backups.fill(
+                            folder, primary + CONNECTION, state, text -> progress = progress(ServerState.COPYING, text))
+                    ? Optional.of(folder)
+                    : Optional.empty();
+        } catch (BackupSource.UnusableException e) {
+            LOG.warn("copying the primary, because the base backup cannot be used: {}", e.getMessage());
+            backupFailed = true;
+            return Optional.empty();
+        }
     }
 
     /**
@@ -290,6 +315,7 @@ public final class ServerRebuild implements AutoCloseable {
         files.forgetCopied();
         files.markStandby();
         copied = false;
+        backupFailed = false;
         deleting = true;
         try {
             files.delete(Kind.NEW);

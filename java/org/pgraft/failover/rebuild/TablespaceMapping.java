@@ -15,12 +15,12 @@ import org.pgraft.failover.offline.Tablespaces;
  *
  * @param entries directories of other members, and those of this server
  */
-record TablespaceMapping(List<Entry> entries) {
+public record TablespaceMapping(List<Entry> entries) {
     /** Applies to a directory and all below it. */
-    record Entry(Path from, Path to) {}
+    public record Entry(Path from, Path to) {}
 
     /** @param setting a valid value of {@code pgraft.tablespace_mapping} */
-    static TablespaceMapping parse(String setting) {
+    public static TablespaceMapping parse(String setting) {
         final List<Entry> entries = new ArrayList<>();
         for (String entry : setting.split(",")) {
             final int separator = entry.indexOf('=');
@@ -33,7 +33,7 @@ record TablespaceMapping(List<Entry> entries) {
         return new TablespaceMapping(entries);
     }
 
-    Path map(Path location) {
+    public Path map(Path location) {
         return entries.stream()
                 .filter(entry -> location.startsWith(entry.from))
                 .findFirst()
@@ -73,7 +73,8 @@ record TablespaceMapping(List<Entry> entries) {
         return path.replace("=", "\\=");
     }
 
-    private static void check(Path local, ServerFiles files) throws IOException {
+    /** Fails unless this server can have the files of a tablespace in a directory. */
+    public static void check(Path local, ServerFiles files) throws IOException {
         if (!Files.isDirectory(local) || !Files.isWritable(local)) {
             throw new IOException("directory \"" + local + "\" of a tablespace "
                     + (Files.isDirectory(local) ? "is not writable" : "does not exist")

@@ -1,17 +1,14 @@
 package org.pgraft.failover.service;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.pgraft.common.EngineThreads;
-import org.pgraft.failover.offline.Program;
+import org.pgraft.failover.offline.RestoreCommand;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -130,40 +127,10 @@ public final class ArchivedTimelines implements AutoCloseable {
     }
 
     private boolean exists(long timeline) throws IOException, InterruptedException {
-        final Path target = data.resolve(TARGET);
-        Files.createDirectories(target.getParent());
-        Files.deleteIfExists(target);
-        try {
-            return Program.run(List.of("/bin/sh", "-c", command(String.format("%08X.history", timeline))), line -> {})
-                            == 0
-                    && Files.exists(target)
-                    && HISTORY.matcher(Files.readString(target, StandardCharsets.ISO_8859_1))
-                            .matches();
-        } finally {
-            Files.deleteIfExists(target);
-        }
-    }
-
-    /**
-     * Replaces the placeholders as PostgreSQL does. The command may delete no WAL, so the oldest file that it must keep
-     * is the first.
-     */
-    private String command(String file) {
-        final StringBuilder result = new StringBuilder();
-        final String text = command;
-        for (int i = 0; i < text.length(); i++) {
-            final char placeholder = text.charAt(i) == '%' && i + 1 < text.length() ? text.charAt(i + 1) : ' ';
-            final String value = switch (placeholder) {
-                case 'f' -> file;
-                case 'p' -> TARGET;
-                case 'r' -> "0".repeat(24);
-                case '%' -> "%";
-                default -> "";
-            };
-            result.append(value.isEmpty() ? text.charAt(i) : value);
-            i += value.isEmpty() ? 0 : 1;
-        }
-        return result.toString();
+        return new RestoreCommand(data, command)
+                .history(timeline, Path.of(TARGET))
+                .filter(HISTORY.asMatchPredicate())
+                .isPresent();
     }
 
     /** Ends a search. */

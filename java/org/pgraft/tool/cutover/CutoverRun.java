@@ -48,6 +48,16 @@ final class CutoverRun {
         return state;
     }
 
+    /** Whether the cutover is known to have the options of this command. */
+    boolean hasOrdered() {
+        return ordered;
+    }
+
+    /** An option for {@link #prepare}, unless its value is null. */
+    static Optional<String> option(String name, Object value) {
+        return Optional.ofNullable(value).map(given -> name + "=" + given);
+    }
+
     /**
      * Orders a cutover unless one is in progress, and waits until it is prepared.
      *

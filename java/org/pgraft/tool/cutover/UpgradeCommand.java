@@ -1,5 +1,7 @@
 package org.pgraft.tool.cutover;
 
+import static org.pgraft.tool.cutover.CutoverRun.option;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -191,10 +193,6 @@ public final class UpgradeCommand implements Action {
                         option("keep", kept))
                 .flatMap(Optional::stream)
                 .toList();
-    }
-
-    private static Optional<String> option(String name, Object value) {
-        return Optional.ofNullable(value).map(given -> name + "=" + given);
     }
 
     private List<String> changes(String kept) {

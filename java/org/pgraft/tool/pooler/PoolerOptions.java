@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.pgraft.config.HostPort;
+import org.pgraft.credentials.Roles;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Ports;
 import picocli.CommandLine.Option;
@@ -129,7 +130,7 @@ final class PoolerOptions {
     }
 
     String role() {
-        return "pgraft_pooler_" + name;
+        return Roles.POOLER_PREFIX + name;
     }
 
     List<Path> tlsFiles() {

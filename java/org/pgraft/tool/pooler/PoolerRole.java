@@ -8,6 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.pgraft.config.HostPort;
+import org.pgraft.credentials.Roles;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
@@ -16,16 +17,6 @@ import org.pgraft.tool.sql.Session;
 /** The role with which the agent and PgBouncer log in on the servers. */
 record PoolerRole(PoolerOptions options) {
     private static final Pattern NOT_ADMITTED = Pattern.compile("pg_hba.conf.*for host \"([^\"]+)\"");
-    /** They replace defaults that are meant for applications. Another isolation level would delay VACUUM. */
-    private static final List<String> SETTINGS = List.of(
-            "search_path = pg_catalog, pg_temp",
-            "default_transaction_isolation = 'read committed'",
-            "statement_timeout = 0",
-            "idle_session_timeout = 0",
-            "log_statement = none",
-            "log_duration = off",
-            "log_min_duration_statement = -1");
-
     /** Logs in on the primary as the superuser, and asks for the password if it is necessary. */
     Session logIn() {
         return logIn(endpoint(options.servers(), options.user).with("target_session_attrs", "primary"));
@@ -113,8 +104,8 @@ record PoolerRole(PoolerOptions options) {
             primary.command("CREATE ROLE %I LOGIN", role);
         }
         primary.command("GRANT CONNECT ON DATABASE %I TO %I", options.database, role);
-        primary.command("GRANT EXECUTE ON FUNCTION pgraft_pooler_poll, pgraft_pooler_password TO %I", role);
-        SETTINGS.forEach(setting -> primary.command("ALTER ROLE %I SET " + setting, role));
+        primary.command("GRANT EXECUTE ON FUNCTION " + Roles.POOLER_FUNCTIONS + " TO %I", role);
+        Roles.POOLER_SETTINGS.forEach(setting -> primary.command("ALTER ROLE %I SET " + setting, role));
         primary.command("ALTER ROLE %I PASSWORD %L", role, primary.scramSecret(password));
         primary.rows("COMMIT");
     }

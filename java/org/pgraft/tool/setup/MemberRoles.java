@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.Roles;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
@@ -21,7 +22,7 @@ import org.pgraft.tool.sql.Session;
  */
 record MemberRoles(Session session) {
     static final String DEPENDENT_OBJECTS = "2BP01";
-    static final String GROUP = "pgraft_members";
+    static final String GROUP = Roles.MEMBERS;
     static final String ACCESS = "hostssl  replication,all  +" + GROUP + "  all  scram-sha-256";
 
     /** The password identifies the server, so no certificate is verified, whatever the user's files contain. */

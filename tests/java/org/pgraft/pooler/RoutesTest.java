@@ -128,4 +128,14 @@ final class RoutesTest {
         routes.see(B, new ServerView(State.UNAVAILABLE, 4, 200), 10 * MAX_LAG);
         assertEquals(to(), reads());
     }
+
+    @Test
+    void when_the_primary_was_restored_then_standbys_with_the_old_data_get_no_reads() {
+        seeHealthyCluster();
+        routes.see(A, new ServerView(State.PRIMARY, 4, 50), 1);
+        assertEquals(to(A), reads());
+
+        routes.see(B, new ServerView(State.STANDBY, 4, 50), 2);
+        assertEquals(to(B), reads());
+    }
 }

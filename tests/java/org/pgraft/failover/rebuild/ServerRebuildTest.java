@@ -24,7 +24,8 @@ final class ServerRebuildTest {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final ServerFiles files = new ServerFiles(data);
         Plan.copy("old-1", "new-1").write(files);
-        try (ServerRebuild rebuild = new ServerRebuild(data, Path.of("/nowhere"), "")) {
+        try (ServerRebuild rebuild =
+                new ServerRebuild(data, Path.of("/nowhere"), "", (folder, primary, state, progress) -> false)) {
             assertFalse(rebuild.cancel());
             Await.until("the plan is canceled", rebuild::cancel);
             assertFalse(Plan.exists(files));
@@ -42,7 +43,8 @@ final class ServerRebuildTest {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final Path mark = data.resolve("pgsql_tmp_pgraft/standby");
         for (int i = 0; i < 300; i++) {
-            try (ServerRebuild rebuild = new ServerRebuild(data, Path.of("/nowhere"), "")) {
+            try (ServerRebuild rebuild =
+                    new ServerRebuild(data, Path.of("/nowhere"), "", (folder, primary, state, progress) -> false)) {
                 rebuild.following(FailoverState.INITIAL);
                 LockSupport.parkNanos(i * 10_000L);
                 while (!rebuild.cancel()) {

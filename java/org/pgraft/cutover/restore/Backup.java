@@ -1,0 +1,73 @@
+package org.pgraft.cutover.restore;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.pgraft.clusterconfig.ServerValues;
+import org.pgraft.config.Settings;
+import org.pgraft.cutover.work.Refusal;
+import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.offline.RestoreCommand;
+import org.pgraft.failover.offline.ServerFiles;
+
+/** A complete base backup, and the WAL archive that continues it. */
+interface Backup {
+    /**
+     * What is needed to choose a backup.
+     *
+     * @param name its directory or label
+     * @param end a recovery cannot stop before this position
+     * @param time when it was completed, rounded down to a second
+     */
+    record Facts(String name, String release, long systemId, WalEnd end, Instant time) {}
+
+    Facts facts();
+
+    /** The history file of a timeline, if the archive has it. */
+    Optional<String> history(long timeline) throws IOException, InterruptedException;
+
+    /** Copies the files into an empty folder. */
+    void copyTo(Recovery recovery, Locations locations) throws IOException, InterruptedException;
+
+    /** The setting for a server in this folder. */
+    String restoreCommand(Path folder);
+
+    /**
+     * Returns the backups of the server's release, the latest first. There is at least one.
+     *
+     * @param place a directory, {@code pgbackrest}, or {@code pgbackrest:LABEL}
+     */
+    static List<Backup> list(Settings settings, String place) throws IOException, InterruptedException {
+        final String command = ServerValues.inUse(settings).getOrDefault("restore_command", "");
+        if (command.isBlank()) {
+            throw new Refusal("restore_command is not set", "Set it with pgraft config set.");
+        }
+        final List<Backup> all = place.startsWith("/")
+                ? PlainBackup.list(Path.of(place), new RestoreCommand(settings.pgdata(), command))
+                : PgBackRest.list(command, place.replaceFirst("pgbackrest:?", ""));
+        if (all.isEmpty()) {
+            throw new Refusal(
+                    "there is no complete base backup in \"" + place + "\"",
+                    "Use one of pgBackRest, or a full one of pg_basebackup in the plain format, with its manifest.");
+        }
+        final String release = new ServerFiles(settings.pgdata()).version();
+        final List<Backup> usable = all.stream()
+                .filter(backup -> backup.facts().release().equals(release))
+                .sorted(Comparator.comparing(
+                        Backup::facts,
+                        Comparator.comparing(Facts::time)
+                                .thenComparing(Facts::end)
+                                .reversed()))
+                .toList();
+        if (usable.isEmpty()) {
+            throw new Refusal(
+                    "the backup is of PostgreSQL " + all.get(0).facts().release() + ", but this server runs PostgreSQL "
+                            + release,
+                    "Restore it in a new cluster with that release.");
+        }
+        return usable;
+    }
+}

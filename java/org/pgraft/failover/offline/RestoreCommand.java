@@ -1,0 +1,51 @@
+package org.pgraft.failover.offline;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The {@code restore_command} of a server. It always runs in the data directory, on which it can depend. */
+public record RestoreCommand(Path data, String text) {
+    private static final Pattern PLACEHOLDER = Pattern.compile("%[fpr%]");
+
+    public static String historyName(long timeline) {
+        return String.format("%08X.history", timeline);
+    }
+
+    /**
+     * Fetches the history file of a timeline. Empty if the command fails.
+     *
+     * @param temporary a file for this purpose, relative to the data directory
+     */
+    public Optional<String> history(long timeline, Path temporary) throws IOException, InterruptedException {
+        final Path target = data.resolve(temporary);
+        Files.createDirectories(target.getParent());
+        Files.deleteIfExists(target);
+        try {
+            // The engine runs in the data directory.
+            final String command = expand(historyName(timeline), temporary.toString(), "%");
+            return Program.run(List.of("/bin/sh", "-c", command), line -> {}) == 0 && Files.exists(target)
+                    ? Optional.of(Files.readString(target, StandardCharsets.ISO_8859_1))
+                    : Optional.empty();
+        } finally {
+            Files.deleteIfExists(target);
+        }
+    }
+
+    /** The setting for a temporary server in a folder of the data directory. */
+    public String forFolder(Path folder) {
+        return "cd " + folder.relativize(data) + " || exit; " + expand("%f", data.relativize(folder) + "/%p", "%%");
+    }
+
+    /** The command may delete no WAL, so the oldest file that it must keep is the first. */
+    private String expand(String file, String path, String percent) {
+        final Map<String, String> values = Map.of("%f", file, "%p", path, "%r", "0".repeat(24), "%%", percent);
+        return PLACEHOLDER.matcher(text).replaceAll(found -> Matcher.quoteReplacement(values.get(found.group())));
+    }
+}

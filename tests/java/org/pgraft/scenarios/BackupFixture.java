@@ -1,0 +1,135 @@
+package org.pgraft.scenarios;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.NodeHost;
+import org.pgraft.harness.Output;
+import org.pgraft.harness.Session;
+import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
+
+/** Base class of the tests with a WAL archive and base backups. They are on the machine of the first primary. */
+abstract class BackupFixture extends ClusterTest {
+    FailoverCluster cluster;
+    String archive;
+    String backups;
+
+    private TestNode storage;
+
+    /** Starts three servers with a table of orders. */
+    void start() throws Exception {
+        cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("archive_mode", "on"));
+        closeAfterTest(cluster.cluster());
+        for (TestNode node : cluster.nodes()) {
+            node.set(
+                    "pgraft.tablespace_mapping",
+                    cluster.cluster().others(node).stream()
+                            .map(other -> disk(other) + "=" + disk(node))
+                            .collect(Collectors.joining(", ")));
+        }
+        cluster.form();
+        startArchive();
+    }
+
+    static String disk(TestNode node) {
+        return node.host().directory() + "/disk";
+    }
+
+    void startArchive() throws Exception {
+        storage = cluster.primary();
+        archive = storage.host().directory() + "/archive";
+        backups = storage.host().directory() + "/backups";
+        shell("mkdir " + archive + " " + backups);
+        configure(archiveCommand(), restoreCommand());
+        sql("CREATE TABLE orders AS SELECT 'tent' AS item");
+    }
+
+    /** It refuses to change a file, so a timeline that is used twice stops the archive. */
+    String archiveCommand() {
+        return "archive_command=f=" + archive
+                + "/%f; case $f in *.history) ;; *) [ ! -e $f ] || exec cmp %p $f;; esac; cp %p $f.new && mv $f.new $f";
+    }
+
+    String restoreCommand() {
+        return "restore_command=cp " + archive + "/%f %p";
+    }
+
+    void configure(String... settings) throws InterruptedException {
+        Tool.through(cluster.primary())
+                .text(Stream.concat(Stream.of("config", "set"), Stream.of(settings))
+                        .toArray(String[]::new));
+    }
+
+    String shell(String script) {
+        return storage.host().run("sh", "-ec", script).orFail(script).text().strip();
+    }
+
+    void sql(String... statements) throws Exception {
+        try (Session session = cluster.primary().connect()) {
+            for (String statement : statements) {
+                session.run(statement);
+            }
+        }
+    }
+
+    void backUp(String name, String... options) throws Exception {
+        final NodeHost host = cluster.primary().host();
+        host.run(
+                        "sh",
+                        "-c",
+                        "%s/pg_basebackup -h %s -p %d -U postgres -N -c fast -D %s/%s %s"
+                                .formatted(
+                                        host.binaries(),
+                                        host.address(),
+                                        host.serverPort(),
+                                        backups,
+                                        name,
+                                        String.join(" ", options)))
+                .orFail("pg_basebackup");
+    }
+
+    /** Returns the option for a restore to the time after this order. */
+    String order(String item) throws Exception {
+        sql("INSERT INTO orders VALUES ('" + item + "')");
+        return "--time=" + Instant.now();
+    }
+
+    String restore(String... options) throws InterruptedException {
+        return tryRestore(cluster.primary(), options).orFail("pgraft restore").text();
+    }
+
+    Output tryRestore(TestNode node, String... options) {
+        final List<String> arguments = new ArrayList<>(List.of("restore", "--yes"));
+        arguments.addAll(List.of(options));
+        if (arguments.stream().noneMatch(option -> option.startsWith("--backup"))) {
+            arguments.add("--backup=" + backups);
+        }
+        return Tool.through(node).run(arguments.toArray(String[]::new));
+    }
+
+    /** All servers stream, and have these items. */
+    void assertOrders(String items) throws Exception {
+        assertEquals(items, cluster.primary().text("SELECT string_agg(item, ' ' ORDER BY item) FROM orders"));
+        cluster.assertSameData();
+    }
+
+    void createTablespace(String name) throws Exception {
+        cluster.nodes().forEach(node -> shell("mkdir -p " + disk(node) + "/" + name));
+        sql("CREATE TABLESPACE " + name + " LOCATION '" + disk(cluster.primary()) + "/" + name + "'");
+    }
+
+    /** How often the servers have begun to fill themselves from a backup, minus how often they gave up. */
+    long filled() {
+        return cluster.nodes().stream()
+                .mapToLong(node ->
+                        node.logged("instead of copying the primary") - node.logged("the base backup cannot be used"))
+                .sum();
+    }
+}
