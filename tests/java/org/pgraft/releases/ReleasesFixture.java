@@ -120,7 +120,8 @@ abstract class ReleasesFixture {
         for (String name : List.of("n1", "n2", "n3")) {
             members.add(machine(name));
         }
-        onAll(script);
+        // All machines share the processors, so a lease must survive some delay.
+        onAll("echo pgraft.election_timeout = 4s >>/etc/postgresql-common/createcluster.conf; " + script);
     }
 
     /** Runs a script on all members at the same time. Fails as soon as one of them does. */
