@@ -2,6 +2,7 @@ package org.pgraft.tool.cutover;
 
 import static org.pgraft.tool.cutover.CutoverRun.option;
 
+import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -118,12 +119,32 @@ public final class UpgradeCommand implements Action {
             final CutoverState last = run.state();
             final Long reached = finish ? connection.call(UpgradeCommand::releaseOfPrimary) : release;
             if (reached != null && !check && last.kept() == null) {
-                new DebianNames(reached, out, confirmation).renameAll(target);
+                renameServers(reached, connection, out);
             }
         }
         final Optional<Sandbox> sandbox = target.sandbox();
         if (sandbox.isPresent()) {
             Sandbox.open(sandbox.get().directory()).adoptRelease();
+        }
+    }
+
+    private void renameServers(long reached, Connection connection, Output out) throws IOException, InterruptedException {
+        List<String> names = connection.call(session -> DebianNames.remaining(session, List.of()));
+final Optional<Target> moved = new DebianNames(reached, out, confirmation).renameRunning(target);
+        if (confirmation.isDryRun()) {
+            return;
+        }
+        // The file with the passwords of the members has moved, too.
+        try (Connection current = moved.isPresent() ? new Connection(moved.get()) : connection) {
+            
+            do {
+                final List<String> before = names;
+                names = current.call(session -> DebianNames.remaining(session, before));
+                if (!names.isEmpty()) {
+                    out.progress("waiting until root has run pgraft upgrade " + reached + " on " + String.join(", ", names));
+                    TimeUnit.SECONDS.sleep(1);
+                }
+            } while (!names.isEmpty());
         }
     }
 

@@ -1,5 +1,6 @@
 package org.pgraft.tool.setup;
 
+import java.util.List;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,12 +62,11 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
     }
 
     /**
-     * Renames the server of this machine if root runs the command, and waits for the other machines.
+     * Renames the server of this machine if root runs the command. Returns its new place.
      *
      * @param target the cluster, which runs the release, and keeps no standby on another one
      */
-    public void renameAll(Target target) throws IOException, InterruptedException {
-        Target current = target;
+    public Optional<Target> renameRunning(Target target) throws IOException, InterruptedException {
         if (Account.startedByRoot() && !target.isRemote() && target.sandbox().isEmpty()) {
             for (LocalServer server : LocalServer.ofDebian()) {
                 final Optional<DebianCluster> name = outdatedName(server);
@@ -74,14 +74,11 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
                     final Renaming renaming = Renaming.of(
                             name.get(), (int) release, server.becomeOwner().data());
                     rename(renaming);
-                    current = Target.at(renaming.after().data());
-                    break;
+                    return Optional.of(Target.at(renaming.after().data()));
                 }
             }
         }
-        if (!confirmation.isDryRun()) {
-            awaitOthers(current);
-        }
+        return Optional.empty();
     }
 
     private void rename(Renaming renaming) throws IOException, InterruptedException {
@@ -187,32 +184,15 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
         }
     }
 
-    /** A server that does not respond remains in the list, because it probably restarts. */
-    private void awaitOthers(Target target) throws IOException, InterruptedException {
-        final Set<String> awaited = new TreeSet<>();
-        while (true) {
-            final Set<String> before = Set.copyOf(awaited);
-            try (Session session = target.connect()) {
-                for (Member member : Member.all(session)) {
-                    if (isMisnamed(member.detail())) {
-                        awaited.add(member.name());
-                    } else if (member.isReady()) {
-                        awaited.remove(member.name());
-                    }
-                }
-                if (awaited.isEmpty()) {
-                    return;
-                }
-            } catch (ToolException e) {
-                if (!e.isTemporary()) {
-                    throw e;
-                }
-            }
-            if (!awaited.equals(before)) {
-                out.progress(
-                        "waiting until root has run pgraft upgrade " + release + " on " + String.join(", ", awaited));
-            }
-            TimeUnit.SECONDS.sleep(1);
-        }
+    /**
+     * Returns the members that are not renamed yet.
+     *
+     * @param before the last result. These members remain while they restart
+     */
+    public static List<String> remaining(Session session, List<String> before) {
+        return Member.all(session).stream()
+                .filter(member -> isMisnamed(member.detail()) || (before.contains(member.name()) && !member.isReady()))
+                .map(Member::name)
+                .toList();
     }
 }

@@ -19,7 +19,7 @@ import org.pgraft.tool.sql.Session;
 final class RenamingTurn {
     private final Output out;
     private String lease;
-    private String shown = "";
+    
 
     RenamingTurn(Output out) {
         this.out = out;
@@ -74,7 +74,7 @@ final class RenamingTurn {
         final FaultTolerance tolerance = FaultTolerance.of(session);
         return Boolean.TRUE.equals(tolerance.survives())
                 || members.stream().filter(Member::votes).count() < 3
-                || waitFor(tolerance.message());
+                || waitFor(members.stream().filter(Member::isGone).findFirst().map(member -> member.name() + " is not ready.").orElse(tolerance.message()));
     }
 
     /** Returns when the server works under its new name. */
@@ -96,10 +96,7 @@ final class RenamingTurn {
     }
 
     private boolean waitFor(String reason) {
-        if (!reason.equals(shown)) {
-            out.progress("waiting: " + reason);
-        }
-        shown = reason;
+        out.progress("waiting: " + reason);
         return false;
     }
 

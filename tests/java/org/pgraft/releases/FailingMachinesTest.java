@@ -61,7 +61,7 @@ final class FailingMachinesTest extends ReleasesFixture {
         CompletableFuture<String> command = waiting.begin("pgraft upgrade 19 --yes >/root/output 2>&1");
         Await.until(
                 "the cluster cannot spare a server",
-                () -> waiting.root("cat /root/output").contains("waiting: The cluster cannot survive"));
+                () -> waiting.root("cat /root/output").contains("waiting: " + off.name() + " is not ready"));
         off.start();
         awaitRelease(19);
         onAll("[ -e /root/output ] || pgraft upgrade 19 --yes");
