@@ -17,8 +17,12 @@ import org.pgraft.tool.sql.Session;
  * may expire, also if the command was killed.
  */
 final class RenamingTurn {
+    /** Standbys that wait go first. Otherwise each server could have to switch over. */
+    private static final int PRIMARY_DELAY_SECONDS = 5;
+
     private final Output out;
     private String lease;
+    private int calmSeconds;
     
 
     RenamingTurn(Output out) {
@@ -29,7 +33,7 @@ final class RenamingTurn {
     void take(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
             release(session);
-            if (!canSpare(session)) {
+            if (!canSpare(session) || (self.state().equals("running") && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
                 return false;
             }
             lease = session.text(
@@ -97,6 +101,7 @@ final class RenamingTurn {
 
     private boolean waitFor(String reason) {
         out.progress("waiting: " + reason);
+        calmSeconds = 0;
         return false;
     }
 

@@ -59,7 +59,6 @@ final class AllReleasesTest extends ReleasesFixture {
         String files = onAll(inode);
 
         String output = onAll("pgraft upgrade --yes " + release);
-        System.out.println(output);
 
         assertEquals("", endLoad(release), "errors of the application");
         assertEquals(files, onAll(inode), "no server has copied the tables");

@@ -155,7 +155,9 @@ abstract class ReleasesFixture {
 
     void installApplication() throws Exception {
         primary().sql(SCHEMA);
-        app.root("PGPASSWORD=secret pgraft pooler setup --yes n1 n2 n3");
+        String servers =
+                primary().sql("SELECT string_agg(name, ' ') FROM pgraft_failover_status() WHERE role <> 'witness'");
+        app.root("PGPASSWORD=secret pgraft pooler setup --yes " + servers);
     }
 
     static void await(String what, Callable<String> probe, String expected) throws InterruptedException {
