@@ -43,6 +43,8 @@ abstract class ReleasesFixture {
             CREATE TABLE written (client text, number int PRIMARY KEY, analyzed boolean DEFAULT analyzed(),
                 release int DEFAULT current_setting('server_version_num')::int / 10000);
             GRANT ALL ON items, written TO app;
+            -- Debian's suites can be on different minor releases. 17.12 sets the option pg_attver, which 18.6 refuses.
+            UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384;
             SELECT pgraft_kv_put('key', 'kept')
             """;
 
