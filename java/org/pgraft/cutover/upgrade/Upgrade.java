@@ -202,7 +202,10 @@ public final class Upgrade implements Procedure {
     public void switchFiles(Job job) throws IOException, InterruptedException {
         if (Files.notExists(completeMark(job))) {
             NewRelease.committed(job).adopt();
-            failedLinks.incrementAndGet();
+            // While the first servers restart, no member can send the catalog.
+            if (job.state().primary() != 0) {
+                failedLinks.incrementAndGet();
+            }
             link(job, job.state().origin().data(), job.state().origin().source());
             failedLinks.set(0);
         }
