@@ -2,13 +2,13 @@ package org.pgraft.tool.cutover;
 
 import static org.pgraft.tool.cutover.CutoverRun.option;
 
-import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
@@ -128,20 +128,22 @@ public final class UpgradeCommand implements Action {
         }
     }
 
-    private void renameServers(long reached, Connection connection, Output out) throws IOException, InterruptedException {
+    private void renameServers(long reached, Connection connection, Output out)
+            throws IOException, InterruptedException {
         List<String> names = connection.call(session -> DebianNames.remaining(session, List.of()));
-final Optional<Target> moved = new DebianNames(reached, out, confirmation).renameRunning(target);
+        final Optional<Target> moved = new DebianNames(reached, out, confirmation).renameRunning(target);
         if (confirmation.isDryRun()) {
             return;
         }
         // The file with the passwords of the members has moved, too.
         try (Connection current = moved.isPresent() ? new Connection(moved.get()) : connection) {
-            
+
             do {
                 final List<String> before = names;
                 names = current.call(session -> DebianNames.remaining(session, before));
                 if (!names.isEmpty()) {
-                    out.progress("waiting until root has run pgraft upgrade " + reached + " on " + String.join(", ", names));
+                    out.progress(
+                            "waiting until root has run pgraft upgrade " + reached + " on " + String.join(", ", names));
                     TimeUnit.SECONDS.sleep(1);
                 }
             } while (!names.isEmpty());

@@ -1,14 +1,11 @@
 package org.pgraft.tool.setup;
 
-import java.util.List;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.pgraft.config.DebianCluster;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Confirmation;

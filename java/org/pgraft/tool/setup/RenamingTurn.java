@@ -23,7 +23,6 @@ final class RenamingTurn {
     private final Output out;
     private String lease;
     private int calmSeconds;
-    
 
     RenamingTurn(Output out) {
         this.out = out;
@@ -78,7 +77,11 @@ final class RenamingTurn {
         final FaultTolerance tolerance = FaultTolerance.of(session);
         return Boolean.TRUE.equals(tolerance.survives())
                 || members.stream().filter(Member::votes).count() < 3
-                || waitFor(members.stream().filter(Member::isGone).findFirst().map(member -> member.name() + " is not ready.").orElse(tolerance.message()));
+                || waitFor(members.stream()
+                        .filter(Member::isGone)
+                        .findFirst()
+                        .map(member -> member.name() + " is not ready.")
+                        .orElse(tolerance.message()));
     }
 
     /** Returns when the server works under its new name. */
