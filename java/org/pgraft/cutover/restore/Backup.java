@@ -10,7 +10,7 @@ import org.pgraft.clusterconfig.ServerValues;
 import org.pgraft.config.Settings;
 import org.pgraft.cutover.work.Refusal;
 import org.pgraft.failover.WalEnd;
-import org.pgraft.failover.offline.RestoreCommand;
+import org.pgraft.failover.offline.ArchiveReader;
 import org.pgraft.failover.offline.ServerFiles;
 
 /** A complete base backup, and the WAL archive that continues it. */
@@ -46,7 +46,7 @@ interface Backup {
             throw new Refusal("restore_command is not set", "Set it with pgraft config set.");
         }
         final List<Backup> all = place.startsWith("/")
-                ? PlainBackup.list(Path.of(place), new RestoreCommand(settings.pgdata(), command))
+                ? PlainBackup.list(Path.of(place), new ArchiveReader(settings.pgdata(), command))
                 : PgBackRest.list(command, place.replaceFirst("pgbackrest:?", ""));
         if (all.isEmpty()) {
             throw new Refusal(

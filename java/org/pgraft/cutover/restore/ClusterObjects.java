@@ -26,11 +26,12 @@ final class ClusterObjects {
     private static final long QUERY_MILLIS = 20_000;
     private static final Pattern USER = Pattern.compile("\\buser\\s*=\\s*'?([\\w.-]+)");
 
-    private static final String POOLERS = """
+    private static final String POOLER_NAME = "^" + Roles.POOLER_PREFIX + "[A-Za-z0-9._-]+$";
+private static final String POOLERS = """
             SELECT rolname FROM pg_proc, aclexplode(proacl) JOIN pg_roles r ON r.oid = grantee
             WHERE proname = 'pgraft_pooler_poll' AND pronamespace = 'pg_catalog'::regnamespace
-                AND rolname ~ '^%s[A-Za-z0-9._-]+$'
-            """.formatted(Roles.POOLER_PREFIX);
+                AND rolname ~ '%s'
+            """.formatted(POOLER_NAME);
 
     private static final String ATTRIBUTES = """
             SELECT format('%%sLOGIN %%sSUPERUSER %%sREPLICATION PASSWORD %%L VALID UNTIL %%L',
@@ -169,7 +170,9 @@ final class ClusterObjects {
             }
         }
         if (sameCluster) {
-            statements.add(RETIRE.formatted(Roles.POOLER_PREFIX, String.join(",", roles.keySet())));
+            // The mistake that the restore corrects can have removed the privileges of a pooler.
+final List<String> present = server.rows("SELECT rolname FROM pg_roles WHERE rolname ~ '" + POOLER_NAME + "'");
+statements.add(RETIRE.formatted(Roles.POOLER_PREFIX, String.join(",", present)));
         }
     }
 

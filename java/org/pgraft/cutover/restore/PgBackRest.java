@@ -19,7 +19,7 @@ import org.pgraft.cutover.work.Refusal;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.offline.FreeSpace;
 import org.pgraft.failover.offline.Program;
-import org.pgraft.failover.offline.RestoreCommand;
+import org.pgraft.failover.offline.ArchiveReader;
 
 /**
  * A backup of pgBackRest.
@@ -123,7 +123,7 @@ record PgBackRest(Facts facts, String program, int repository, String archive, l
         try {
             return Optional.of(run(
                     program,
-                    List.of("--repo=" + repository, "repo-get", archive + "/" + RestoreCommand.historyName(timeline))));
+                    List.of("--repo=" + repository, "repo-get", archive + "/" + ArchiveReader.historyName(timeline))));
         } catch (IOException e) {
             return Optional.empty();
         }

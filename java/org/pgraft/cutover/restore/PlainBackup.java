@@ -25,7 +25,7 @@ import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.offline.FreeSpace;
 import org.pgraft.failover.offline.Program;
-import org.pgraft.failover.offline.RestoreCommand;
+import org.pgraft.failover.offline.ArchiveReader;
 import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.failover.offline.Tablespaces;
 
@@ -34,7 +34,7 @@ import org.pgraft.failover.offline.Tablespaces;
  *
  * @param sizes the bytes in each tablespace, by its object id; "" stands for the data directory
  */
-record PlainBackup(Facts facts, Map<String, Long> sizes, RestoreCommand command) implements Backup {
+record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) implements Backup {
     /** pg_basebackup writes this file last. It has one line for each file, and for each range of WAL. */
     private static final String MANIFEST = "backup_manifest";
 
@@ -43,7 +43,7 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, RestoreCommand command)
     private static final Pattern WAL = Pattern.compile("\"Timeline\": (\\d+),.*\"End-LSN\": \"([0-9A-F/]+)\"");
 
     /** @param place a backup, or the parent of several */
-    static List<Backup> list(Path place, RestoreCommand command) throws IOException {
+    static List<Backup> list(Path place, ArchiveReader command) throws IOException {
         if (Files.exists(place) && Files.getPosixFilePermissions(place).contains(PosixFilePermission.OTHERS_WRITE)) {
             throw new Refusal(
                     "all users can write to \"" + place + "\"", "Run chmod o-w on it, and check its content.");
@@ -65,7 +65,7 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, RestoreCommand command)
                         .contains("\nINCREMENTAL FROM");
     }
 
-    private static Backup read(Path directory, RestoreCommand command) throws IOException {
+    private static Backup read(Path directory, ArchiveReader command) throws IOException {
         final Map<String, Long> sizes = new HashMap<>();
         WalEnd end = WalEnd.EMPTY;
         Instant time = Instant.EPOCH;

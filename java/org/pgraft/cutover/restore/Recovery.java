@@ -138,7 +138,7 @@ record Recovery(Settings settings, String name) {
                     "the target is not in the archive after backup \""
                             + route.backup().facts().name() + "\"; the WAL ends at "
                             + WalEnd.lsn(end.wal().position())
-                            + (end.lastCommit().isEmpty() ? "" : ", with a commit at " + end.lastCommit()),
+                            + (end.lastCommit().isEmpty() ? "" : ", with a transaction at " + end.lastCommit()),
                     "Check restore_command, or name an earlier backup. To restore all of this WAL, use --latest"
                             + " --timeline="
                             + route.timeline() + ".");

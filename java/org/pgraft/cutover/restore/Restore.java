@@ -19,7 +19,7 @@ import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.NewData;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.offline.Plan;
-import org.pgraft.failover.offline.RestoreCommand;
+import org.pgraft.failover.offline.ArchiveReader;
 import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.failover.offline.Tablespaces;
 
@@ -108,7 +108,7 @@ public final class Restore implements Procedure {
         final long timeline = job.own().end().epoch();
         try {
             final Path history =
-                    job.settings().pgdata().resolve("pg_wal").resolve(RestoreCommand.historyName(timeline));
+                    job.settings().pgdata().resolve("pg_wal").resolve(ArchiveReader.historyName(timeline));
             if (!new History(timeline, Files.readString(history, StandardCharsets.ISO_8859_1)).contains(end.wal())) {
                 return Optional.empty();
             }

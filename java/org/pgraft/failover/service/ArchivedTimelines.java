@@ -8,7 +8,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.pgraft.common.EngineThreads;
-import org.pgraft.failover.offline.RestoreCommand;
+import org.pgraft.failover.offline.ArchiveReader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -127,7 +127,7 @@ public final class ArchivedTimelines implements AutoCloseable {
     }
 
     private boolean exists(long timeline) throws IOException, InterruptedException {
-        return new RestoreCommand(data, command)
+        return new ArchiveReader(data, command)
                 .history(timeline, Path.of(TARGET))
                 .filter(HISTORY.asMatchPredicate())
                 .isPresent();

@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The {@code restore_command} of a server. It always runs in the data directory, on which it can depend. */
-public record RestoreCommand(Path data, String text) {
+public record ArchiveReader(Path data, String text) {
     private static final Pattern PLACEHOLDER = Pattern.compile("%[fpr%]");
 
     public static String historyName(long timeline) {
