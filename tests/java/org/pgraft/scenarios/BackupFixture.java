@@ -28,6 +28,7 @@ abstract class BackupFixture extends ClusterTest {
         cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("archive_mode", "on"));
         closeAfterTest(cluster.cluster());
         for (TestNode node : cluster.nodes()) {
+            node.set("unix_socket_directories", node.host().directory());
             node.set(
                     "pgraft.tablespace_mapping",
                     cluster.cluster().others(node).stream()
