@@ -15,7 +15,7 @@ final class OtherServicesTest extends ReleasesFixture {
         boot("[ $HOSTNAME = n2 ] || pg_createcluster 17 main");
         member(1).root("mount --bind /var/lib/postgresql/17/main{,}; systemctl start postgresql@17-main");
         member(2).root("""
-                sudo -u postgres /usr/lib/postgresql/17/bin/initdb --no-sync -c pgraft.election_timeout=4s ~postgres/data
+                sudo -u postgres /usr/lib/postgresql/17/bin/initdb -c pgraft.election_timeout=4s ~postgres/data
                 sed -n '/^.Unit/,/^WantedBy/p' /usr/share/doc/postgresql-17-pgraft/docs/how-to/systemd.md \\
                     >/etc/systemd/system/own.service
                 systemctl enable --now own
