@@ -67,7 +67,7 @@ record WalArchive(Job job) {
                     .map(MatchResult::group)
                     .collect(Collectors.joining(" ", pgBackRest.group(1) + " ", " stanza-upgrade"));
             try {
-                Program.runOrFail(List.of("timeout", "120", "sh", "-c", upgrade), line -> {});
+                Program.runOrFail(List.of("timeout", "--signal=KILL", "120", "sh", "-c", upgrade), line -> {});
             } catch (IOException e) {
                 job.error("pgBackRest archives no WAL: " + e.getMessage(), "Run " + upgrade + " on the primary.");
             }

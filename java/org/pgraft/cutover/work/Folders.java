@@ -130,7 +130,7 @@ public record Folders(ServerFiles files, long id) {
                             List.of(
                                     "bash",
                                     "-c",
-                                    "kill -QUIT $0; timeout 10 tail -s 0.05 --pid=$0 -f /dev/null",
+                                    "kill -QUIT $0; timeout -s KILL 10 tail -s 0.05 --pid=$0 -f /dev/null",
                                     pid.replaceAll("\\D", "")),
                             line -> {});
                 }

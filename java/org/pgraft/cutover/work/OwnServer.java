@@ -92,6 +92,9 @@ public record OwnServer(Release release, String connection, String database, lon
         final String script = "set -o pipefail; PGDATABASE=$'" + database.replaceAll("..", "\\\\x$0")
                 + "' timeout --foreground \"$0\" \"$@\" 2>&1 | head -c " + OUTPUT_BYTES_MAX;
         final List<String> command = new ArrayList<>(List.of(
+                // The threads of the engine block the signal that ends psql.
+                "env",
+                "--default-signal",
                 "bash",
                 "--norc",
                 "-c",

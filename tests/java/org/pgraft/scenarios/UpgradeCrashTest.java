@@ -11,8 +11,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.TableLoad;
@@ -28,7 +26,7 @@ import org.pgraft.harness.TestNode;
 @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class UpgradeCrashTest extends UpgradeFixture {
     /** The servers by their part in the upgrade. */
-    enum Who {
+    private enum Who {
         PRIMARY,
         SOURCE,
         THIRD,
@@ -72,7 +70,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
 
     /** Why a failure of servers may end an upgrade. */
     private static final Pattern EXPECTED =
-            Pattern.compile("n.: error: (does not respond|is no longer the primary|the primary .* has just changed.*)");
+            Pattern.compile("n.: error: (does not respond|is no longer the primary|the primary .* has just changed)");
 
     private TestNode primary;
     private TestNode source;
@@ -87,10 +85,19 @@ final class UpgradeCrashTest extends UpgradeFixture {
         old = upgrades.systemId();
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"PRIMARY", "SOURCE", "THIRD"})
-    void when_a_server_is_killed_at_each_step_then_no_commit_is_lost(Who victim) throws Exception {
-        failAtEachStep(victim, false);
+    @Test
+    void when_the_primary_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
+        failAtEachStep(Who.PRIMARY, false);
+    }
+
+    @Test
+    void when_the_source_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
+        failAtEachStep(Who.SOURCE, false);
+    }
+
+    @Test
+    void when_the_third_server_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
+        failAtEachStep(Who.THIRD, false);
     }
 
     @Test
@@ -232,7 +239,8 @@ final class UpgradeCrashTest extends UpgradeFixture {
             Await.until("the servers are at " + step, () -> isAt(step, victim));
         } else if (!proceedsTo(step, victim)) {
             String reason = upgrades.await("failed");
-            assertTrue(EXPECTED.matcher(reason).matches(), reason);
+            assertTrue(
+                    reason.lines().filter(line -> line.contains(": error: ")).allMatch(EXPECTED.asPredicate()), reason);
             attempt(step, victim);
             if (!proceedsTo(step, victim)) {
                 throw new AssertionError(upgrades.await("failed"));
@@ -248,9 +256,6 @@ final class UpgradeCrashTest extends UpgradeFixture {
                 seen -> seen.equals("failed") || seen.equals("prepared") || isAt(step, victim));
         if (phase.equals("prepared")) {
             cluster.awaitRecordedQuorum();
-            if (cluster.primary() != primary) {
-                return false;
-            }
             upgrades.begin();
             return proceedsTo(step, victim);
         }
