@@ -12,6 +12,7 @@
 #include "prelude.h"
 
 #include <dlfcn.h>
+#include <glob.h>
 #include <lmdb.h>
 
 #include "common/string.h"
@@ -20,6 +21,7 @@
 #include "failover/programs.h"
 #include "guc.h"
 #include "worker/jvm_options.h"
+#include "failover/work_directory.h"
 
 /*
  * Returns the path of the liblmdb that sessions use, so that the engine uses
@@ -158,6 +160,17 @@ add_archive(List *options, const char *engine)
 	return lappend(options, psprintf("-XX:SharedArchiveFile=%s", archive));
 }
 
+/* Whether the server starts during a major upgrade; see Upgrade.java. */
+static bool
+is_upgrading(void)
+{
+	glob_t folders;
+	bool found = glob(PGRAFT_WORK_DIRECTORY "/pgsql_tmp/cutover-*_new", GLOB_NOSORT, NULL, &folders) == 0;
+
+	globfree(&folders);
+	return found;
+}
+
 /*
  * Returns the options in the current memory context. "archive" enables the
  * class archive, if it exists. "copies" selects copies of the jars; see programs.c.
@@ -180,7 +193,10 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
-	if (archive && !copies)
+	/* Clients wait for this start. A quarter of its CPU time would go to compiling code that never runs again. */
+if (is_upgrading())
+options = lappend(options, "-XX:CompileThresholdScaling=5");
+if (archive && !copies)
 		options = add_archive(options, engine);
 	options = list_concat(options, own);
 	options = add_all(options, fixed, lengthof(fixed));

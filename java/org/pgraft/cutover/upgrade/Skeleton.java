@@ -188,22 +188,17 @@ final class Skeleton {
             copyTree(real.resolve(directory));
         }
         final List<Path> directories = createDatabaseDirectories();
-        for (OwnServer database : databases) {
-            for (String path : database.rows(COPIED)) {
+        final Set<Path> used = new HashSet<>();
+for (OwnServer database : databases) {
+            for (String path : database.rows(COPIED)) { used.add(Path.of(path).getParent().getFileName());
                 for (Path file : files(real.resolve(path))) {
                     copy(file);
                 }
             }
         }
-        // Nobody connects to template0, and the new release has its own.
-        final String template = job.server()
-                .rows("SELECT oid FROM pg_database WHERE datname = 'template0'")
-                .get(0);
         for (Path directory : directories) {
-            if (!directory.endsWith(template)) {
-                addStandIns(directory);
-            }
-        }
+// Nobody connects to template0, and the new release has its own.
+if (used.contains(directory.getFileName())) { addStandIns(directory); } }
         return control;
     }
 
