@@ -194,9 +194,9 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
 	/* Clients wait for this start. A quarter of its CPU time would go to compiling code that never runs again. */
-if (is_upgrading())
-options = lappend(options, "-XX:CompileThresholdScaling=5");
-if (archive && !copies)
+	if (is_upgrading())
+		options = lappend(options, "-XX:CompileThresholdScaling=5");
+	if (archive && !copies)
 		options = add_archive(options, engine);
 	options = list_concat(options, own);
 	options = add_all(options, fixed, lengthof(fixed));

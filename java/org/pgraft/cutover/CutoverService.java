@@ -50,6 +50,9 @@ public final class CutoverService implements AutoCloseable {
     /** Clients do not wait longer for the statistics, whatever hangs. */
     private static final long ANALYZING_MILLIS_MAX = 60_000;
 
+    /** The restart of the leader would interrupt the primary lease, so it waits this long for a transfer. */
+    private static final long TRANSFER_MILLIS = 30_000;
+
     /** Whether the server shall restart to use its new files. */
     public enum Restart {
         NO,
@@ -133,6 +136,7 @@ public final class CutoverService implements AutoCloseable {
             FailoverState state,
             LeaderView seen,
             Set<Integer> members,
+            boolean ledElsewhere,
             Consumer<FailoverState> propose,
             long nowNanos) {
         final Cutover cutover = state.orders().cutover();
@@ -158,7 +162,12 @@ public final class CutoverService implements AutoCloseable {
                     .flatMap(found ->
                             found.findings().stream().filter(Finding::isError).findFirst());
         }
-        final boolean planned = task.switches() && result.isPresent() && failure.isEmpty();
+        final boolean planned = task.switches()
+                && result.isPresent()
+                && failure.isEmpty()
+                && (decision.restartsAtOnce()
+                        || ledElsewhere
+                        || decision.local().stepMillis() > TRANSFER_MILLIS);
         return new Wish(
                 decision.waiting(),
                 !planned ? Restart.NO : decision.restartsAtOnce() ? Restart.NOW : Restart.IN_TURN,

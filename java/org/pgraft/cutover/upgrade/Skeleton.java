@@ -189,16 +189,20 @@ final class Skeleton {
         }
         final List<Path> directories = createDatabaseDirectories();
         final Set<Path> used = new HashSet<>();
-for (OwnServer database : databases) {
-            for (String path : database.rows(COPIED)) { used.add(Path.of(path).getParent().getFileName());
+        for (OwnServer database : databases) {
+            for (String path : database.rows(COPIED)) {
+                used.add(Path.of(path).getParent().getFileName());
                 for (Path file : files(real.resolve(path))) {
                     copy(file);
                 }
             }
         }
         for (Path directory : directories) {
-// Nobody connects to template0, and the new release has its own.
-if (used.contains(directory.getFileName())) { addStandIns(directory); } }
+            // Nobody connects to template0, and the new release has its own.
+            if (used.contains(directory.getFileName())) {
+                addStandIns(directory);
+            }
+        }
         return control;
     }
 

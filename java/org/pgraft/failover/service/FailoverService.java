@@ -342,7 +342,7 @@ public final class FailoverService {
         final boolean planned =
                 restarts.round(own, state, seen, control.desired().action(), clock.nanos());
         final CutoverService.Wish wish =
-                cutovers.round(own, state, seen, group.members(), this::propose, clock.nanos());
+                cutovers.round(own, state, seen, group.members(), isLedElsewhere(), this::propose, clock.nanos());
         // Without a leader, its last answer can be outdated.
         control.apply(own, state, current, seen, planned && (lease.isHeld() || isLedElsewhere()), wish);
         if (control.desired().action() == Desired.Action.PROMOTE) {
@@ -482,7 +482,12 @@ public final class FailoverService {
                 !own.serving().fault().allowsReads(); // a former primary that hangs cannot restart as a standby
         final boolean settled =
                 view.served() && !state.orders().cutover().phase().isFrozen();
-        if (settled && (self.isWitness() || server.isDelayed() || own.upstream().receiving() || hangs)) {
+        if (settled
+                && (self.isWitness()
+                        || server.isDelayed()
+                        || own.upstream().receiving()
+                        || hangs
+                        || state.origin().supersedes(own))) {
             placement.follow(state, lease.heldNanos(now), now);
         }
     }
