@@ -1,7 +1,5 @@
 package org.pgraft.command;
 
-import org.pgraft.failover.Finding;
-import org.pgraft.failover.NewData;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,8 +22,10 @@ import org.pgraft.failover.CommitQuorum;
 import org.pgraft.failover.Cutover;
 import org.pgraft.failover.FailoverReport;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.Finding;
 import org.pgraft.failover.FlushedWal;
 import org.pgraft.failover.LeaderView;
+import org.pgraft.failover.NewData;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Origin;
 import org.pgraft.failover.Promotion;
@@ -220,16 +220,35 @@ final class MessagesTest {
                                 new RollingRestart.Prepared(number(), new WalEnd(number(), number())),
                                 new RollingRestart.Turn(id(), number(), any(RollingRestart.Method.values())),
                                 id()),
-                        cutover()), number(),
-new Origin(number() | 1, any(Cutover.Kind.values()), number(), data(), text(), id(), id(), Set.of(number()))); }
+                        cutover()),
+                number(),
+                new Origin(
+                        number() | 1,
+                        any(Cutover.Kind.values()),
+                        number(),
+                        data(),
+                        text(),
+                        id(),
+                        id(),
+                        Set.of(number())));
+    }
 
-private Cutover cutover() {
-return new Cutover(number() | 1, any(Cutover.Kind.values()), Map.of(text(), text()), any(Cutover.Phase.values()),
-new Cutover.Roles(id(), id(), id(), Set.of(id())), Set.of(id()),
-List.of(new Finding(id(), any(Finding.Level.values()), text(), text())), number(), data());
-}
+    private Cutover cutover() {
+        return new Cutover(
+                number() | 1,
+                any(Cutover.Kind.values()),
+                Map.of(text(), text()),
+                any(Cutover.Phase.values()),
+                new Cutover.Roles(id(), id(), id(), Set.of(id())),
+                Set.of(id()),
+                List.of(new Finding(id(), any(Finding.Level.values()), text(), text())),
+                number(),
+                data());
+    }
 
-private NewData data() { return new NewData(number(), number(), id(), end(), number()); }
+    private NewData data() {
+        return new NewData(number(), number(), id(), end(), number());
+    }
 
     private Promotion promotion() {
         return new Promotion(number(), id(), end(), number(), any(Reason.values()), number(), number());

@@ -111,9 +111,10 @@ final class Samples {
                                 .text(6, SECRET)));
         all.put(new FailoverRequest.Status(), op(34).done());
         all.put(new FailoverRequest.History(), op(35).done());
-all.put(new FailoverRequest.CutoverStatus(), op(37).done());
-all.put(new FailoverRequest.CutoverOrder("upgrade", List.of("release=18", "keep=n3")),
- op(38).text("upgrade").u16(2).text("release=18").text("keep=n3").done());
+        all.put(new FailoverRequest.CutoverStatus(), op(37).done());
+        all.put(
+                new FailoverRequest.CutoverOrder("upgrade", List.of("release=18", "keep=n3")),
+                op(38).text("upgrade").u16(2).text("release=18").text("keep=n3").done());
         all.put(
                 new FailoverRequest.Order(FailoverRequest.Kind.FAILOVER, "n2", true),
                 op(36).u8(3).text("n2").u8(1).done());
