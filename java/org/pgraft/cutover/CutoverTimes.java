@@ -12,7 +12,8 @@ import org.pgraft.failover.LeaderView;
 
 /** Measures the times of {@link CutoverDecision.Local}. They begin again when the engine starts. Not thread-safe. */
 final class CutoverTimes {
-    private static final long LOST_MILLIS = 15_000;
+    /** On a busy machine, the planned restart of the primary can take half of this. */
+    private static final long LOST_MILLIS = 30_000;
 
     /** The recovery of a backup can have taken hours, so a slow restart must not discard it. */
     private static final long RESTORE_LOST_MILLIS = 60_000;
