@@ -27,7 +27,7 @@ final class ClusterObjects {
     private static final Pattern USER = Pattern.compile("\\buser\\s*=\\s*'?([\\w.-]+)");
 
     private static final String POOLER_NAME = "^" + Roles.POOLER_PREFIX + "[A-Za-z0-9._-]+$";
-private static final String POOLERS = """
+    private static final String POOLERS = """
             SELECT rolname FROM pg_proc, aclexplode(proacl) JOIN pg_roles r ON r.oid = grantee
             WHERE proname = 'pgraft_pooler_poll' AND pronamespace = 'pg_catalog'::regnamespace
                 AND rolname ~ '%s'
@@ -171,8 +171,9 @@ private static final String POOLERS = """
         }
         if (sameCluster) {
             // The mistake that the restore corrects can have removed the privileges of a pooler.
-final List<String> present = server.rows("SELECT rolname FROM pg_roles WHERE rolname ~ '" + POOLER_NAME + "'");
-statements.add(RETIRE.formatted(Roles.POOLER_PREFIX, String.join(",", present)));
+            final List<String> present =
+                    server.rows("SELECT rolname FROM pg_roles WHERE rolname ~ '" + POOLER_NAME + "'");
+            statements.add(RETIRE.formatted(Roles.POOLER_PREFIX, String.join(",", present)));
         }
     }
 

@@ -17,9 +17,9 @@ import org.apache.ratis.thirdparty.com.google.gson.JsonObject;
 import org.apache.ratis.thirdparty.com.google.gson.JsonParser;
 import org.pgraft.cutover.work.Refusal;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.offline.ArchiveReader;
 import org.pgraft.failover.offline.FreeSpace;
 import org.pgraft.failover.offline.Program;
-import org.pgraft.failover.offline.ArchiveReader;
 
 /**
  * A backup of pgBackRest.

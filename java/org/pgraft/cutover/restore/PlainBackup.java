@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.pgraft.cutover.work.Refusal;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.offline.ArchiveReader;
 import org.pgraft.failover.offline.FreeSpace;
 import org.pgraft.failover.offline.Program;
-import org.pgraft.failover.offline.ArchiveReader;
 import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.failover.offline.Tablespaces;
 

@@ -18,8 +18,8 @@ import org.pgraft.disk.DirectorySync;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.NewData;
 import org.pgraft.failover.WalEnd;
-import org.pgraft.failover.offline.Plan;
 import org.pgraft.failover.offline.ArchiveReader;
+import org.pgraft.failover.offline.Plan;
 import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.failover.offline.Tablespaces;
 
@@ -107,8 +107,7 @@ public final class Restore implements Procedure {
     private static Optional<String> loss(Job job, Recovery.End end) throws InterruptedException {
         final long timeline = job.own().end().epoch();
         try {
-            final Path history =
-                    job.settings().pgdata().resolve("pg_wal").resolve(ArchiveReader.historyName(timeline));
+            final Path history = job.settings().pgdata().resolve("pg_wal").resolve(ArchiveReader.historyName(timeline));
             if (!new History(timeline, Files.readString(history, StandardCharsets.ISO_8859_1)).contains(end.wal())) {
                 return Optional.empty();
             }
