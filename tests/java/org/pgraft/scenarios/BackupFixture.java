@@ -48,7 +48,7 @@ abstract class BackupFixture extends ClusterTest {
         archive = storage.host().directory() + "/archive";
         backups = storage.host().directory() + "/backups";
         shell("mkdir " + archive + " " + backups);
-        configure(archiveCommand(), restoreCommand());
+        configure(archiveCommand(), restoreCommand(), "pgraft.log_level=info");
         sql("CREATE TABLE orders AS SELECT 'tent' AS item");
     }
 

@@ -64,17 +64,23 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
         primary.reload();
         primary.rows("SELECT pg_create_logical_replication_slot('unread', 'pgoutput')");
         primary.rows("SELECT pg_create_physical_replication_slot('outside')");
+        primary.rows("SELECT pg_replication_origin_create('applier')");
+        primary.rows("CREATE TABLE information_schema.skipped (n int)");
         primary.rows("BEGIN; INSERT INTO item DEFAULT VALUES; PREPARE TRANSACTION 'open'");
 
         assertContains(
                 rehearsal(),
                 "error: there are prepared transactions (1)",
+                "would lose replication origin \"applier\"",
+                "would lose the rows of tables in database \"postgres\": information_schema.skipped",
                 "replication slot \"unread\"",
                 "warning: replication slot \"outside\" will be lost",
                 "error: archive_command would mix the WAL of both releases");
 
         primary.set("archive_command", "true");
         primary.reload();
+        primary.rows("SELECT pg_replication_origin_drop('applier')");
+        primary.rows("DROP TABLE information_schema.skipped");
         primary.rows("COMMIT PREPARED 'open'");
         primary.rows("SELECT pg_drop_replication_slot('unread')");
     }
