@@ -85,7 +85,7 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
                 Stream.of(job.value("shared_preload_libraries").split(","))
                         .filter(library -> !library.strip().matches("\"?(.*/)?pgraft(\\.so)?\"?"))
                         .collect(Collectors.joining(",")));
-        final StringBuilder text = new StringBuilder(PRIVATE.formatted(SEGMENTS_MAX * segmentBytes >> 20));
+        final StringBuilder text = new StringBuilder(PRIVATE.formatted(SEGMENTS_MAX * (segmentBytes >> 20)));
         values.forEach((name, value) -> text.append(name + " = '" + value.replaceAll("['\\\\]", "$0$0") + "'\n"));
         Files.writeString(data.resolve("postgresql.conf"), text);
         Files.writeString(data.resolve("pg_hba.conf"), "local all all trust\n");
