@@ -26,6 +26,8 @@ final class RestoreCasesTest extends BackupFixture {
         start();
         backUp("monday");
         final String early = order("boat");
+        // The first restore ends before this commit, so the next backup belongs to an abandoned timeline.
+        sql("UPDATE orders SET item = item");
         cluster.switchOver(cluster.primary());
         backUp("tuesday");
         final String abandoned = order("stove");
