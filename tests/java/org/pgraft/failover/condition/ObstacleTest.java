@@ -47,7 +47,8 @@ final class ObstacleTest {
 
     @Test
     void when_a_hint_names_a_function_then_it_exists() throws IOException {
-        final String sql = Files.readString(Path.of("sql/pgraft--1.0.sql"));
+        final String sql =
+                Files.readString(Path.of("sql/pgraft--1.0.sql")) + Files.readString(Path.of("sql/cutover.sql"));
         try (Stream<Path> sources = Files.walk(Path.of("java/org/pgraft/failover"))) {
             for (Path source : sources.filter(Files::isRegularFile).toList()) {
                 CALL.matcher(Files.readString(source))

@@ -178,6 +178,7 @@ final class DoctorTest {
                         "pgraft.witness",
                         "pgraft.replication_options",
                         "pgraft.tablespace_mapping",
+                        "pgraft.base_backup",
                         "pgraft.role_command",
                         "pgraft.role_command_timeout"),
                 Pattern.compile("(?m)^\\| `(pgraft\\.\\w+)`")
