@@ -51,15 +51,16 @@ public final class Program {
 
     private static int await(Process process, String name, Consumer<String> output, long silenceNanos)
             throws IOException, InterruptedException {
-        try (BufferedReader lines =
+        try (BufferedReader reader =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
             process.getOutputStream().close();
+            final Lines lines = new Lines(reader, new StringBuilder(), output);
             long heard = System.nanoTime();
             String activity = "";
             boolean running = true;
             while (running) {
                 running = process.isAlive();
-                if (receive(lines, output)) {
+                if (lines.receive()) {
                     heard = System.nanoTime();
                 }
                 if (running && System.nanoTime() - heard > silenceNanos) {
@@ -71,31 +72,51 @@ public final class Program {
                     heard = System.nanoTime();
                 }
                 if (running) {
-                    waitFor(process, lines, output);
+                    waitFor(process, lines);
                 }
             }
+            lines.finish();
             return process.exitValue();
         } finally {
             end(process);
         }
     }
 
-    private static boolean receive(BufferedReader lines, Consumer<String> output) throws IOException {
-        boolean received = false;
-        while (lines.ready()) {
-            output.accept(lines.readLine());
-            received = true;
+    /** {@code readLine()} could not be interrupted while a program hangs in the middle of a line. */
+    private record Lines(BufferedReader reader, StringBuilder line, Consumer<String> output) {
+        boolean receive() throws IOException {
+            final boolean received = reader.ready();
+            while (reader.ready()) {
+                final int next = reader.read();
+                if (next == '\n' || next == '\r') {
+                    endLine();
+                } else {
+                    line.append((char) next);
+                }
+            }
+            return received;
         }
-        return received;
+
+        /** Called when the program has ended. */
+        void finish() throws IOException {
+            receive();
+            if (!line.isEmpty()) {
+                endLine();
+            }
+        }
+
+        private void endLine() {
+            output.accept(line.toString());
+            line.setLength(0);
+        }
     }
 
-    private static void waitFor(Process process, BufferedReader lines, Consumer<String> output)
-            throws IOException, InterruptedException {
+    private static void waitFor(Process process, Lines lines) throws IOException, InterruptedException {
         try {
             process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             end(process);
-            receive(lines, output);
+            lines.finish();
             throw e;
         }
     }

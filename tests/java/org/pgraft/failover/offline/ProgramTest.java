@@ -59,4 +59,11 @@ final class ProgramTest {
         caller.join();
         assertEquals(List.of("first"), output);
     }
+
+    @Test
+    void when_a_program_hangs_in_the_middle_of_a_line_then_it_is_ended() {
+        assertThrows(
+                IOException.class,
+                () -> Program.run(List.of("sh", "-c", "printf begun; exec sleep 30"), line -> {}, 200_000_000L));
+    }
 }
