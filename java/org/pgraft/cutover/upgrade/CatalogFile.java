@@ -114,6 +114,9 @@ public record CatalogFile(Folders folders) {
             return false;
         }
         final boolean first = name.endsWith(relation.group(1));
+        if (!Skeleton.isStandIn(file) && skeleton.canBeNewSequence(old)) {
+            return false;
+        }
         if ((first || old.toFile().length() > 0) && !(Files.exists(old) && Files.isSameFile(old, file))) {
             throw new IOException("pg_upgrade has not kept file \"" + name + "\" as it was");
         }

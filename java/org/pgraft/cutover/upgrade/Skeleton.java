@@ -47,6 +47,8 @@ final class Skeleton {
     private static final List<String> COMPLETE =
             List.of("global", "pg_xact", "pg_multixact", "pg_logical", "pg_twophase");
 
+    private static final int PAGE_BYTES_MAX = 32 << 10;
+
     private final Job job;
     private final Path real;
     private final List<OwnServer> databases;
@@ -73,6 +75,11 @@ final class Skeleton {
     /** The mark is a permission, because hard links share it. */
     static boolean isStandIn(Path file) throws IOException {
         return Files.exists(file) && Files.getPosixFilePermissions(file).contains(PosixFilePermission.OWNER_EXECUTE);
+    }
+
+    /** While clients work, a sequence can appear after the catalog was listed. It then has a stand-in of one page. */
+    boolean canBeNewSequence(Path standIn) {
+        return !job.cutover().phase().isFrozen() && standIn.toFile().length() <= PAGE_BYTES_MAX;
     }
 
     /** The disk space of a skeleton, without its WAL. */
