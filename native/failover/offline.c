@@ -26,7 +26,7 @@
 
 #define PLAN_FILE	 PGRAFT_WORK_DIRECTORY "/plan"
 #define STANDBY_FILE PGRAFT_WORK_DIRECTORY "/standby"
-#define POLL_US		 20000
+#define POLL_US		 5000
 
 /*
  * How long the program may continue after a request to stop the server.  It ends soon, except while pg_rewind changes
@@ -48,6 +48,7 @@ execute_program(void)
 						 "-Xmx64m",
 						 "-XX:+UseSerialGC",
 						 "-XX:TieredStopAtLevel=1",
+						 "-XX:-UsePerfData",
 						 "-Djdk.lang.Process.launchMechanism=FORK", /* see jvm_options.c */
 						 "-cp",
 						 class_path,

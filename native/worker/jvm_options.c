@@ -193,9 +193,12 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
-	/* Clients wait for this start. A quarter of its CPU time would go to compiling code that never runs again. */
+	/*
+	 * Clients wait for this start.  A third of its CPU time would go to compiling code that never runs again, and to
+	 * verifying the classes, which all come from the installed jars.
+	 */
 	if (is_upgrading())
-		options = lappend(options, "-XX:CompileThresholdScaling=5");
+		options = list_concat(options, list_make2("-XX:CompileThresholdScaling=5", "-XX:-BytecodeVerificationRemote"));
 	if (archive && !copies)
 		options = add_archive(options, engine);
 	options = list_concat(options, own);

@@ -49,6 +49,9 @@ public final class Upgrade implements Procedure {
     /** A directory with an empty server for the next conversion; null if there is none, as after a restart. */
     private Path workplace;
 
+    /** The last task before the pause; null after a restart. */
+    private Job flushed;
+
     public Upgrade(CatalogSource catalogs) {
         this.catalogs = catalogs;
     }
@@ -112,6 +115,7 @@ public final class Upgrade implements Procedure {
         // The next sync is in the pause, and shall have little to do.
         job.folders().create(NEW);
         job.folders().sync(NEW);
+        flushed = job;
     }
 
     @Override
@@ -119,6 +123,9 @@ public final class Upgrade implements Procedure {
         final NewRelease next = NewRelease.ordered(job);
         final Path scratch = workplace != null ? workplace : job.folders().scratch();
         workplace = null;
+        if (flushed != null) {
+            job.logInLike(flushed);
+        }
         final Path converted = scratch.resolve(NEW);
         final Skeleton skeleton = new Skeleton(job, scratch.resolve("old"));
         requireFinalFiles(job);

@@ -82,6 +82,11 @@ public final class Job {
         return values().getOrDefault(name, "");
     }
 
+    /** Saves the search for a login, while clients wait. */
+    public void logInLike(Job earlier) {
+        server = earlier.server;
+    }
+
     /** Logs in to this server. */
     public OwnServer server() throws IOException, InterruptedException {
         if (server == null) {

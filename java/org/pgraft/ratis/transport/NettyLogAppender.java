@@ -66,7 +66,7 @@ public final class NettyLogAppender extends LogAppenderBase {
      */
     private static final long SILENCE_MILLIS_MAX = 3000;
 
-    private static final long RETRY_MILLIS_MAX = 250;
+    private static final long RETRY_MILLIS_MAX = 100;
 
     private static final long UNCHANGED = -1;
 
