@@ -15,11 +15,11 @@ final class OtherServicesTest extends ReleasesFixture {
         boot("[ $HOSTNAME = n2 ] || pg_createcluster 17 main");
         member(1).root("mount --bind /var/lib/postgresql/17/main{,}; systemctl start postgresql@17-main");
         member(2).root("""
-                sudo -u postgres /usr/lib/postgresql/17/bin/initdb -c pgraft.election_timeout=4s ~postgres/data
+                sudo -u postgres /usr/lib/postgresql/17/bin/initdb %s ~postgres/data
                 sed -n '/^.Unit/,/^WantedBy/p' /usr/share/doc/postgresql-17-pgraft/docs/how-to/systemd.md \\
                     >/etc/systemd/system/own.service
                 systemctl enable --now own
-                """);
+                """.formatted(TIMEOUT_OPTIONS));
         member(3).root("systemctl start postgresql@17-main");
         formCluster("--pgdata /var/lib/postgresql/data", "--witness");
         awaitRelease(17);
@@ -54,7 +54,7 @@ final class OtherServicesTest extends ReleasesFixture {
                             + "-container -c pgraft.failover=on -c pgraft.cluster_id=image -c pgraft.name="
                             + name
                             + " -c pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001 -c"
-                            + " pgraft.listen_address=* -c pgraft.allow_insecure=on"));
+                            + " pgraft.listen_address=* -c pgraft.allow_insecure=on " + TIMEOUT_OPTIONS));
         }
         awaitRelease(17);
         installApplication();

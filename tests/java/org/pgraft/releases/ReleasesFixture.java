@@ -48,6 +48,15 @@ abstract class ReleasesFixture {
             SELECT pgraft_kv_put('key', 'kept')
             """;
 
+    /**
+     * Four times the defaults, because all machines share the processors. Sessions must outlast a leadership transfer,
+     * which may take three election timeouts.
+     */
+    private static final List<String> TIMEOUTS = List.of("pgraft.election_timeout=4s", "pgraft.fence_wait=20s");
+
+    /** The same as options of initdb and postgres. */
+    static final String TIMEOUT_OPTIONS = "-c " + String.join(" -c ", TIMEOUTS);
+
     static String image;
 
     final List<Host> members = new ArrayList<>();
@@ -122,8 +131,8 @@ abstract class ReleasesFixture {
         for (String name : List.of("n1", "n2", "n3")) {
             members.add(machine(name));
         }
-        // All machines share the processors, so a lease must survive some delay.
-        onAll("echo pgraft.election_timeout = 4s >>/etc/postgresql-common/createcluster.conf; " + script);
+        onAll("printf '%s\\n' " + String.join(" ", TIMEOUTS) + " >>/etc/postgresql-common/createcluster.conf; "
+                + script);
     }
 
     /** Runs a script on all members at the same time. Fails as soon as one of them does. */
