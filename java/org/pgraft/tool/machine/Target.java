@@ -41,6 +41,9 @@ public final class Target {
 
     private Sandbox sandbox;
 
+    /** Null unless the server is a witness. Sessions then go to other members, whose files can have other paths. */
+    private Endpoint witnessLogin;
+
     /** The cluster of the server with this data directory. */
     public static Target at(Path pgdata) {
         final Target target = new Target();
@@ -142,7 +145,8 @@ public final class Target {
         if (hosts.isEmpty()) {
             throw ToolException.notAccepted("this witness knows no other member", "Run pgraft doctor.");
         }
-        endpoints = List.of(memberLogin(witness).at(hosts, Integer.parseInt(witness.text("SHOW port"))));
+        witnessLogin = memberLogin(witness);
+        endpoints = List.of(witnessLogin.at(hosts, Integer.parseInt(witness.text("SHOW port"))));
         return Session.open(endpoints.get(0)).unfenced();
     }
 
@@ -172,6 +176,9 @@ public final class Target {
     public Endpoint memberLogin(Session session) {
         if (isRemote()) {
             return session.endpoint();
+        }
+        if (witnessLogin != null) {
+            return witnessLogin;
         }
         final Endpoint login =
                 Endpoint.parse(session.text("SHOW pgraft.replication_options")).with("dbname", "postgres");
