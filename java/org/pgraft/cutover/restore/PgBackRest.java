@@ -7,14 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.com.google.gson.JsonArray;
 import org.apache.ratis.thirdparty.com.google.gson.JsonElement;
 import org.apache.ratis.thirdparty.com.google.gson.JsonObject;
 import org.apache.ratis.thirdparty.com.google.gson.JsonParser;
+import org.pgraft.cutover.work.PgBackRestCommand;
 import org.pgraft.cutover.work.Refusal;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.offline.ArchiveReader;
@@ -28,9 +25,6 @@ import org.pgraft.failover.offline.Program;
  * @param archive the directory of the WAL in the repository
  */
 record PgBackRest(Facts facts, String program, int repository, String archive, long bytes) implements Backup {
-    private static final Pattern COMMAND = Pattern.compile("\\s*(\\S*pgbackrest)\\s[^;&|]*archive-get[^;&|]*");
-    private static final Pattern OPTION = Pattern.compile("--(stanza|config|repo\\d)[\\w-]*[= ]\\S+");
-
     /** The configuration of pgBackRest can have options that omit databases, or write to the running server. */
     private static final List<String> RESTORE = List.of(
             "restore",
@@ -44,19 +38,11 @@ record PgBackRest(Facts facts, String program, int repository, String archive, l
 
     /** @param label that of the only backup to return; empty for all */
     static List<Backup> list(String restoreCommand, String label) throws IOException, InterruptedException {
-        final Matcher command = COMMAND.matcher(restoreCommand);
-        if (!command.matches()) {
-            throw new Refusal(
-                    "restore_command does not run pgBackRest",
-                    "Set it to pgbackrest --stanza=NAME archive-get %f \"%p\".");
-        }
-        final String program = OPTION.matcher(restoreCommand)
-                .results()
-                .map(MatchResult::group)
-                .collect(Collectors.joining(
-                        " ",
-                        command.group(1) + " ",
-                        " --log-level-file=off --log-level-console=off --log-level-stderr=error"));
+        final String program = PgBackRestCommand.ofRestoreCommand(restoreCommand)
+                .map(command -> command + " --log-level-file=off --log-level-console=off --log-level-stderr=error")
+                .orElseThrow(() -> new Refusal(
+                        "restore_command does not run pgBackRest",
+                        "Set it to pgbackrest --stanza=NAME archive-get %f \"%p\"."));
         final JsonObject stanza = info(program);
         final List<Backup> backups = new ArrayList<>();
         for (JsonObject backup : objects(stanza.get("backup"))) {

@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.cutover.work.ControlData;
+import org.pgraft.cutover.work.CurrentWal;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.OwnServer;
 import org.pgraft.cutover.work.Procedure;

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.pgraft.clusterconfig.ConfigKeeper;
 import org.pgraft.config.Settings;
+import org.pgraft.cutover.work.CurrentWal;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.WalEnd;

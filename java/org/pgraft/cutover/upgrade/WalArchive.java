@@ -1,15 +1,11 @@
 package org.pgraft.cutover.upgrade;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import org.pgraft.cutover.work.CurrentWal;
 import org.pgraft.cutover.work.Job;
+import org.pgraft.cutover.work.PgBackRestCommand;
 import org.pgraft.failover.offline.Program;
 
 /**
@@ -17,14 +13,6 @@ import org.pgraft.failover.offline.Program;
  * run in the data directory, so they can choose the place by its file {@code PG_VERSION}. pgBackRest chooses it itself.
  */
 record WalArchive(Job job) {
-    private static final Pattern PGBACKREST = Pattern.compile("\\s*(\\S*pgbackrest)\\s[^;&|]*archive-push[^;&|]*");
-
-    /** The options that all commands of pgBackRest accept. */
-    private static final Pattern OPTION =
-            Pattern.compile("--(stanza|config|pg\\d|repo\\d|lock-path|log-path)[\\w-]*[= ]\\S+");
-
-    private static final int FIRST_FILE_SECONDS = 30;
-
     private String command() {
         return job.value("archive_command");
     }
@@ -42,7 +30,8 @@ record WalArchive(Job job) {
             job.error(
                     "archive_library would mix the WAL of both releases",
                     "Use archive_command until the upgrade has finished.");
-        } else if (!PGBACKREST.matcher(command()).matches() && !command().contains("PG_VERSION")) {
+        } else if (PgBackRestCommand.ofArchiveCommand(command()).isEmpty()
+                && !command().contains("PG_VERSION")) {
             job.error(
                     "archive_command would mix the WAL of both releases",
                     "Name a new place with --archive-command and --restore-command.");
@@ -60,12 +49,9 @@ record WalArchive(Job job) {
         if (!isUsed()) {
             return;
         }
-        final Matcher pgBackRest = PGBACKREST.matcher(command());
-        if (pgBackRest.matches()) {
-            final String upgrade = OPTION.matcher(command())
-                    .results()
-                    .map(MatchResult::group)
-                    .collect(Collectors.joining(" ", pgBackRest.group(1) + " ", " stanza-upgrade"));
+        final Optional<String> pgBackRest = PgBackRestCommand.ofArchiveCommand(command());
+        if (pgBackRest.isPresent()) {
+            final String upgrade = pgBackRest.get() + " stanza-upgrade";
             try {
                 Program.runOrFail(List.of("timeout", "--signal=KILL", "120", "sh", "-c", upgrade), line -> {});
             } catch (IOException e) {
@@ -78,19 +64,14 @@ record WalArchive(Job job) {
 
     /** The new place may not exist, or may have the WAL of an upgrade that was rolled back. */
     private void awaitFirstFile() throws IOException, InterruptedException {
-        // The switch also wakes the archiver after a failure.
-        final String file = job.server()
-                .rows("SELECT pg_walfile_name(pg_create_restore_point('pgraft upgrade'))", "SELECT pg_switch_wal()")
-                .get(0);
-        final Path ready = job.settings().pgdata().resolve("pg_wal/archive_status/" + file + ".ready");
-        for (int waited = 0; Files.exists(ready); waited++) {
-            if (waited == FIRST_FILE_SECONDS) {
-                job.error(
-                        "has not archived its new WAL within " + waited + " s",
-                        "The server log has the error of archive_command. Correct it before the disk is full.");
-                return;
-            }
-            TimeUnit.SECONDS.sleep(1);
+        // Without new WAL, there would be no next file to wake the archiver after a failure.
+        job.server().rows("SELECT pg_create_restore_point('pgraft upgrade')");
+        try {
+            CurrentWal.archive(job.server()::rows);
+        } catch (IOException e) {
+            job.error(
+                    "has not archived its new WAL: " + e.getMessage(),
+                    "The server log has the error of archive_command. Correct it before the disk is full.");
         }
     }
 }

@@ -1,22 +1,22 @@
-package org.pgraft.cutover.restore;
+package org.pgraft.cutover.work;
 
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Brings the WAL that a primary has written so far into the archive. Stateless. */
-final class CurrentWal {
+public final class CurrentWal {
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(60);
     private static final long POLL_MILLIS = 200;
 
     /** Runs a query on the primary. */
-    interface Primary {
+    public interface Primary {
         List<String> rows(String query) throws IOException, InterruptedException;
     }
 
     private CurrentWal() {}
 
-    static void archive(Primary primary) throws IOException, InterruptedException {
+    public static void archive(Primary primary) throws IOException, InterruptedException {
         if (primary.rows("SELECT current_setting('archive_mode') = 'off' OR current_setting('archive_command')"
                         + " || current_setting('archive_library') = ''")
                 .contains("t")) {
