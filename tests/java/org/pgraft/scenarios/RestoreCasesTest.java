@@ -182,8 +182,10 @@ final class RestoreCasesTest extends BackupFixture {
         start();
         backUp("monday");
         order("boat");
-        final String position = cluster.primary().text("SELECT pg_create_restore_point('any')");
-        try (TestPooler pooler = TestPooler.started(cluster)) {
+        // The role of the application is older than the target, and that of the agent is newer.
+        try (TestPooler pooler = TestPooler.prepared(cluster)) {
+            final String position = cluster.primary().text("SELECT pg_create_restore_point('any')");
+            pooler.start();
             order("stove");
             restore("--lsn=" + position);
 
