@@ -101,6 +101,21 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
+    void when_the_primary_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
+        failAtEachStep(Who.PRIMARY, true);
+    }
+
+    @Test
+    void when_the_source_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
+        failAtEachStep(Who.SOURCE, true);
+    }
+
+    @Test
+    void when_the_third_server_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
+        failAtEachStep(Who.THIRD, true);
+    }
+
+    @Test
     void when_all_servers_lose_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.ALL, true);
     }
