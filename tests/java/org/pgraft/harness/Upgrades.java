@@ -113,6 +113,23 @@ public record Upgrades(FailoverCluster cluster) {
         return "programs=" + programs();
     }
 
+    /** Returns the option for a new release that lacks an extension and its library. */
+    public String withoutExtension(String name) {
+        for (TestNode node : cluster.nodes()) {
+            node.host()
+                    .run("sh", "-ec", """
+                            rm -rf "$1--sharedir" "$1--pkglibdir"
+                            mkdir -p "$1--sharedir/extension" "$1--pkglibdir"
+                            ln -s "$("$2/pg_config" --sharedir)"/extension/*.control "$1--sharedir/extension"
+                            ln -s "$("$2/pg_config" --pkglibdir)"/* "$1--pkglibdir"
+                            rm "$1--sharedir/extension/$3.control" "$1--pkglibdir/$3.so"
+                            """, "sh", programs(), node.host().binaries(), name)
+                    .orFail("removing " + name);
+        }
+        wrap("pg_config", "exec echo " + programs() + "$1");
+        return "programs=" + programs();
+    }
+
     private void wrap(String program, String command) {
         for (TestNode node : cluster.nodes()) {
             node.host()

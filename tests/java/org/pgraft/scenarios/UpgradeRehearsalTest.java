@@ -98,6 +98,27 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
 
     @Test
     @Tag("long")
+    void when_the_new_release_lacks_an_extension_then_each_member_reports_it_until_it_is_dropped() throws Exception {
+        create(2, Map.of());
+        start(1);
+        String programs = upgrades.withoutExtension("amcheck");
+        cluster.awaitReplay();
+
+        String findings = rehearsal(programs);
+
+        for (TestNode node : cluster.nodes()) {
+            assertContains(
+                    findings,
+                    node.name() + ": error: extension \"amcheck\" is not installed for PostgreSQL",
+                    node.name() + ": error: library \"$libdir/amcheck\" is not installed for PostgreSQL");
+        }
+        cluster.primary().rows("DROP EXTENSION amcheck");
+        cluster.awaitReplay();
+        upgrades.prepare(programs);
+    }
+
+    @Test
+    @Tag("long")
     void when_the_only_member_lacks_disk_space_then_it_is_upgraded_after_space_was_freed() throws Exception {
         create(1, Map.of());
         TestNode node = cluster.nodes().get(0);
