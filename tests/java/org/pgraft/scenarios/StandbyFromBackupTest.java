@@ -43,6 +43,18 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
+    void when_restore_command_hangs_until_its_time_limit_then_the_standby_copies_the_primary() throws Exception {
+        final TestNode standby = cluster.standbys().get(0);
+        configure("restore_command=timeout -s KILL 1 sleep 600");
+
+        Tool.through(cluster.primary()).text("reinit", standby.name());
+
+        assertOrders("boat tent");
+        assertEquals(1, standby.logged("the restored server has failed: could not restore file"));
+        assertEquals(1, copiesOfPrimary());
+    }
+
+    @Test
     void when_the_archive_has_a_gap_or_the_backup_is_foreign_then_the_standby_copies_the_primary_once()
             throws Exception {
         final TestNode primary = cluster.primary();
