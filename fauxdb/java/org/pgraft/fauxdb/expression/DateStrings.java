@@ -5,6 +5,7 @@ import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.TemporalAdjusters;
 import java.util.List;
@@ -21,7 +22,7 @@ import org.pgraft.fauxdb.bson.Code;
  */
 final class DateStrings {
     private static final int MAX_LENGTH = 100;
-    private static final List<String> MONTHS =
+    static final List<String> MONTHS =
             List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
     private static final List<String> WEEKDAYS = List.of("mon", "tue", "wed", "thu", "fri", "sat", "sun");
     private static final Map<String, Integer> ZONES = Map.ofEntries(
@@ -41,7 +42,7 @@ final class DateStrings {
 
     private static final String WEEKDAY =
             "(?:(?<weekday>mon|tue|wed|thu|fri|sat|sun|(?:mon|tues|wednes|thurs|fri|satur|sun)day),? +)?";
-    private static final Map<Character, String> PARTS = Map.of(
+    static final Map<Character, String> PARTS = Map.of(
             'Y',
             "(?<year>\\d{4})",
             'W',
@@ -84,6 +85,11 @@ final class DateStrings {
 
     /** Throws IllegalArgumentException if MongoDB refuses the text, too. */
     static Instant parse(String given) {
+        return parse(given, null);
+    }
+
+    /** @param zone if not null, the text must not have its own zone */
+    static Instant parse(String given, ZoneId zone) {
         String text = given.trim().toLowerCase(Locale.ROOT);
         if (text.matches("[^0-9]*|\\d{1,6}|\\d{10}|\\d{13}")) {
             throw new IllegalArgumentException();
@@ -100,7 +106,10 @@ final class DateStrings {
                 .findFirst()
                 .orElseThrow(() -> Code.unsupported("this form of a date: \"" + given + "\""));
         try {
-            return date(found).atTime(time(found)).toInstant(offset(found));
+            if (zone != null && (found.group("zone") != null || found.group("sign") != null)) {
+                throw new IllegalArgumentException();
+            }
+            return date(found).atTime(time(found)).atZone(zone == null ? offset(found) : zone).withLaterOffsetAtOverlap().toInstant();
         } catch (DateTimeException e) {
             throw new IllegalArgumentException(e);
         }
@@ -138,7 +147,7 @@ final class DateStrings {
         return LocalTime.of(hour, number(found, "minute"), number(found, "second"), millis * 1_000_000);
     }
 
-    private static ZoneOffset offset(Matcher found) {
+    static ZoneOffset offset(Matcher found) {
         int sign = "-".equals(found.group("sign")) ? -1 : 1;
         return found.group("zone") != null
                 ? ZoneOffset.ofHours(ZONES.get(found.group("zone")))

@@ -3,13 +3,16 @@ package org.pgraft.fauxdb.expression;
 import de.bwaldvogel.mongo.bson.BsonTimestamp;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.bson.ObjectId;
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
+import java.time.format.TextStyle;
 import java.time.temporal.ChronoField;
 import java.time.temporal.IsoFields;
 import java.time.temporal.TemporalField;
@@ -17,6 +20,7 @@ import java.time.temporal.WeekFields;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
@@ -73,15 +77,43 @@ final class Dates {
         throw Code.TypeMismatch.error("can't convert from BSON type " + Values.type(value) + " to Date");
     }
 
-    /** The argument "date" in the zone "timezone"; null if one of them is null. */
-    private static ZonedDateTime local(Fields arguments) {
+    /** The argument "timezone"; null if it is null. */
+    static ZoneId zone(Fields arguments) {
         String zone = arguments.document().containsKey("timezone") ? arguments.string("timezone", null) : "Z";
         try {
-            return zone == null || !arguments.has("date")
-                    ? null
-                    : instant(arguments.get("date")).atZone(ZoneId.of(zone));
+            return zone == null ? null : ZoneId.of(zone);
         } catch (DateTimeException e) {
-            throw Code.BadValue.error("unrecognized time zone identifier: \"" + zone + "\"");
+            throw new MongoServerError(40485, "unrecognized time zone identifier: \"" + zone + "\"");
+        }
+    }
+
+    /** An argument in the zone "timezone"; null if one of them is null. */
+    static ZonedDateTime local(Fields arguments, String name) {
+        ZoneId zone = arguments.has(name) ? zone(arguments) : null;
+        return zone == null ? null : instant(arguments.get(name)).atZone(zone);
+    }
+
+    /** An argument that must be a whole number. */
+    static long whole(Fields arguments, String name, long otherwise) {
+        if (arguments.document().getOrDefault(name, otherwise) instanceof Number number
+                && Values.equal(number, (long) number.doubleValue())) {
+            return (long) number.doubleValue();
+        }
+        throw Code.BadValue.error("'" + name + "' of " + arguments.context() + " must be an integer");
+    }
+
+    /** Runs an operator whose result is null if an argument is null. A resulting date must fit into BSON. */
+    static Object calculate(Fields arguments, Function<Fields, Object> operator) {
+        boolean weeks = "week".equals(arguments.get("unit"));
+        if (arguments.document().keySet().stream()
+                .anyMatch(name -> Operators.isNull(arguments.get(name)) && (weeks || !name.equals("startOfWeek")))) {
+            return null;
+        }
+        try {
+            Object result = operator.apply(arguments);
+            return result instanceof ZonedDateTime time ? Instant.ofEpochMilli(time.toInstant().toEpochMilli()) : result;
+        } catch (DateTimeException | ArithmeticException e) {
+            throw Code.Overflow.error("the result of " + arguments.context() + " is out of range");
         }
     }
 
@@ -91,7 +123,7 @@ final class Dates {
                         value instanceof Document named
                                 ? named
                                 : new Document("date", Operators.isNull(value) ? null : value))
-                .allow(Set.of("date", "timezone")));
+                .allow(Set.of("date", "timezone")), "date");
         return time == null
                 ? null
                 : name.equals("$isoWeekYear")
@@ -100,14 +132,20 @@ final class Dates {
     }
 
     static Object format(Fields arguments) {
-        ZonedDateTime time = local(arguments);
+        ZonedDateTime time = local(arguments, "date");
         if (time == null) {
             return arguments.has("date") ? null : arguments.get("onNull");
         }
+        if (arguments.document().containsKey("format") && !arguments.has("format")) {
+            return null;
+        }
+        String suffix = time.getZone().normalized().equals(ZoneOffset.UTC) ? "Z" : "";
         return SPECIFIER
-                .matcher(arguments.string("format", "%Y-%m-%dT%H:%M:%S.%LZ"))
+                .matcher(arguments.string("format", "%Y-%m-%dT%H:%M:%S.%L" + suffix))
                 .replaceAll(specifier -> switch (specifier.group(1)) {
                     case "%" -> "%";
+                    case "b" -> time.getMonth().getDisplayName(TextStyle.SHORT, Locale.US);
+                    case "B" -> time.getMonth().getDisplayName(TextStyle.FULL, Locale.US);
                     case "z" -> DateTimeFormatter.ofPattern("xx").format(time);
                     case "Z" -> Integer.toString(time.getOffset().getTotalSeconds() / 60);
                     default -> {

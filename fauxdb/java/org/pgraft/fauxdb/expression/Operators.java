@@ -16,6 +16,7 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
@@ -30,8 +31,9 @@ public final class Operators {
      * An operator. An argument may be {@link Values#MISSING}.
      *
      * @param names the names of its arguments, which then come as one document; empty if they have only positions
+     * @param required those of the names that a call must have
      */
-    public record Operator(int fewest, int most, Set<String> names, Function<List<Object>, Object> function) {}
+    public record Operator(int fewest, int most, Set<String> names, Set<String> required, Function<List<Object>, Object> function) {}
 
     private static final int ANY = Integer.MAX_VALUE;
     private static final Map<String, Operator> ALL = new HashMap<>();
@@ -98,7 +100,7 @@ public final class Operators {
         Stream.of("$sqrt", "$exp", "$ln", "$log10")
                 .forEach(name -> nullable(name, 1, 1, values -> real(name, values.get(0))));
         nullable("$log", 2, 2, values -> Arithmetic.divide(real("$ln", values.get(0)), real("$ln", values.get(1))));
-        named("$rand", "", fields -> Math.random());
+        named("$rand", "", "", fields -> Math.random());
 
         add(
                 "$in",
@@ -158,17 +160,35 @@ public final class Operators {
                 2,
                 values -> Integer.signum(Values.compare(
                         Strings.changeCase(values.get(0), true), Strings.changeCase(values.get(1), true))));
-        Stream.of("$trim", "$ltrim", "$rtrim").forEach(name -> named(name, "input chars", Strings::trim));
+        Stream.of("$trim", "$ltrim", "$rtrim").forEach(name -> named(name, "input", "chars", Strings::trim));
         Stream.of("$replaceOne", "$replaceAll")
-                .forEach(name -> named(name, "input find replacement", Strings::replace));
-        named("$regexMatch", "input regex options", Strings::matches);
+                .forEach(name -> named(name, "input find replacement", "", Strings::replace));
+        named("$regexMatch", "input regex", "options", Strings::matches);
+        named("$regexFind", "input regex", "options", fields -> Strings.find(fields, 1).stream().findAny().orElse(null));
+        named("$regexFindAll", "input regex", "options", fields -> Strings.find(fields, ANY));
+
+        named("$getField", "field input", "", DocumentFields::get);
+        named("$setField", "field input value", "", DocumentFields::set);
+        named("$unsetField", "field input", "", DocumentFields::set);
+        nullable("$bsonSize", 1, 1, values -> Bson.encode(Fields.of("$bsonSize", values.get(0)).document()).length);
 
         Dates.PARTS
                 .keySet()
                 .forEach(name ->
-                        ALL.put(name, new Operator(1, 1, Set.of(), values -> Dates.part(name, values.get(0)))));
-        named("$dateToString", "date format timezone onNull", Dates::format);
-        named("$convert", "input to onError onNull", Conversions::convert);
+                        add(name, 1, 1, values -> Dates.part(name, values.get(0))));
+        named("$dateToString", "date", "format timezone onNull", Dates::format);
+        named("$dateFromString", "dateString", "format timezone onError onNull", DateFormats::parse);
+        date("$dateAdd", "startDate unit amount", "timezone", fields -> DateArithmetic.add(fields, 1));
+        date("$dateSubtract", "startDate unit amount", "timezone", fields -> DateArithmetic.add(fields, -1));
+        date("$dateDiff", "startDate endDate unit", "timezone startOfWeek", DateArithmetic::difference);
+        date("$dateTrunc", "date unit", "binSize timezone startOfWeek", DateArithmetic::truncate);
+        date("$dateToParts", "date", "timezone iso8601", DateParts::split);
+        date(
+                "$dateFromParts",
+                "",
+                "year month day isoWeekYear isoWeek isoDayOfWeek hour minute second millisecond timezone",
+                DateParts::join);
+        named("$convert", "input to", "onError onNull", Conversions::convert);
         Map.of(
                         "$toBool",
                         "bool",
@@ -205,7 +225,7 @@ public final class Operators {
     }
 
     private static void add(String name, int fewest, int most, Function<List<Object>, Object> function) {
-        ALL.put(name, new Operator(fewest, most, Set.of(), function));
+        ALL.put(name, new Operator(fewest, most, Set.of(), Set.of(), function));
     }
 
     /** An operator whose result is null if an argument is null or missing. */
@@ -228,11 +248,19 @@ public final class Operators {
                         : function.apply(values));
     }
 
-    private static void named(String name, String arguments, Function<Fields, Object> function) {
+    private static void named(String name, String required, String optional, Function<Fields, Object> function) {
         ALL.put(
                 name,
                 new Operator(
-                        1, 1, Set.of(arguments.split(" ")), values -> function.apply(Fields.of(name, values.get(0)))));
+                        1,
+                        1,
+                        Set.of((required + " " + optional).strip().split(" ")),
+                        required.isEmpty() ? Set.of() : Set.of(required.split(" ")),
+                        values -> function.apply(Fields.of(name, values.get(0)))));
+    }
+
+    private static void date(String name, String required, String optional, Function<Fields, Object> function) {
+        named(name, required, optional, fields -> Dates.calculate(fields, function));
     }
 
     private static void comparison(String name, IntPredicate test) {

@@ -1,7 +1,10 @@
 package org.pgraft.fauxdb.expression;
 
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
+import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -12,6 +15,7 @@ import org.pgraft.fauxdb.bson.Values;
 public final class Regex {
     private static final int MAX_LENGTH = 32_764;
     private static final long MAX_STEPS = 50_000_000;
+    private static final long MAX_RESULT_BYTES = 64 << 20;
     private static final Pattern PLAIN_START = Pattern.compile("\\^([\\p{Alnum} _/:@,=-]*)(?![?*{])");
 
     private final BsonRegularExpression source;
@@ -55,6 +59,44 @@ public final class Regex {
         } catch (StackOverflowError e) {
             throw tooComplex();
         }
+    }
+
+    /** The first matches, in the form of {@code $regexFind}. Positions count code points. */
+    List<Document> find(String text, int limit) {
+        Matcher matcher = pattern.matcher(new CountedText(text));
+        List<Document> matches = new ArrayList<>();
+        long bytes = 0;
+        int start = 0;
+        int position = 0;
+        try {
+            while (matches.size() < limit && matcher.find()) {
+                // After an empty match, Java continues in the middle of a surrogate pair.
+                if (matcher.start() < text.length() && Character.isLowSurrogate(text.charAt(matcher.start()))) {
+                    continue;
+                }
+                position += text.codePointCount(start, matcher.start());
+                start = matcher.start();
+                List<String> captures = new ArrayList<>();
+                Document match =
+                        new Document("match", matcher.group()).append("idx", position).append("captures", captures);
+                bytes += Values.memory(match);
+                for (int group = 1; group <= matcher.groupCount() && bytes <= MAX_RESULT_BYTES; group++) {
+                    captures.add(matcher.group(group));
+                    bytes += Values.memory(captures.get(group - 1));
+                }
+                if (bytes > MAX_RESULT_BYTES) {
+                    throw new MongoServerError(51151, "the matches need more than " + MAX_RESULT_BYTES + " bytes");
+                }
+                matches.add(match);
+                // Unlike Java, MongoDB starts no further search at the end of the text.
+                if (matcher.end() == text.length() || text.offsetByCodePoints(start, 1) == text.length()) {
+                    break;
+                }
+            }
+        } catch (StackOverflowError e) {
+            throw tooComplex();
+        }
+        return matches;
     }
 
     /** The regular expression as a value. A stored value that equals it matches, too. */

@@ -1,9 +1,11 @@
 package org.pgraft.fauxdb.expression;
 
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
+import de.bwaldvogel.mongo.bson.Document;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
@@ -94,12 +96,20 @@ final class Strings {
                 : text.substring(0, first) + replacement + text.substring(first + find.length());
     }
 
-    static boolean matches(Fields arguments) {
-        String text = arguments.string("input", null);
+    private static Regex regex(Fields arguments) {
         String options = arguments.string("options", "");
-        Regex regex = arguments.get("regex") instanceof BsonRegularExpression given
+        return arguments.get("regex") instanceof BsonRegularExpression given
                 ? new Regex(given.getPattern(), given.getOptions() + options)
                 : new Regex(arguments.string("regex", "(?!)"), options);
-        return text != null && regex.accepts(text);
+        }
+
+    static boolean matches(Fields arguments) {
+        Regex regex = regex(arguments);
+        return arguments.has("input") && regex.accepts(arguments.string("input"));
+    }
+
+    static List<Document> find(Fields arguments, int limit) {
+        Regex regex = regex(arguments);
+        return arguments.has("input") ? regex.find(arguments.string("input"), limit) : new ArrayList<>();
     }
 }

@@ -5,6 +5,7 @@ import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,6 +132,11 @@ public final class Expression {
             case "$switch" -> branches(Fields.of(name, operand).allow(Set.of("branches", "default")), scope);
             case "$let" -> let(Fields.of(name, operand).allow(Set.of("vars", "in")), scope);
             case "$map", "$filter", "$reduce" -> loop(Fields.of(name, operand), scope);
+            case "$getField" -> {
+                boolean shortForm = !(operand instanceof Document) || FilterParser.isOperators(operand);
+                yield call(name, shortForm ? new Document("field", operand).append("input", "$$ROOT") : operand, scope);
+            }
+            case "$sortArray" -> sortArray(Fields.of(name, operand).allow(Set.of("input", "sortBy")), scope);
             default -> call(name, operand, scope);
         };
     }
@@ -229,17 +235,46 @@ public final class Expression {
     private static Node call(String name, Object operand, Variables scope) {
         Operators.Operator operator = Operators.find(name);
         if (!operator.names().isEmpty()) {
-            Set<String> given =
-                    Fields.of(name, operand).allow(operator.names()).document().keySet();
-            // Later, an argument that is absent looks like a missing field.
-            if (name.equals("$convert") && !given.containsAll(Set.of("input", "to"))) {
-                throw Code.FailedToParse.error("Missing 'input' or 'to' parameter to $convert");
-            }
+            return callWithNames(operator, Fields.of(name, operand).allow(operator.names()), scope);
         }
         List<Node> arguments = nodes(operand, scope);
         checkCount(name, arguments.size(), operator.fewest(), operator.most());
         return (root, variables) ->
                 operator.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
+    }
+
+    private static Node callWithNames(Operators.Operator operator, Fields given, Variables scope) {
+        for (String name : operator.required()) {
+            if (!given.document().containsKey(name)) {
+                throw Code.FailedToParse.error("Missing '" + name + "' parameter to " + given.context());
+            }
+        }
+        Map<String, Node> arguments = new LinkedHashMap<>();
+        given.document().forEach((name, source) -> {
+            Node value = node(source, scope);
+            // A missing value counts as null, unless it can become the result.
+            boolean exact = Set.of("onError", "onNull", "value").contains(name) || given.context().equals("$getField");
+            arguments.put(name, exact ? value : (root, variables) -> orNull(value.evaluate(root, variables)));
+        });
+        return (root, variables) -> {
+            Document values = new Document();
+            arguments.forEach((name, argument) -> values.put(name, argument.evaluate(root, variables)));
+            return operator.function().apply(List.of(values));
+        };
+    }
+
+    private static Node sortArray(Fields fields, Variables scope) {
+        Node input = node(fields.required("input"), scope);
+        Comparator<Object> order = Push.order(fields.required("sortBy"));
+        return (root, variables) -> {
+            Object array = input.evaluate(root, variables);
+            if (Values.rank(array) == Values.Rank.NULL) {
+                return null;
+            }
+            List<Object> sorted = new ArrayList<>(Operators.array("$sortArray", array));
+            sorted.sort(order);
+            return sorted;
+        };
     }
 
     private static void checkCount(String name, int count, int fewest, int most) {

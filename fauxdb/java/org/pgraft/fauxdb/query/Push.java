@@ -49,7 +49,7 @@ final class Push {
     }
 
     /** Unlike the sort of a query, this compares arrays as a whole. */
-    private static Comparator<Object> order(Object sort) {
+    static Comparator<Object> order(Object sort) {
         if (!(sort instanceof Document fields) || fields.isEmpty()) {
             return direction(sort);
         }

@@ -13,10 +13,12 @@ import de.bwaldvogel.mongo.backend.DefaultQueryMatcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
@@ -195,6 +197,35 @@ final class ComparisonTest extends WithServer {
                     String stage = "{$project: {r: {$toDate: '" + date + time + zone + "'}}}";
                     compare(stage, collection -> all(collection.aggregate(pipeline(stage))));
                 }
+            }
+        }
+    }
+
+    @Test
+    void when_dates_are_near_a_change_of_the_clocks_then_calculations_are_as_in_mongodb() {
+        store(documents("{_id: 1}"));
+        Random random = new Random(seed);
+        Function<String, String> any = words -> words.split(" ")[random.nextInt(words.split(" ").length)];
+        Supplier<Instant> time = () -> Instant.parse(
+                        any.apply("2024-03-31 2024-10-27 2024-03-10 2024-11-03 1999-12-31 2024-01-31") + "T00:00:00Z")
+                .plusMillis(random.nextInt(-120_000_000, 120_000_000));
+        for (int i = 0; i < 400; i++) {
+            Instant start = time.get();
+            String zone = ", timezone: '" + any.apply("UTC Europe/Berlin America/New_York Asia/Kolkata -03:30") + "'";
+            String date = "{$date: " + start.toEpochMilli() + "}" + zone;
+            String unit = ", unit: '" + any.apply("year quarter month week day day hour minute second millisecond") + "'";
+            String week = unit + ", startOfWeek: '" + any.apply("sun Monday SAT") + "'";
+            for (String call : List.of(
+                    "$dateAdd: {startDate: " + date + unit + ", amount: " + random.nextInt(-2, 3),
+                    "$dateDiff: {startDate: " + date + week + ", endDate: {$date: " + time.get().toEpochMilli() + "}",
+                    "$dateTrunc: {date: " + date + week + ", binSize: " + random.nextInt(1, 6),
+                    "$dateToParts: {date: " + date + ", iso8601: " + random.nextBoolean(),
+                    "$dateToString: {date: " + date,
+                    "$dateFromParts: {year: 2024, day: " + any.apply("70 91 301 308") + ", hour: " + i % 4 + zone,
+                    "$dateFromString: {dateString: '" + start.toString().replace("Z", "'") + zone)) {
+                compare(
+                        start + " " + call,
+                        collection -> all(collection.aggregate(pipeline("{$project: {r: {" + call + "}}}}"))));
             }
         }
     }
