@@ -57,6 +57,7 @@ record Call(Services services, Client client, Request request, Work work, boolea
                 request.database(),
                 variables,
                 services.settings().stageMemory(),
+                fields().flag("allowDiskUse", true),
                 0);
     }
 

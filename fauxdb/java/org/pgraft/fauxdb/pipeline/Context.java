@@ -20,17 +20,23 @@ import org.pgraft.fauxdb.storage.Work;
  * What the stages of a pipeline work with.
  *
  * @param stageMemory limit for each stage, in bytes
+ * @param allowDiskUse whether sorts and groups beyond that limit use temporary files
  * @param views the number of views whose definition this pipeline is part of
  */
-public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory, int views) {
+public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory, boolean allowDiskUse, int views) {
     private static final int MAX_VIEWS = 20;
 
     Context with(Variables inner) {
-        return new Context(work, catalog, database, inner, stageMemory, views);
+        return new Context(work, catalog, database, inner, stageMemory, allowDiskUse, views);
     }
 
     Memory memory(String stage) {
         return new Memory(stage, stageMemory);
+    }
+
+    /** For a stage that can use {@link SortedRuns}. */
+    Memory spillingMemory(String stage) {
+        return new Memory(stage, stageMemory, allowDiskUse);
     }
 
     /** A collection of the same database; null if it does not exist or is a view. */
@@ -66,7 +72,7 @@ public record Context(Work work, Catalog catalog, String database, Variables var
             throw Code.ViewDepthLimitExceeded.error(
                     "views are nested more than " + MAX_VIEWS + " levels deep, or in a cycle");
         }
-        Context inner = new Context(work, catalog, database, variables, stageMemory, views + 1);
+        Context inner = new Context(work, catalog, database, variables, stageMemory, allowDiskUse, views + 1);
         Pipeline pipeline = new Pipeline(view.list("pipeline"), inner);
         if (view.documents("pipeline").stream().allMatch(stage -> stage.containsKey("$match"))) {
             Filter both = new Filter.And(List.of(pipeline.query().filter(), query.filter()));

@@ -4,8 +4,10 @@ import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -25,8 +27,18 @@ final class Group implements Pipeline.Stage {
 
     private record Output(String name, String operator, Object source, Expression input) {}
 
-    /** The state of an accumulator for one group. */
-    private record State(Consumer<Object> add, Supplier<Object> result) {}
+    /**
+     * The state of an accumulator for one group.
+     *
+     * @param partial the state as a value for a temporary file
+     * @param merge adds such a value
+     */
+    private record State(
+            Consumer<Object> add, Supplier<Object> result, Supplier<Object> partial, Consumer<Object> merge) {
+        State(Consumer<Object> add, Supplier<Object> result) {
+            this(add, result, result, add);
+        }
+    }
 
     private final Object idSource;
     private final Expression id;
@@ -124,29 +136,71 @@ final class Group implements Pipeline.Stage {
 
     @Override
     public Stream<Document> apply(Stream<Document> documents) {
-        Memory memory = context.memory("$group");
+        Memory memory = context.spillingMemory("$group");
         Map<Object, List<State>> groups = new TreeMap<>(context.variables().collation());
-        try (documents) {
+        try (documents;
+                SortedRuns runs = new SortedRuns(this::compareIds, context.work())) {
             documents.forEachOrdered(document -> {
                 List<State> states = groups.computeIfAbsent(id.evaluate(document), key -> {
                     memory.keep(key);
-                    return outputs.stream().map(output -> start(output, memory)).toList();
+                    return start(memory);
                 });
                 for (int i = 0; i < outputs.size(); i++) {
                     states.get(i).add.accept(outputs.get(i).input.evaluate(document));
                 }
+                if (memory.isFull()) {
+                    runs.add(partials(groups));
+                    groups.clear();
+                    memory.clear();
+                }
             });
-        }
-        return groups.entrySet().stream().map(group -> {
-            Document result = showId
-                    ? new Document("_id", group.getKey() == Values.MISSING ? null : group.getKey())
-                    : new Document();
-            for (int i = 0; i < outputs.size(); i++) {
-                Object value = group.getValue().get(i).result.get();
-                result.put(outputs.get(i).name, value == Values.MISSING ? null : value);
+            if (runs.isEmpty()) {
+                return groups.entrySet().stream().map(group -> result(group.getKey(), group.getValue()));
             }
-            return result;
-        });
+            runs.add(partials(groups));
+            return combine(runs.merge());
+        }
+    }
+
+    private int compareIds(Document a, Document b) {
+        return context.variables().collation().compare(a.get("_id"), b.get("_id"));
+    }
+
+    private static Stream<Document> partials(Map<Object, List<State>> groups) {
+        return groups.entrySet().stream()
+                .map(group -> new Document("_id", group.getKey())
+                        .append("states", group.getValue().stream().map(state -> state.partial.get()).toList()));
+    }
+
+    /** Combines the adjacent parts of each group. One group must fit into memory. */
+    private Stream<Document> combine(Stream<Document> partials) {
+        Iterator<Document> parts = partials.iterator();
+        Document[] next = {parts.next()};
+        return Stream.generate(() -> next[0])
+                .takeWhile(Objects::nonNull)
+                .map(first -> {
+                    List<State> states = start(context.memory("$group"));
+                    while (next[0] != null && compareIds(first, next[0]) == 0) {
+                        Iterator<?> values = ((List<?>) next[0].get("states")).iterator();
+                        states.forEach(state -> state.merge.accept(values.next()));
+                        next[0] = parts.hasNext() ? parts.next() : null;
+                    }
+                    return result(first.get("_id"), states);
+                })
+                .onClose(partials::close);
+    }
+
+    private Document result(Object key, List<State> states) {
+        Document result = showId ? new Document("_id", key == Values.MISSING ? null : key) : new Document();
+        for (int i = 0; i < outputs.size(); i++) {
+            Object value = states.get(i).result.get();
+            result.put(outputs.get(i).name, value == Values.MISSING ? null : value);
+        }
+        return result;
+    }
+
+    private List<State> start(Memory memory) {
+        return outputs.stream().map(output -> start(output, memory)).toList();
     }
 
     private State start(Output output, Memory memory) {
@@ -164,19 +218,24 @@ final class Group implements Pipeline.Stage {
                                 count[0]++;
                             }
                         },
-                        () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]));
+                        () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]),
+                        () -> List.of(sum[0], count[0]),
+                        part -> {
+                            sum[0] = Arithmetic.sum(sum[0], ((List<?>) part).get(0));
+                            count[0] += (Long) ((List<?>) part).get(1);
+                        });
             }
             case "$push", "$addToSet" -> {
                 Collection<Object> values = operator.equals("$push")
                         ? new ArrayList<>()
                         : new TreeSet<>(context.variables().collation());
-                yield new State(
-                        value -> {
-                            if (value != Values.MISSING && values.add(value)) {
-                                memory.keep(value);
-                            }
-                        },
-                        () -> new ArrayList<>(values));
+                Consumer<Object> add = value -> {
+                    if (value != Values.MISSING && values.add(value)) {
+                        memory.keep(value);
+                    }
+                };
+                Supplier<Object> all = () -> new ArrayList<>(values);
+                yield new State(add, all, all, part -> ((List<?>) part).forEach(add));
             }
             case "$mergeObjects" ->
                 new State(

@@ -187,7 +187,8 @@ public final class Pipeline {
             case "$sortByCount" -> {
                 Stage group =
                         new Group(new Document("_id", operand).append("count", new Document("$sum", 1)), true, context);
-                yield documents -> group.apply(documents).sorted(Sort.parse(new Document("count", -1)));
+                Stage sort = Stages.sort(Sort.parse(new Document("count", -1)), needed(position + 1), context);
+                yield documents -> sort.apply(group.apply(documents));
             }
             case "$bucket" -> Group.buckets(Fields.of(name, operand), context);
             case "$unwind" -> new UnwindStage(operand)::apply;

@@ -30,9 +30,10 @@ final class Stages {
     /** @param needed how many of the first documents are used; only twice as many are kept */
     static Stage sort(Sort sort, long needed, Context context) {
         return documents -> {
-            Memory memory = context.memory("Sort");
+            Memory memory = context.spillingMemory("Sort");
             List<Document> kept = new ArrayList<>();
-            try (documents) {
+            try (documents;
+                    SortedRuns runs = new SortedRuns(sort, context.work())) {
                 documents.forEachOrdered(document -> {
                     kept.add(memory.keep(document));
                     if (kept.size() / 2 > needed) {
@@ -41,10 +42,19 @@ final class Stages {
                         rest.forEach(memory::release);
                         rest.clear();
                     }
+                    if (memory.isFull()) {
+                        runs.add(kept.stream().sorted(sort).limit(needed));
+                        kept.clear();
+                        memory.clear();
+                    }
                 });
+                kept.sort(sort);
+                if (runs.isEmpty()) {
+                    return kept.stream();
+                }
+                runs.add(kept.stream());
+                return runs.merge();
             }
-            kept.sort(sort);
-            return kept.stream();
         };
     }
 

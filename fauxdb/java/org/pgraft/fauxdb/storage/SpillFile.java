@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.storage;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
@@ -15,8 +16,24 @@ public final class SpillFile implements AutoCloseable {
     private static final long MAX_TOTAL_BYTES = 1L << 30;
     private static final AtomicLong TOTAL_BYTES = new AtomicLong();
 
+    private static final Cleaner CLEANER = Cleaner.create();
+
+    /** Also runs if a failed command has not closed the file. Its bytes would otherwise count forever. */
+    private record Release(FileChannel channel, AtomicLong bytes) implements Runnable {
+        @Override
+        public void run() {
+            TOTAL_BYTES.addAndGet(-bytes.get());
+            try {
+                channel.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
     private final FileChannel channel;
-    private long bytes;
+    private final Cleaner.Cleanable release;
+    private final AtomicLong bytes = new AtomicLong();
     private long position;
 
     public SpillFile() {
@@ -26,16 +43,17 @@ public final class SpillFile implements AutoCloseable {
                     StandardOpenOption.READ,
                     StandardOpenOption.WRITE,
                     StandardOpenOption.DELETE_ON_CLOSE);
+            release = CLEANER.register(this, new Release(channel, bytes));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     public void add(byte[] document) {
-        bytes += document.length;
+        bytes.addAndGet(document.length);
         if (TOTAL_BYTES.addAndGet(document.length) > MAX_TOTAL_BYTES) {
             throw Code.QueryPlanKilled.error(
-                    "the temporary files of cursors, $out and $merge exceed " + MAX_TOTAL_BYTES + " bytes in total");
+                    "the temporary files of cursors and pipelines exceed " + MAX_TOTAL_BYTES + " bytes in total");
         }
         try {
             for (ByteBuffer buffer = ByteBuffer.wrap(document); buffer.hasRemaining(); ) {
@@ -48,7 +66,7 @@ public final class SpillFile implements AutoCloseable {
 
     /** The length of the next document to read; 0 at the end. */
     public int nextLength() {
-        return position == bytes ? 0 : read(4).getInt(0);
+        return position == bytes.get() ? 0 : read(4).getInt(0);
     }
 
     public byte[] next() {
@@ -73,11 +91,6 @@ public final class SpillFile implements AutoCloseable {
 
     @Override
     public void close() {
-        TOTAL_BYTES.addAndGet(-bytes);
-        try {
-            channel.close();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        release.clean();
     }
 }
