@@ -69,7 +69,7 @@ final class Commands {
         add("saslStart", Kind.OPEN, Login::start, null);
         add("saslContinue", Kind.OPEN, Login::proceed, null);
         add("logout", Kind.OPEN, Login::logout, null);
-        add("serverStatus", Kind.LOCAL, Information::serverStatus, null);
+        add("serverStatus", Kind.LOCAL, ServerStatus::report, null);
         add("getParameter", Kind.LOCAL, Information::getParameter, null);
         add("getCmdLineOpts", Kind.LOCAL, Information::commandLine, null);
         add("listCommands", Kind.LOCAL, Information::listCommands, null);
@@ -121,7 +121,7 @@ final class Commands {
                 Kind.SCHEMA,
                 SchemaCommands::create,
                 "validator validationLevel validationAction collation viewOn pipeline capped size max timeseries"
-                        + " expireAfterSeconds");
+                        + " expireAfterSeconds idIndex");
         add(
                 "collMod",
                 Kind.SCHEMA,
@@ -130,7 +130,7 @@ final class Commands {
         add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
         add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
         add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");
-        add("createIndexes", Kind.SCHEMA, SchemaCommands::createIndexes, "indexes commitQuorum");
+        add("createIndexes", Kind.SCHEMA, SchemaCommands::createIndexes, "indexes commitQuorum ignoreUnknownIndexOptions");
         add("dropIndexes deleteIndexes", Kind.SCHEMA, SchemaCommands::dropIndexes, "index");
     }
 

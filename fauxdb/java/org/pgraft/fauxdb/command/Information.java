@@ -1,10 +1,10 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
-import java.lang.management.ManagementFactory;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.config.Settings;
@@ -12,9 +12,6 @@ import org.pgraft.fauxdb.replica.Status;
 
 /** The commands with which drivers and tools ask about the server. */
 final class Information {
-    /** The version of MongoDB whose protocol FauxDB speaks. */
-    private static final String VERSION = "5.0.0";
-
     private Information() {}
 
     static Document hello(Call call) {
@@ -30,8 +27,9 @@ final class Information {
     }
 
     static Document buildInfo(Call call) {
-        return new Document("version", VERSION)
-                .append("versionArray", List.of(5, 0, 0, 0))
+        String version = call.services().settings().mongodbVersion();
+        return new Document("version", version)
+                .append("versionArray", Stream.of((version + ".0").split("\\.")).map(Integer::valueOf).toList())
                 .append("modules", List.of())
                 .append("bits", 64)
                 .append("maxBsonObjectSize", Bson.MAX_SIZE)
@@ -46,23 +44,9 @@ final class Information {
                 "authInfo", new Document("authenticatedUsers", users).append("authenticatedUserRoles", List.of()));
     }
 
-    static Document serverStatus(Call call) {
-        return new Document("host", call.client().localAddress)
-                .append("version", VERSION)
-                .append("process", "fauxdb")
-                .append("pid", ProcessHandle.current().pid())
-                .append("uptime", ManagementFactory.getRuntimeMXBean().getUptime() / 1000.0)
-                .append("localTime", Instant.now())
-                .append("uptimeMillis", ManagementFactory.getRuntimeMXBean().getUptime())
-                .append("storageEngine", new Document("name", "postgresql"))
-                .append("transactions", new Document("currentOpen", (long)
-                        call.services().transactions().count()))
-                .append("metrics", new Document("cursor", new Document("open", new Document("total", (long)
-                        call.services().cursors().count()))));
-    }
-
     static Document getParameter(Call call) {
-        Document parameters = new Document("featureCompatibilityVersion", new Document("version", "5.0"))
+        String release = call.services().settings().mongodbVersion().replaceFirst("\\.\\d+$", "");
+        Document parameters = new Document("featureCompatibilityVersion", new Document("version", release))
                 .append("enableTestCommands", call.services().settings().testCommands())
                 .append("authenticationMechanisms", List.of(Login.MECHANISM));
         if (!"*".equals(call.fields().get("getParameter"))) {

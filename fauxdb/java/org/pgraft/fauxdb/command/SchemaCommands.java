@@ -72,6 +72,7 @@ final class SchemaCommands {
     }
 
     static Document create(Call call) {
+        RestoreOptions.checkIdIndex(call.fields());
         Document options = options(call);
         return Schema.change(call.work(), call.request().namespace(), schema -> {
             if (schema.find() != null) {
@@ -188,8 +189,7 @@ final class SchemaCommands {
             Document reply = new Document("createdCollectionAutomatically", schema.find() == null)
                     .append("numIndexesBefore", schema.ensure().indexes().size());
             Document inherited = new Document("collation", schema.require().collation());
-            call.fields()
-                    .documents("indexes")
+            RestoreOptions.indexes(call.fields())
                     .forEach(given -> schema.createIndex(Index.parse(new Document(inherited).appendAll(given))));
             return reply.append("numIndexesAfter", schema.require().indexes().size());
         });

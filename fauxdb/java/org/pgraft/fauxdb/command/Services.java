@@ -21,6 +21,7 @@ public record Services(
         Cursors cursors,
         Transactions transactions,
         ChangeStreams changeStreams,
+        Activity activity,
         FailPoints failPoints) {
     public static Services create(Settings settings) {
         Postgres postgres = new Postgres(settings);
@@ -37,6 +38,7 @@ public record Services(
                 cursors,
                 new Transactions(postgres, cursors),
                 new ChangeStreams(postgres, catalog),
+                new Activity(),
                 new FailPoints());
     }
 }

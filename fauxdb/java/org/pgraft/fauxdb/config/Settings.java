@@ -36,6 +36,7 @@ public record Settings(
         int metricsPort,
         long stageMemory,
         int ttlIntervalSeconds,
+        String mongodbVersion,
         boolean testCommands) {
 
     /**
@@ -81,6 +82,7 @@ public record Settings(
                 number(values, "metrics_port", 0, 0, 65535),
                 (long) number(values, "stage_memory_mb", 100, 1, 100_000) << 20,
                 number(values, "ttl_interval_seconds", 60, 1, 86_400),
+                text(values, "mongodb_version", "5.0.0"),
                 flag(values, "test_commands", false));
         require(values.isEmpty(), "unrecognized settings: " + values.keySet());
         require(
@@ -95,6 +97,9 @@ public record Settings(
         require(
                 settings.tlsCertificateFile.isEmpty() == settings.tlsKeyFile.isEmpty(),
                 "tls_certificate_file and tls_key_file must be set together");
+        require(
+                settings.mongodbVersion.matches("\\d{1,3}(\\.\\d{1,3}){2}"),
+                "mongodb_version must have three numbers, such as 7.0.0");
         return settings;
     }
 

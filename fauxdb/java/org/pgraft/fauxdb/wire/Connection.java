@@ -152,7 +152,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         server.dispatcher
                 .ready(client, request)
                 .thenRun(() -> server.executor(server.dispatcher.lane(client, request))
-                        .execute(() -> execute(complete, request, responseTo)));
+                        .execute(server.activity.track(request, () -> execute(complete, request, responseTo))));
     }
 
     private void execute(Message complete, Request request, int responseTo) {

@@ -19,6 +19,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.pgraft.fauxdb.command.Activity;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher;
 import org.pgraft.fauxdb.command.Services;
@@ -31,6 +32,7 @@ import org.pgraft.fauxdb.replica.Hello;
  */
 public final class Server {
     final Dispatcher dispatcher;
+    final Activity activity;
     final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
     final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
     final Budget heldReplies = new Budget(2L * Hello.MAX_MESSAGE_SIZE);
@@ -47,6 +49,7 @@ public final class Server {
     public Server(Services services) {
         settings = services.settings();
         dispatcher = new Dispatcher(services);
+        activity = services.activity();
         starting = workers("command");
         continuing = workers("continue");
     }
@@ -102,6 +105,7 @@ public final class Server {
                             channel.pipeline().addLast(tls.newHandler(channel.alloc()));
                         }
                         channel.pipeline()
+                                .addLast(new Traffic(activity))
                                 .addLast(new Connection(
                                         Server.this,
                                         new Client(

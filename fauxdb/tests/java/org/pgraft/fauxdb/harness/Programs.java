@@ -43,6 +43,11 @@ public final class Programs {
                 .forEach(CompletableFuture::join);
     }
 
+    /** The path of one of MongoDB's programs, which is installed if necessary. */
+    public static String mongoTool(String name) {
+        return run(List.of("scripts/mongo_tool", name));
+    }
+
     public static int freePort() {
         try (ServerSocket socket = new ServerSocket(0)) {
             return socket.getLocalPort();
