@@ -13,6 +13,7 @@ import org.pgraft.fauxdb.command.Expiry;
 import org.pgraft.fauxdb.command.Services;
 import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Status.Role;
+import org.pgraft.fauxdb.watch.Tails;
 import org.pgraft.fauxdb.wire.Server;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +71,7 @@ public final class Main {
                 "look for changes",
                 Duration.ofMillis(1),
                 () -> services.changeStreams().pollWhenDue(Clock.systemUTC()));
+        repeat("wake tailable cursors", Tails.INTERVAL, services.tails()::poll);
         repeat("delete old changes", Duration.ofSeconds(1), () -> {
             if (services.monitor().status().role() == Role.PRIMARY) {
                 services.changeStreams().trim(Instant.now());

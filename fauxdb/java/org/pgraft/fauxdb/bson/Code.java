@@ -39,6 +39,7 @@ public enum Code {
     WriteConflict(112),
     CommandNotSupported(115),
     DocumentValidationFailure(121),
+    CappedPositionLost(136),
     ExceededMemoryLimit(146),
     ViewDepthLimitExceeded(165),
     CommandNotSupportedOnView(166),
@@ -56,6 +57,7 @@ public enum Code {
     OperationNotSupportedInTransaction(263),
     ChangeStreamFatalError(280),
     ChangeStreamHistoryLost(286),
+    NoQueryExecutionPlans(291),
     QueryExceededMemoryLimitNoDiskUseAllowed(292),
     MechanismUnavailable(334),
     UnsupportedOpQueryCommand(352),
@@ -67,6 +69,8 @@ public enum Code {
     NotPrimaryNoSecondaryOk(13435),
     NotPrimaryOrSecondary(13436),
     OutOfDiskSpace(14031),
+    Location16755(16755),
+    Location17262(17262),
     KeyTooLong(17280),
     ChangeStreamNotEnabled(40573);
 

@@ -14,6 +14,7 @@ import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.session.Cursors;
+import org.pgraft.fauxdb.storage.Capped;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Definition;
 import org.pgraft.fauxdb.storage.Index;
@@ -76,6 +77,13 @@ record Call(Services services, Client client, Request request, Work work, boolea
     Query query(Fields statement, String filterName, Variables variables) {
         Filter filter = FilterParser.parse(statement.document(filterName), variables);
         Sort sort = Sort.parse(statement.document("sort"), variables.collation());
+        if (sort.keys().isEmpty()
+                && statement.get("hint") instanceof Document natural
+                && natural.containsKey("$natural")
+                && definition() != null
+                && Capped.isCapped(definition().options())) {
+            return new Query(filter, Sort.parse(natural), 0, Query.NO_LIMIT);
+        }
         Index hint = hint(statement);
         if (hint == null) {
             return new Query(filter, sort, 0, Query.NO_LIMIT);
@@ -102,7 +110,8 @@ record Call(Services services, Client client, Request request, Work work, boolea
         if (collection != null && collection.definition().index(hint) == null) {
             throw Code.BadValue.error("hint provided does not correspond to an existing index");
         }
-        return collection == null ? null : collection.definition().index(hint);
+        Index index = collection == null ? null : collection.definition().index(hint);
+        return index == null || index.isSearch() ? null : index;
     }
 
     Cursors.Owner owner() {

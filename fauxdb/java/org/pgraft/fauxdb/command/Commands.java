@@ -126,7 +126,7 @@ final class Commands {
                 "collMod",
                 Kind.SCHEMA,
                 SchemaCommands::modify,
-                "validator validationLevel validationAction viewOn pipeline index");
+                "validator validationLevel validationAction viewOn pipeline index cappedSize cappedMax");
         add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
         add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
         add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");

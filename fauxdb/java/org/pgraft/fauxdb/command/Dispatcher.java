@@ -56,6 +56,9 @@ public final class Dispatcher {
      * Never blocks.
      */
     public CompletableFuture<Void> ready(Client client, Request request) {
+        if (Tailing.continues(services, client, request)) {
+            return Tailing.ready(services, client, request);
+        }
         return request.isHello() ? services.hello().ready(request.body()) : Watches.ready(services, client, request);
     }
 
@@ -67,6 +70,7 @@ public final class Dispatcher {
         boolean continues = request.inTransaction()
                 ? hasIdleTransaction(client, request.body())
                 : List.of("getMore", "killCursors", "endSessions").contains(request.name())
+                        && !Tailing.continues(services, client, request)
                         && !Watches.continues(services, client, request);
         return continues ? Lane.HAS_CONNECTION : Lane.NEEDS_CONNECTION;
     }

@@ -16,6 +16,7 @@ import org.pgraft.fauxdb.pipeline.Memory;
 import org.pgraft.fauxdb.pipeline.Output;
 import org.pgraft.fauxdb.pipeline.Pipeline;
 import org.pgraft.fauxdb.query.Expression;
+import org.pgraft.fauxdb.query.Metadata;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Reshaping;
@@ -68,7 +69,7 @@ final class Reads {
 
     static Document find(Call call) {
         Fields fields = call.fields();
-        for (String option : List.of("tailable", "awaitData", "returnKey", "showRecordId")) {
+        for (String option : List.of("returnKey", "showRecordId")) {
             if (fields.flag(option, false)) {
                 throw Code.unsupported("the option '" + option + "' of find");
             }
@@ -76,12 +77,16 @@ final class Reads {
         Variables variables = call.variables(fields);
         Query query = query(call, "filter", variables);
         Projection projection = projection(fields, query, variables);
+        if (fields.flag("tailable", false) || fields.flag("awaitData", false)) {
+            return Tailing.open(call, query, projection);
+        }
         Collection collection = projection == null ? direct(call, query) : null;
         Stream<byte[]> documents = collection != null
                 ? collection.find(query).map(Row::bson)
                 : call.context(variables)
                         .find(call.request().namespace().collection(), query, selection(projection))
-                        .map(document -> Bson.encode(projection == null ? document : projection.apply(document)));
+                        .map(document -> projection == null ? document : projection.apply(document))
+                        .map(document -> Bson.encode(Metadata.strip(document)));
         return call.services()
                 .cursors()
                 .open(
@@ -202,7 +207,7 @@ final class Reads {
         Variables variables = call.variables(statement);
         Pipeline pipeline = name.equals("aggregate") ? pipeline(call, call.context(variables)) : null;
         Query query = switch (name) {
-            case "aggregate" -> pipeline.query();
+            case "aggregate" -> pipeline.query(call.request().namespace().collection());
             case "find" -> query(call, "filter", variables);
             case "count", "distinct", "findAndModify" -> query(call, "query", variables);
             case "update", "delete" -> call.query(statement, "q", variables);

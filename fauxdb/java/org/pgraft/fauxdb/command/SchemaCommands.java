@@ -11,6 +11,7 @@ import org.pgraft.fauxdb.pipeline.Pipeline;
 import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Variables;
+import org.pgraft.fauxdb.storage.Capped;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Definition;
 import org.pgraft.fauxdb.storage.Index;
@@ -44,23 +45,23 @@ final class SchemaCommands {
 
     private static Document options(Call call) {
         Fields fields = call.fields();
-        if (fields.flag("capped", false) || fields.has("timeseries") || fields.has("expireAfterSeconds")) {
-            throw Code.unsupported(fields.flag("capped", false) ? "capped collections" : "time series collections");
+        if (fields.has("timeseries") || fields.has("expireAfterSeconds")) {
+            throw Code.unsupported("time series collections");
         }
         Variables variables = Variables.at(Instant.now()).with(Collation.parse(fields.document("collation")));
-        FilterParser.parse(fields.document("validator"), variables);
+        FilterParser.parse(fields.document("validator"), variables).refuseSearch("a validator");
         if (!fields.string("validationLevel", "off").matches("off|strict|moderate")
                 || !fields.string("validationAction", "warn").matches("error|warn")) {
             throw Code.BadValue.error(
                     "validationLevel must be off, strict or moderate, and validationAction must be error or warn");
         }
-        Document options = new Document();
+        Document options = Capped.options(fields);
         List.of("validator", "validationLevel", "validationAction")
                 .forEach(name -> options.putIfNotNull(name, fields.get(name)));
         options.putIfNotNull("collation", variables.collation().specification());
         if (fields.has("viewOn") || fields.has("pipeline")) {
             if (!options.isEmpty()) {
-                throw Code.unsupported("views with a validator or a collation");
+                throw Code.unsupported("views with a size, a validator or a collation");
             }
             Namespace source = new Namespace(call.request().database(), fields.string("viewOn"));
             List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();

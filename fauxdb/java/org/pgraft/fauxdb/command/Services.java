@@ -9,6 +9,7 @@ import org.pgraft.fauxdb.session.Transactions;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Postgres;
 import org.pgraft.fauxdb.watch.ChangeStreams;
+import org.pgraft.fauxdb.watch.Tails;
 
 /** The parts of an instance that all commands share. All are thread-safe. */
 public record Services(
@@ -22,6 +23,7 @@ public record Services(
         Transactions transactions,
         ChangeStreams changeStreams,
         Activity activity,
+        Tails tails,
         FailPoints failPoints) {
     public static Services create(Settings settings) {
         Postgres postgres = new Postgres(settings);
@@ -39,6 +41,7 @@ public record Services(
                 new Transactions(postgres, cursors),
                 new ChangeStreams(postgres, catalog),
                 new Activity(),
+                new Tails(postgres, catalog),
                 new FailPoints());
     }
 }

@@ -48,6 +48,9 @@ final class SessionCommands {
         long batchSize = call.fields().count("batchSize", 0) == 0
                 ? Long.MAX_VALUE
                 : call.fields().count("batchSize");
+        if (Tailing.continues(call.services(), call.client(), call.request())) {
+            return call.services().tails().more(call.client().user, id, batchSize);
+        }
         if (Watches.continues(call.services(), call.client(), call.request())) {
             call.services().failPoints().beforeChangeStreamBatch();
             return call.services().changeStreams().more(call.client().user, id, batchSize);
@@ -61,6 +64,7 @@ final class SessionCommands {
         for (Object id : call.fields().list("cursors")) {
             boolean found = id instanceof Number number
                     && (call.services().cursors().kill(call.owner(), number.longValue())
+                            || call.services().tails().kill(call.client().user, number.longValue())
                             || call.services().changeStreams().kill(call.client().user, number.longValue()));
             (found ? killed : unknown).add(id);
         }

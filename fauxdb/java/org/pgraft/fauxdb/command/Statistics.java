@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.storage.Capped;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Query;
@@ -81,7 +82,7 @@ final class Statistics {
         Document result = new Document("size", number(totals.data / scale)).append("count", number(totals.documents));
         result.putIfNotNull("avgObjSize", totals.documents == 0 ? null : number(totals.data / totals.documents));
         return result.append("storageSize", number(totals.storage / scale))
-                .append("capped", false)
+                .appendAll(Capped.statistics(call.definition(), scale))
                 .append("nindexes", totals.indexes)
                 .append("totalIndexSize", number(totals.indexStorage / scale))
                 .append("totalSize", number((totals.storage + totals.indexStorage) / scale))

@@ -49,9 +49,11 @@ final class Watches {
                 .ready(
                         client.user,
                         ((Number) request.body().get("getMore")).longValue(),
-                        request.body().get("maxTimeMS") instanceof Number millis
-                                ? millis.longValue()
-                                : DEFAULT_WAIT_MILLIS);
+                        waitMillis(request));
+    }
+
+    static long waitMillis(Request getMore) {
+        return getMore.body().get("maxTimeMS") instanceof Number millis ? millis.longValue() : DEFAULT_WAIT_MILLIS;
     }
 
     static Document open(Call call) {

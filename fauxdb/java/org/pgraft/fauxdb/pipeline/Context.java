@@ -63,7 +63,7 @@ public record Context(Work work, Catalog catalog, String database, Variables var
         Collection collection = catalog.find(work, definition.namespace());
         return collection == null
                 ? Stream.empty()
-                : collection.find(query, selection).map(Row::document);
+                : collection.find(query, selection).map(Row::annotated);
     }
 
     private Stream<Document> findInView(Fields view, Query query) {

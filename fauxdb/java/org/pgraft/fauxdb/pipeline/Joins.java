@@ -70,7 +70,8 @@ final class Joins {
         Expression start = Expression.parse(fields.required("startWith"), context.variables());
         Path from = Path.strict(fields.string("connectFromField"));
         Path to = Path.strict(fields.string("connectToField"));
-        Filter restriction = FilterParser.parse(fields.document("restrictSearchWithMatch"), context.variables());
+        Filter restriction = FilterParser.parse(fields.document("restrictSearchWithMatch"), context.variables())
+                .refuseSearch("$graphLookup");
         return documents -> documents.map(document -> {
             Memory memory = context.memory("$graphLookup");
             Set<Object> seen = new TreeSet<>(Values::compare);

@@ -13,12 +13,14 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Metadata;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Reshaping;
 import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Index;
+import org.pgraft.fauxdb.storage.Namespace;
 import org.pgraft.fauxdb.storage.Query;
 
 /**
@@ -36,7 +38,6 @@ public final class Pipeline {
             "$currentOp",
             "$densify",
             "$fill",
-            "$geoNear",
             "$listLocalSessions",
             "$listSessions",
             "$planCacheStats",
@@ -55,6 +56,7 @@ public final class Pipeline {
             "$unwind",
             "$sample",
             "$facet",
+            "$geoNear",
             "$redact",
             "$lookup",
             "$unionWith");
@@ -89,6 +91,15 @@ public final class Pipeline {
         return query;
     }
 
+    /** The same for a collection, whose indexes decide where {@code $geoNear} searches. */
+    public Query query(String name) {
+        if (!stages.isEmpty() && stages.get(0) instanceof GeoNear near) {
+            Namespace namespace = new Namespace(context.database(), name);
+            return near.query(context.catalog().definition(context.work(), namespace), needed(1));
+        }
+        return query;
+    }
+
     /** The fields that PostgreSQL must return. */
     public Selection selection() {
         return leading < sources.size()
@@ -111,7 +122,7 @@ public final class Pipeline {
                 && group.onlyCounts()) {
             return apply(group.counted(collection.count(query)), leading + 1);
         }
-        return apply(context.find(name, query, selection()), leading);
+        return apply(context.find(name, query(name), selection()), leading);
     }
 
     /** Runs the pipeline on documents that are not from a collection. */
@@ -124,7 +135,7 @@ public final class Pipeline {
         for (Stage stage : stages.subList(first, stages.size())) {
             documents = stage.apply(documents).peek(document -> context.work().checkTime());
         }
-        return documents;
+        return documents.map(Metadata::strip);
     }
 
     private Stage stage(int position) {
@@ -132,7 +143,7 @@ public final class Pipeline {
         Object operand = sources.get(position).getValue();
         UnaryOperator<Document> reshaping = Reshaping.parse(sources.get(position), context.variables());
         if (reshaping != null) {
-            return documents -> documents.map(reshaping);
+            return documents -> documents.map(document -> Metadata.carry(document, reshaping.apply(document)));
         }
         if (!COLLATING_STAGES.contains(name)) {
             context.variables().collation().refuse("the stage " + name);
@@ -141,6 +152,12 @@ public final class Pipeline {
         return switch (name) {
             case "$match" -> {
                 Filter filter = FilterParser.parse(Fields.of(name, operand).document(), context.variables());
+                if (filter.contains(Filter.Near.class)) {
+                    throw new MongoServerError(
+                            5626500, "$near and $nearSphere are not allowed in $match; use $geoNear or $geoWithin");
+                } else if (filter.contains(Filter.Text.class) && (!whole || leading != position)) {
+                    throw new MongoServerError(17313, "$match with $text is only allowed as the first pipeline stage");
+                }
                 push(
                         position,
                         whole,
@@ -194,6 +211,12 @@ public final class Pipeline {
             case "$unwind" -> new UnwindStage(operand)::apply;
             case "$sample" -> Stages.sample(Fields.of(name, operand), context);
             case "$facet" -> Stages.facet(Fields.of(name, operand), context);
+            case "$geoNear" -> {
+                if (position > 0) {
+                    throw new MongoServerError(40603, "$geoNear is only valid as the first stage in a pipeline");
+                }
+                yield new GeoNear(Fields.of(name, operand), context.variables());
+            }
             case "$redact" -> Stages.redact(operand, context);
             case "$lookup" -> Joins.lookup(Fields.of(name, operand), context);
             case "$graphLookup" -> Joins.graphLookup(Fields.of(name, operand), context);

@@ -84,6 +84,7 @@ final class Stages {
     static Stage facet(Fields fields, Context context) {
         Map<String, Pipeline> facets = new LinkedHashMap<>();
         fields.document().keySet().forEach(name -> facets.put(name, new Pipeline(fields.list(name), context)));
+        facets.values().forEach(facet -> facet.query().filter().refuseSearch("$facet"));
         return documents -> {
             List<Document> input = collect(documents, context.memory("$facet"));
             Memory memory = context.memory("$facet");

@@ -96,7 +96,7 @@ public final class Expression {
                 .steps();
         String name = steps.get(0);
         if (name.equals("ROOT") || name.equals("CURRENT")) {
-            return (root, variables) -> follow(root, steps, 1);
+            return (root, variables) -> steps.size() == 1 ? Metadata.strip(root) : follow(root, steps, 1);
         }
         scope.get(name);
         return (root, variables) -> follow(variables.get(name), steps, 1);
@@ -126,6 +126,10 @@ public final class Expression {
                 yield (root, variables) ->
                         parts.stream().anyMatch(part -> Values.isTrue(part.evaluate(root, variables)) == decisive)
                                 == decisive;
+            }
+            case "$meta" -> {
+                Metadata metadata = Metadata.parse(operand);
+                yield (root, variables) -> metadata.of(root);
             }
             case "$ifNull" -> ifNull(nodes(operand, scope));
             case "$cond" -> cond(operand, scope);

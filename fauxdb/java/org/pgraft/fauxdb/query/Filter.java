@@ -4,9 +4,12 @@ import de.bwaldvogel.mongo.bson.Document;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.bson.Values.Rank;
 import org.pgraft.fauxdb.expression.Regex;
+import org.pgraft.fauxdb.geo.Proximity;
+import org.pgraft.fauxdb.geo.Region;
 
 /** A parsed query filter. It can test a document in memory, and {@code FilterSql} translates it to SQL. Immutable. */
 public sealed interface Filter {
@@ -23,6 +26,25 @@ public sealed interface Filter {
         return this instanceof And and
                 ? and.parts.stream().flatMap(part -> part.conjuncts().stream()).toList()
                 : List.of(this);
+    }
+
+    /** Whether this filter or one of its logical operands, at any depth, is of the type. */
+    default boolean contains(Class<? extends Filter> type) {
+        List<Filter> operands = this instanceof And and ? and.parts : this instanceof Or or ? or.parts : List.of();
+        for (Filter operand : operands) {
+            if (operand.contains(type)) {
+                return true;
+            }
+        }
+        return type.isInstance(this) || (this instanceof Not not && not.part.contains(type));
+    }
+
+    /** Fails if the filter needs a search in an index, which is not possible in this place. */
+    default Filter refuseSearch(String place) {
+        if (contains(Ranked.class)) {
+            throw Code.BadValue.error("$text, $near and $nearSphere are not allowed in " + place);
+        }
+        return this;
     }
 
     record And(List<Filter> parts) implements Filter {
@@ -63,7 +85,35 @@ public sealed interface Filter {
     record Conforms(Predicate<Object> schema) implements Filter {
         @Override
         public boolean matches(Object root) {
-            return schema.test(root);
+            return schema.test(root instanceof Document document ? Metadata.strip(document) : root);
+        }
+    }
+
+    /** A search that only PostgreSQL can evaluate. In memory, it tests the {@link Metadata} of a document. */
+    sealed interface Ranked extends Filter {}
+
+    /** {@code $text}. */
+    record Text(TextSearch search) implements Ranked {
+        @Override
+        public boolean matches(Object root) {
+            return Metadata.TEXT_SCORE.of(root).doubleValue() > 0;
+        }
+    }
+
+    /** {@code $near} and {@code $nearSphere}. */
+    record Near(Path path, Proximity proximity) implements Ranked {
+        @Override
+        public boolean matches(Object root) {
+            double distance = Metadata.DISTANCE.of(root).doubleValue();
+            return distance >= proximity.min() && distance <= proximity.max();
+        }
+    }
+
+    /** {@code $geoWithin} and {@code $geoIntersects}. */
+    record Within(Path path, Region region) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return region.contains(value);
         }
     }
 

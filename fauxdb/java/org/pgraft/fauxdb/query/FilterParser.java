@@ -16,6 +16,8 @@ import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.expression.Regex;
+import org.pgraft.fauxdb.geo.Proximity;
+import org.pgraft.fauxdb.geo.Region;
 
 /** Parses the query operators of MongoDB. An invalid filter fails here, also if there is no document to test. */
 public final class FilterParser {
@@ -90,7 +92,8 @@ public final class FilterParser {
                                 case "$comment", "$alwaysTrue" -> Filter.all();
                                 case "$alwaysFalse" -> new Filter.Not(Filter.all());
                                 case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
-                                case "$where", "$text", "$sampleRate" ->
+                                case "$text" -> new Filter.Text(TextSearch.parse(value));
+                                case "$where", "$sampleRate" ->
                                     throw Code.unsupported("the query operator " + name);
                                 default -> throw Code.BadValue.error("unknown top level operator: " + name);
                             });
@@ -171,8 +174,12 @@ public final class FilterParser {
             case "$type" -> type(path, operand);
             case "$mod" -> mod(path, array(name, operand));
             case "$bitsAllSet", "$bitsAllClear", "$bitsAnySet", "$bitsAnyClear" -> bits(path, name, operand);
-            case "$near", "$nearSphere", "$geoWithin", "$geoIntersects", "$within", "$maxDistance", "$minDistance" ->
-                throw Code.unsupported("the geospatial operator " + name);
+            case "$geoWithin", "$geoIntersects", "$within" -> new Filter.Within(path, Region.parse(operand));
+            case "$near", "$nearSphere" -> new Filter.Near(path, Proximity.parse(name, siblings));
+            case "$maxDistance", "$minDistance" ->
+                siblings.containsKey("$near") || siblings.containsKey("$nearSphere")
+                        ? Filter.all()
+                        : fail(name + " needs $near or $nearSphere");
             default -> fail("unknown operator: " + name);
         };
     }

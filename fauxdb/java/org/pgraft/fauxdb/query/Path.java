@@ -116,6 +116,17 @@ public record Path(List<String> steps) {
         return values;
     }
 
+    /** The same, but an array also counts as a whole. */
+    public List<Object> valuesAndArrays(Document document) {
+        List<Object> values = new ArrayList<>();
+        anyValue(document, Yield.VALUES_AND_ELEMENTS, value -> {
+            values.add(value);
+            return false;
+        });
+        values.removeIf(value -> value == Values.MISSING);
+        return values;
+    }
+
     /** The single value at this path, where only a number leads into an array; otherwise {@link Values#MISSING}. */
     public Object get(Object root) {
         Object value = root;

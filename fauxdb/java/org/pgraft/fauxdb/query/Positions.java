@@ -80,7 +80,8 @@ final class Positions {
         }
         int position = -1;
         for (Filter part : parts(filter)) {
-            int found = part.matches(document) ? matched(part, document, field) : -1;
+            // The document of an update has no metadata with which to test a search again.
+            int found = part.contains(Filter.Ranked.class) || part.matches(document) ? matched(part, document, field) : -1;
             position = found >= 0 && (position < 0 || filter instanceof Filter.And) ? found : position;
         }
         return position;

@@ -105,6 +105,9 @@ public final class Projection implements UnaryOperator<Document> {
         } else if (filter != null && value instanceof Document operator && isSlice(operator.get("$slice"))) {
             rule(name).change =
                     (document, old) -> old instanceof List<?> list ? slice(list, operator.get("$slice")) : old;
+        } else if (filter != null && value instanceof Document operator && operator.containsKey("$meta")) {
+            // In a find, this adds a field and removes none.
+            rule(name).expression = Expression.parse(value, variables);
         } else {
             decide(name, true);
             rule(name).expression = Expression.parse(value, variables);

@@ -23,19 +23,21 @@ public record Sort(List<Key> keys, Collation collation) implements Comparator<Do
     public static Sort parse(Document specification, Collation collation) {
         List<Key> keys = new ArrayList<>();
         specification.forEach((name, direction) -> {
-            if (name.equals("$natural") || direction instanceof Document) {
-                throw Code.unsupported("sorting by $natural or $meta; sort by _id or another field");
+            if (direction instanceof Document meta && meta.size() == 1 && meta.containsKey("$meta")) {
+                keys.add(new Key(Metadata.parse(meta.get("$meta")).path(), true));
+                return;
             }
             if (!(direction instanceof Number number) || Math.abs(number.doubleValue()) != 1) {
                 throw new MongoServerError(
                         15975, "$sort key ordering must be 1 (for ascending) or -1 (for descending)");
             }
-            keys.add(new Key(Path.strict(name), number.doubleValue() < 0));
+            Path path = name.equals("$natural") ? Metadata.POSITION.path() : Path.strict(name);
+            keys.add(new Key(path, number.doubleValue() < 0));
         });
         if (keys.size() > MAX_KEYS) {
             throw Code.BadValue.error("a sort can have at most " + MAX_KEYS + " keys");
         }
-        return keys.isEmpty() ? NONE : new Sort(keys, collation);
+        return keys.isEmpty() ? NONE : new Sort(keys, specification.containsKey("$natural") ? Collation.SIMPLE : collation);
     }
 
     @Override
@@ -50,6 +52,10 @@ public record Sort(List<Key> keys, Collation collation) implements Comparator<Do
     }
 
     private Object value(Key key, Document document) {
+        Metadata metadata = Metadata.at(key.path);
+        if (metadata != null) {
+            return metadata.of(document);
+        }
         List<Object> values = new ArrayList<>(1);
         key.path.anyValue(document, Path.Yield.SORT_VALUES, value -> {
             if (value instanceof List<?> list) {

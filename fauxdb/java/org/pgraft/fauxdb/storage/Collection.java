@@ -21,6 +21,7 @@ import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Difference;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Metadata;
 import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Update;
 import org.pgraft.fauxdb.query.Variables;
@@ -57,7 +58,10 @@ public final class Collection {
     }
 
     private static Row row(ResultSet row) throws SQLException {
-        return new Row(row.getString(1), row.getString(2), Row.bson(row.getBytes(3), row.getString(4)));
+        Map<String, Object> metadata = row.getMetaData().getColumnCount() < 5
+                ? Map.of()
+                : Map.of(Metadata.valueOf(row.getMetaData().getColumnLabel(5)).field(), row.getObject(5));
+        return new Row(row.getString(1), row.getString(2), Row.bson(row.getBytes(3), row.getString(4)), metadata);
     }
 
     /** The documents of a query, read on demand. The caller closes the stream. */
@@ -67,7 +71,7 @@ public final class Collection {
 
     /** The same, but fields that are not selected may be missing. */
     public Stream<Row> find(Query query, Selection selection) {
-        Select select = new Select(definition, query);
+        QuerySql select = QuerySql.of(definition, query);
         boolean exact = select.isExact();
         long skip = exact ? query.skip() : 0;
         long limit = exact ? query.limit() : Query.NO_LIMIT;
@@ -83,7 +87,7 @@ public final class Collection {
         }
         return exact
                 ? rows
-                : rows.filter(row -> query.filter().matches(row.document()))
+                : rows.filter(row -> query.filter().matches(row.annotated()))
                         .skip(query.skip())
                         .limit(query.limit());
     }
@@ -92,19 +96,19 @@ public final class Collection {
     private Row reread(Row row, Filter filter, String locking) {
         return work
                 .query(
-                        Sql.of(
-                                "SELECT " + Columns.WHOLE.text().replace("version", "xmin") + " FROM " + table
-                                        + " WHERE key = ?" + locking,
-                                row.key()),
+                        Sql.concat(
+                                "SELECT " + Columns.WHOLE.text().replace("version", "xmin"),
+                                Search.metadataColumn(definition, filter, row),
+                                Sql.of(" FROM " + table + " WHERE key = ?" + locking, row.key())),
                         Collection::row)
                 .stream()
-                .filter(current -> current.version().equals(row.version()) || filter.matches(current.document()))
+                .filter(current -> current.version().equals(row.version()) || filter.matches(current.annotated()))
                 .findAny()
                 .orElse(null);
     }
 
     public long count(Query query) {
-        Select select = new Select(definition, query);
+        QuerySql select = QuerySql.of(definition, query);
         if (select.isExact()) {
             return work.query(select.count(), row -> row.getLong(1)).get(0);
         }
@@ -124,7 +128,7 @@ public final class Collection {
 
     /** The SQL of a query, PostgreSQL's plan for it, and whether FauxDB must test the rows again. */
     public Document explain(Query query, Selection selection, boolean analyze) {
-        Select select = new Select(definition, query);
+        QuerySql select = QuerySql.of(definition, query);
         Sql sql = select.isExact()
                 ? select.rows(Columns.of(selection, true), query.skip(), query.limit())
                 : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
@@ -289,7 +293,7 @@ public final class Collection {
             boolean collated = !query.sort().collation().isSimple();
             try (Stream<Row> rows =
                     find(collated ? Query.of(query.filter()) : new Query(query.filter(), query.sort(), 0, 1))) {
-                row = (collated ? rows.min(Comparator.comparing(Row::document, query.sort())) : rows.findFirst())
+                row = (collated ? rows.min(Comparator.comparing(Row::annotated, query.sort())) : rows.findFirst())
                         .orElse(null);
             }
             if (row != null

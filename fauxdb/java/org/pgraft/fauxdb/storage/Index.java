@@ -45,10 +45,13 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
     static final String COLLATION_PREFIX = "fauxdb$";
-    private static final int MAX_FIELDS = 32;
+    static final int MAX_FIELDS = 32;
 
     /** Checks the specification of a client. */
     public static Index parse(Document given) {
+        if (SearchIndexes.type(given) != null) {
+            return SearchIndexes.parse(given);
+        }
         Fields fields = new Fields("an index", given);
         Document specification =
                 new Document("v", 2).append("key", fields.document("key")).append("name", fields.string("name"));
@@ -177,6 +180,11 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         return this == ID;
     }
 
+    /** Whether this is a text index or a geospatial index. It has no order, and its keys are a placeholder. */
+    public boolean isSearch() {
+        return SearchIndexes.type(specification) != null;
+    }
+
     boolean isUnique() {
         return specification.containsKey("unique");
     }
@@ -214,6 +222,9 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
 
     /** The statements that create the indexes in PostgreSQL. */
     List<String> create(Namespace namespace, String suffix) {
+        if (isSearch()) {
+            return SearchIndexes.create(this, namespace, suffix);
+        }
         boolean sparse = specification.containsKey("sparse");
         String where = where();
         List<FieldSql> fields =

@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.util.Map;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Json;
 
@@ -10,8 +11,9 @@ import org.pgraft.fauxdb.bson.Json;
  * @param key the primary key
  * @param version the transaction that wrote the row
  * @param bson null while a large document has not been fetched
+ * @param metadata the hidden field that a search has computed; usually empty
  */
-public record Row(String key, String version, byte[] bson) {
+public record Row(String key, String version, byte[] bson, Map<String, Object> metadata) {
     /** The BSON of a document, from the column that is not null. */
     static byte[] bson(byte[] stored, String json) {
         if (json == null) {
@@ -19,6 +21,11 @@ public record Row(String key, String version, byte[] bson) {
         }
         Document document = Json.read(json);
         return Bson.encode(new Document("_id", document.get("_id")).appendAll(document));
+    }
+
+    /** The document with its metadata, for filters, sorts and expressions. */
+    public Document annotated() {
+        return document().appendAll(metadata);
     }
 
     public Document document() {

@@ -89,6 +89,9 @@ public final class Schema {
         work.run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
                 + " FOR EACH ROW WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION"
                 + " fauxdb.discard_bson()");
+        if (Capped.isCapped(options)) {
+            Capped.create(work, namespace);
+        }
         setOptions(options);
         return new Definition(
                 namespace,
@@ -98,6 +101,7 @@ public final class Schema {
     }
 
     public void setOptions(Document options) {
+        Capped.configure(work, namespace, options);
         Document comment = new Document("options", options);
         comment.putIfNotNull("name", namespace.table().equals(namespace.collection()) ? null : namespace.collection());
         work.run("COMMENT ON TABLE " + namespace.sql() + " IS " + Sql.literal(Catalog.MARK + Json.write(comment)));
@@ -108,6 +112,9 @@ public final class Schema {
         Definition definition = require();
         recordRemoval(namespace, null, null);
         uniqueIndexes(definition).forEach(Multikey::drop);
+        if (Capped.isCapped(definition.options())) {
+            Capped.forget(work, namespace);
+        }
         work.run("DROP TABLE " + namespace.sql());
         return definition;
     }
@@ -163,6 +170,7 @@ public final class Schema {
     public void createIndex(Index index) {
         List<Index> existing = ensure().indexes();
         for (Index other : existing) {
+            TextIndex.checkConflict(other, index);
             boolean sameKey = Values.equal(
                     other.specification().get("key"), index.specification().get("key"));
             boolean sameName = other.name().equals(index.name());

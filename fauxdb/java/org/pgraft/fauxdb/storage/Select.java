@@ -22,7 +22,7 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * its order from the B-tree, and one branch for each field. The branches are disjoint and complete whichever indexes
  * exist. So outdated knowledge about indexes can make a query slow, but not wrong.
  */
-final class Select {
+final class Select implements QuerySql {
     private static final int MAX_SPLITS = 4;
 
     private final Definition collection;
@@ -62,8 +62,8 @@ final class Select {
         }
     }
 
-    /** Whether PostgreSQL decides alone which documents match. */
-    boolean isExact() {
+    @Override
+    public boolean isExact() {
         return conditions.stream().allMatch(FilterSql.Condition::exact);
     }
 
@@ -104,8 +104,8 @@ final class Select {
         return keys;
     }
 
-    /** @param columns expressions over key, version, doc and bson */
-    Sql rows(Sql columns, long skip, long limit) {
+    @Override
+    public Sql rows(Sql columns, long skip, long limit) {
         List<Sort.Key> order = order();
         String orderBy = order.isEmpty()
                 ? ""
@@ -154,8 +154,8 @@ final class Select {
                 : skip == 0 ? Sql.of(" LIMIT " + limit) : Sql.of(" LIMIT ?", skip + limit);
     }
 
-    /** Counts the rows, after the skip and the limit of the query. */
-    Sql count() {
+    @Override
+    public Sql count() {
         List<Sql> branches = conditions.stream()
                 .map(condition ->
                         Sql.concat("SELECT FROM ", collection.namespace().sql(), " WHERE ", condition.sql()))

@@ -110,6 +110,8 @@ public final class SqlFailure extends RuntimeException {
                             case "FX002" -> Code.WriteConflict;
                             case "FX003" -> Code.CannotIndexParallelArrays;
                             case "FX004" -> Code.CommandNotSupported;
+                            case "22FX1" -> Code.Location17262;
+                            case "22FX2" -> Code.Location16755;
                             case "54000" -> Code.KeyTooLong;
                             case "53100" -> Code.OutOfDiskSpace;
                             default -> Code.OperationFailed;

@@ -29,6 +29,10 @@ final class BackupTest {
         return client.getDatabase("shop").getCollection("items", BsonDocument.class);
     }
 
+    private static MongoCollection<BsonDocument> visits(MongoClient client) {
+        return client.getDatabase("shop").getCollection("visits", BsonDocument.class);
+    }
+
     private static int code(Executable call) {
         return assertThrows(MongoException.class, call).getCode();
     }
@@ -51,6 +55,11 @@ final class BackupTest {
                 items(client).createIndex(BsonDocument.parse("{n: 1}"), new IndexOptions().unique(true));
                 items(client).createIndex(BsonDocument.parse("{tags: 1}"), new IndexOptions().unique(true));
                 items(client).createIndex(BsonDocument.parse("{a: 1}"));
+                client.getDatabase("shop")
+                        .runCommand(BsonDocument.parse("{create: 'visits', capped: true, size: 1000, max: 1}"));
+                visits(client).insertOne(BsonDocument.parse("{note: ['Cafés'], at: [1, 2]}"));
+                visits(client).createIndex(BsonDocument.parse("{note: 'text'}"));
+                visits(client).createIndex(BsonDocument.parse("{at: '2dsphere'}"));
                 items(client)
                         .createIndex(
                                 BsonDocument.parse("{'b.a': 1}"),
@@ -68,6 +77,8 @@ final class BackupTest {
             try (TestFauxdb fauxdb = new TestFauxdb(target);
                     MongoClient client = fauxdb.connect()) {
                 assertEquals(documents, items(client).find().into(new ArrayList<>()));
+                visits(client).insertOne(BsonDocument.parse("{note: 'cafe'}"));
+                assertEquals(1, visits(client).countDocuments(BsonDocument.parse("{$text: {$search: 'cafe'}}")));
                 assertEquals(11000, code(() -> items(client).insertOne(BsonDocument.parse("{n: 1, tags: [-1]}"))));
                 assertEquals(11000, code(() -> items(client).insertOne(BsonDocument.parse("{n: -1, tags: [1]}"))));
                 assertEquals(

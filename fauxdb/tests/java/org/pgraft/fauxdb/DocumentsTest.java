@@ -286,12 +286,9 @@ final class DocumentsTest extends WithServer {
         items.insertOne(json("{_id: 1}"));
         for (String[] example : new String[][] {
             {"find: 'items', filter: {$where: 'true'}", "$where"},
-            {"find: 'items', filter: {$text: {$search: 'a'}}", "$text"},
             {"find: 'items', min: {a: 1}", "'min'"},
-            {"find: 'items', tailable: true", "tailable"},
             {"mapReduce: 'items'", "mapReduce"},
             {"aggregate: 'items', cursor: {}, pipeline: [{$bucketAuto: {}}]", "$bucketAuto"},
-            {"create: 'log', capped: true", "capped"},
             {"aggregate: 'items', cursor: {}, pipeline: [{$set: {a: {$function: {}}}}]", "$function"}
         }) {
             String message = assertThrows(MongoException.class, () -> database.runCommand(json("{" + example[0] + "}")))

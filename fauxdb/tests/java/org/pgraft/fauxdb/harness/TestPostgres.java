@@ -62,6 +62,7 @@ public final class TestPostgres implements AutoCloseable {
                     "-c",
                     "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
             sql(Files.readString(Path.of("sql/fauxdb.sql")) + Files.readString(Path.of("sql/changes.sql")));
+            sql(Files.readString(Path.of("sql/search.sql")) + Files.readString(Path.of("sql/capped.sql")));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,0 +1,17 @@
+package org.pgraft.fauxdb.storage;
+
+/** The statements for a query. */
+interface QuerySql {
+    static QuerySql of(Definition collection, Query query) {
+        return Search.isNeeded(collection, query) ? new Search(collection, query) : new Select(collection, query);
+    }
+
+    /** Whether PostgreSQL decides alone which documents match. */
+    boolean isExact();
+
+    /** Reads the rows. The columns are expressions over key, version, doc and bson. */
+    Sql rows(Sql columns, long skip, long limit);
+
+    /** Counts the rows, after the skip and the limit of the query. */
+    Sql count();
+}
