@@ -1,5 +1,5 @@
 /*
- * The history of changes, from which change streams read. A superuser runs this file after fauxdb.sql.
+ * The history of changes, from which change streams read. Setup runs this file after users.sql.
  * Running it again is harmless.
  *
  * A trigger adds a row to fauxdb.changes in the transaction of each write. Writers do not wait for each other, so they
@@ -73,11 +73,6 @@ COMMENT ON FUNCTION fauxdb.origin() IS
     'a text that changes when a dump is restored; the OIDs in the history then mean other tables and roles';
 
 /* ---------- names and privileges ---------- */
-
-CREATE OR REPLACE FUNCTION fauxdb.caller() RETURNS oid
-LANGUAGE sql STABLE
-RETURN quote_ident(coalesce(nullif(current_setting('role'), 'none'), session_user))::regrole;
-COMMENT ON FUNCTION fauxdb.caller() IS 'the role of the session, also inside a function with SECURITY DEFINER';
 
 CREATE OR REPLACE FUNCTION fauxdb.may_watch(role oid, relation regclass) RETURNS boolean
 LANGUAGE sql STABLE

@@ -1,6 +1,6 @@
 /*
  * The schema fauxdb: the functions that queries and indexes call, and the results of retryable writes.
- * A superuser runs this file once per database; "fauxdb setup" does that. Running it again is harmless.
+ * "fauxdb setup" runs this file once per database. Running it again is harmless.
  *
  * A key is a text that sorts in the collation "C" as its value sorts in MongoDB. Indexes store keys, so the key of a
  * value must never change. Keys.java computes the same keys for the values in filters.
@@ -26,9 +26,9 @@ BEGIN
     -- The owner of the schema could replace functions that other roles call.
     -- Check this after its creation, so that no other role can create it first.
     IF EXISTS (SELECT FROM pg_namespace n JOIN pg_roles r ON r.oid = n.nspowner
-                WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper) THEN
-        RAISE 'schema "fauxdb" is not owned by a superuser' USING ERRCODE = 'insufficient_privilege',
-            HINT = 'Rename the schema.';
+                WHERE n.nspname = 'fauxdb' AND NOT r.rolsuper AND r.rolname <> current_user) THEN
+        RAISE 'schema "fauxdb" is not owned by a superuser or by this role' USING ERRCODE = 'insufficient_privilege',
+            HINT = 'Run setup as the role that ran it before. If it is not the schema of FauxDB, rename it.';
     END IF;
 END
 $$;
@@ -312,7 +312,7 @@ LANGUAGE plpgsql AS $$
 BEGIN
     RAISE 'unique index "%" is not yet prepared for arrays', TG_ARGV[0]
         USING ERRCODE = 'FX002', SCHEMA = TG_TABLE_SCHEMA, TABLE = TG_TABLE_NAME, CONSTRAINT = TG_ARGV[0],
-            HINT = 'Write the first document with such an array through FauxDB,'
+            HINT = 'Write the first document with such an array through FauxDB as the owner,'
                    ' or create the index after the documents.';
 END
 $$;
@@ -458,21 +458,5 @@ COMMENT ON FUNCTION fauxdb.standbys() IS
     ' and the number of such standbys for which a commit waits';
 REVOKE ALL ON FUNCTION fauxdb.standbys() FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.standbys() TO fauxdb;
-
-/* ---------- users ---------- */
-
-CREATE OR REPLACE FUNCTION fauxdb.password(role text) RETURNS text
-LANGUAGE sql STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-    SELECT a.rolpassword
-      FROM pg_authid a
-     WHERE a.rolname::text = role AND a.rolname <> session_user AND pg_has_role(session_user, a.oid, 'MEMBER')
-       AND a.rolcanlogin AND NOT a.rolsuper AND NOT a.rolreplication
-       AND has_database_privilege(a.oid, current_database(), 'CONNECT')
-       AND a.rolpassword LIKE 'SCRAM-SHA-256$%' AND (a.rolvaliduntil IS NULL OR a.rolvaliduntil > now())
-$$;
-COMMENT ON FUNCTION fauxdb.password(text) IS
-    'SCRAM secret of a role that was granted to the caller and may log in; otherwise null';
-REVOKE ALL ON FUNCTION fauxdb.password(text) FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION fauxdb.password(text) TO fauxdb;
 
 COMMIT;

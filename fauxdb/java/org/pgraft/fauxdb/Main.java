@@ -34,9 +34,7 @@ public final class Main {
                         "showThreadName",
                         "false",
                         "showLogName",
-                        "false",
-                        "log.com.zaxxer",
-                        "error")
+                        "false")
                 .forEach((name, value) -> System.getProperties().putIfAbsent("org.slf4j.simpleLogger." + name, value));
         try {
             start(Settings.of(List.of(arguments)));
@@ -67,7 +65,10 @@ public final class Main {
             services.transactions().expire(System.nanoTime());
             services.changeStreams().expire(System.nanoTime());
         });
-        repeat(
+        repeat("check the users", Duration.ofSeconds(1), () -> {
+if (services.monitor().status().role() != Role.UNAVAILABLE) {
+services.postgres().accounts().review(services.postgres()::openOwn).forEach(services.transactions()::endAll); } });
+repeat(
                 "look for changes",
                 Duration.ofMillis(1),
                 () -> services.changeStreams().pollWhenDue(Clock.systemUTC()));
@@ -80,7 +81,7 @@ public final class Main {
         repeat(
                 "expire documents",
                 Duration.ofSeconds(settings.ttlIntervalSeconds()),
-                () -> Expiry.run(services, Instant.now()));
+                () -> Expiry.run(services));
         LoggerFactory.getLogger(Main.class)
                 .info(
                         "listening on {} port {}, {} authentication, {} TLS",

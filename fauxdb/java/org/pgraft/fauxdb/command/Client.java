@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.command;
 
+import org.pgraft.fauxdb.storage.Account;
 /** The state of one connection of a client. Its commands run one after the other. */
 public final class Client {
     final long id;
@@ -10,6 +11,9 @@ public final class Client {
 
     /** The role that has logged in; otherwise null. */
     volatile String user;
+
+/** The same role with its keys. */
+volatile Account account;
 
     volatile String application;
     volatile Login login;
@@ -24,4 +28,9 @@ public final class Client {
     public boolean isLoggedIn() {
         return user != null;
     }
+
+/** Null without a login. */
+public String user() { return user; }
+
+void logIn(Account next) { account = next; user = next == null ? null : next.name(); }
 }

@@ -29,7 +29,7 @@ public final class Dispatcher {
     }
 
     /**
-     * @param reply also for an error; null if a fail point closes the connection
+     * @param reply also for an error; null to close the connection
      * @param concern if not null, the reply must wait for these additional fields; canceling it ends the wait
      */
     public record Result(Document reply, CompletableFuture<Document> concern) {}
@@ -82,6 +82,9 @@ public final class Dispatcher {
     }
 
     public Result execute(Client client, Request request) {
+if (client.isLoggedIn() && !services.postgres().accounts().isValid(client.account)) {
+// The driver connects again, and then reports the failed login.
+return new Result(null, null); }
         long start = System.nanoTime();
         long version = services.monitor().status().version();
         String label = Commands.names().contains(request.name()) ? request.name() : "other";
@@ -100,7 +103,7 @@ public final class Dispatcher {
             if (e instanceof SqlFailure failure && failure.lostConnection()) {
                 // A driver retries once: here and at once if the version is unchanged, and otherwise on the next
                 // primary.
-                services.postgres().renew();
+                services.postgres().renew(client.account);
                 services.monitor().verify();
                 reply.put(
                         "topologyVersion",
@@ -136,7 +139,7 @@ public final class Dispatcher {
                 if (e.firstArray() == null || !prepared.add(e.firstArray())) {
                     throw e;
                 }
-                SchemaCommands.allowArrays(services, e.firstArray(), Concerns.maxTime(request));
+                SchemaCommands.allowArrays(services, client.user, e.firstArray(), Concerns.maxTime(request));
                 if (request.inTransaction()) {
                     throw Code.WriteConflict.error(
                             "a unique index had to be prepared for its first array; retry the transaction");

@@ -1,5 +1,9 @@
 package org.pgraft.fauxdb.command;
 
+import java.util.ArrayList;
+import java.time.Duration;
+import java.util.stream.Collectors;
+import java.util.Collections;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.time.Instant;
 import java.util.List;
@@ -17,38 +21,35 @@ import org.slf4j.LoggerFactory;
  * Deletes the documents that have expired by a TTL index, and the replies of old sessions. Only the primary does that.
  */
 public final class Expiry {
-    private Expiry() {}
+    /** The collections of one owner cannot delay those of others for longer. The next round continues. */
+private static final Duration TIME_PER_OWNER = Duration.ofSeconds(20);
 
-    public static void run(Services services, Instant now) {
-        if (services.monitor().status().role() != Role.PRIMARY) {
-            return;
-        }
-        List<Catalog.Table> tables;
-        try (Work work = services.postgres().open(null)) {
-            work.execute(Sql.of("SELECT fauxdb.expire_sessions()"));
-            tables = Catalog.withTtl(work);
-        }
-        for (Catalog.Table table : tables) {
-            // As the owner, because the triggers of a table must not run with the privileges of FauxDB.
-            try (Work work = services.postgres().open(table.owner())) {
-                work.begin();
-                work.execute(Sql.of("SET LOCAL lock_timeout = '5s'"));
-                Collection collection = services.catalog().find(work, table.namespace());
-                for (Index index : collection == null
-                        ? List.<Index>of()
-                        : collection.definition().indexes()) {
-                    if (index.specification().get("expireAfterSeconds") instanceof Integer seconds) {
-                        collection.deleteAll(new Filter.And(List.of(
-                                index.partial(),
-                                new Filter.Range(
-                                        index.keys().get(0).path(), false, false, now.minusSeconds(seconds)))));
-                    }
-                }
-                work.commit(null);
-            } catch (SqlFailure | MongoServerError e) {
-                LoggerFactory.getLogger(Expiry.class)
-                        .warn("could not delete expired documents of {}: {}", table.namespace(), e.getMessage());
-            }
-        }
-    }
+private Expiry() {}
+
+public static void run(Services services) {
+ if (services.monitor().status().role() != Role.PRIMARY) { return; }
+ List<Catalog.Table> tables;
+ try (Work work = services.postgres().openOwn()) {
+  work.execute(Sql.of("SELECT fauxdb.expire_sessions()"));
+  tables = new ArrayList<>(Catalog.withTtl(work));
+ }
+ // A slow collection must not always come first.
+ Collections.shuffle(tables);
+ for (List<Catalog.Table> owned : tables.stream().collect(Collectors.groupingBy(Catalog.Table::owner)).values()) {
+  try (Work work = services.postgres().openForTask(TIME_PER_OWNER)) {
+   work.execute(Sql.of("SET lock_timeout = '5s'"));
+   while (!owned.isEmpty()) { owned.removeIf(table -> !deleteBatch(work, table)); }
+  }
+ }
+}
+
+/** Returns whether there can be more. */
+private static boolean deleteBatch(Work work, Catalog.Table table) {
+ try {
+  return work.query(Sql.of("SELECT fauxdb.expire_documents(?::oid)", table.oid()), row -> row.getBoolean(1)).get(0);
+ } catch (SqlFailure | OutOfMemoryError e) {
+  LoggerFactory.getLogger(Expiry.class).warn("could not delete all expired documents of {}: {}", table.namespace(), e.getMessage());
+  return false;
+ }
+}
 }

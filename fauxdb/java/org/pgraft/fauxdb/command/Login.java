@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb.command;
 
+import org.pgraft.fauxdb.storage.SqlFailure;
+import org.pgraft.fauxdb.storage.Account;
 import de.bwaldvogel.mongo.bson.BinData;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
@@ -26,8 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param transcript the first two messages; null after the proof was accepted
  */
-record Login(
-        String user, String nonce, String transcript, byte[] storedKey, byte[] serverKey, boolean skipEmptyExchange) {
+record Login(String user, String secret, String nonce, String transcript, byte[] storedKey, byte[] serverKey, boolean skipEmptyExchange) {
     static final String MECHANISM = "SCRAM-SHA-256";
 
     private static final Pattern FIRST = Pattern.compile("[ny],,(n=([^,\0]+),r=([^,]+).*)");
@@ -83,7 +84,7 @@ record Login(
         Matcher first = payload(call, FIRST);
         String user = first.group(2).replace("=2C", ",").replace("=3D", "=");
         String secret;
-        try (Work work = call.services().postgres().open(null)) {
+        try (Work work = call.services().postgres().openOwn()) {
             secret = work.query(Sql.of("SELECT fauxdb.password(?)", user), row -> row.getString(1))
                     .get(0);
         }
@@ -97,7 +98,7 @@ record Login(
         String nonce = first.group(3) + HexFormat.of().formatHex(random());
         String answer = "r=" + nonce + ",s=" + parts[2] + ",i=" + parts[1];
         call.client().login = new Login(
-                user,
+                user, secret,
                 nonce,
                 first.group(1) + "," + answer,
                 Base64.getDecoder().decode(parts[3]),
@@ -124,22 +125,19 @@ record Login(
         }
         if (!MessageDigest.isEqual(Keys.sha256(clientKey), login.storedKey)
                 || !last.group(2).equals(login.nonce)) {
-            LoggerFactory.getLogger(Login.class)
-                    .warn(
-                            "authentication failed for user \"{}\" from {}: wrong password, or the role was not"
-                                    + " granted to \"{}\"",
-                            login.user.replaceAll("\\p{Cntrl}", "?"),
-                            call.client().remoteAddress,
-                            call.services().settings().postgresUser());
-            throw failed();
-        }
-        call.client().user = login.user;
-        call.client().login = login.skipEmptyExchange ? null : new Login(login.user, null, null, null, null, false);
+            throw login.refuse(call, "wrong password, or the role is not a user of FauxDB"); }
+Account account = new Account(login.user, login.secret, base64(clientKey));
+try { call.services().postgres().accounts().admit(account); } catch (SqlFailure e) { throw e.isRefusedLogin() ? login.refuse(call, e.getCause().getMessage()) : e; }
+call.client().logIn(account);
+        call.client().login = login.skipEmptyExchange ? null : new Login(login.user, null, null, null, null, null, false);
         return reply(login.skipEmptyExchange, "v=" + base64(hmac(login.serverKey, signed)));
     }
 
-    static Document logout(Call call) {
-        call.client().user = null;
+    private MongoServerError refuse(Call call, String reason) {
+LoggerFactory.getLogger(Login.class).warn("authentication failed for user \"{}\" from {}: {}", user.replaceAll("\\p{Cntrl}", "?"), call.client().remoteAddress, reason);
+return failed(); }
+
+static Document logout(Call call) { call.client().logIn(null);
         return new Document();
     }
 }

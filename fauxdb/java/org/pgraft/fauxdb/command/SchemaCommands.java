@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.command;
 
+import java.time.Duration;
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Instant;
 import java.util.List;
@@ -127,26 +128,25 @@ final class SchemaCommands {
     }
 
     /**
-     * Makes a unique index a multikey index. This runs as the owner of the collection, because the writer need not be
-     * the owner.
-     */
-    static void allowArrays(Services services, SqlFailure.FirstArray refused, long maxTime) {
-        Catalog.Table table;
-        try (Work work = services.postgres().open(null)) {
-            table = Catalog.of(work, refused);
-        }
-        if (table != null) {
-            try (Work work = services.postgres().open(table.owner())) {
-                work.limitTime(maxTime);
-                Schema.change(work, table.namespace(), schema -> {
-                    schema.allowArrays(refused.index());
-                    return null;
-                });
-            }
-        }
-    }
+     * Makes a unique index a multikey index. The writer need not own the collection. */
+static void allowArrays(Services services, String user, SqlFailure.FirstArray refused, long maxTime) {
+ try (Work work = services.postgres().open(user)) {
+  Catalog.Table table = Catalog.of(work, refused);
+  if (table == null) { return; }
+  if (table.owner().equals(user == null ? services.settings().postgresUser() : user)) {
+   work.limitTime(maxTime);
+   Schema.change(work, table.namespace(), schema -> { schema.allowArrays(refused.index()); return null; });
+  } else {
+   // The user's connection stays taken, so that its limit applies.
+   try (Work task = services.postgres().openForTask(Duration.ofHours(1))) {
+    task.limitTime(maxTime);
+    task.execute(Sql.of("SELECT fauxdb.allow_arrays(?::oid, ?)", table.oid(), refused.index()));
+   }
+  }
+ }
+}
 
-    static Document drop(Call call) {
+static Document drop(Call call) {
         Definition dropped = exclusively(call, call.request().namespace(), Schema::drop);
         return new Document("nIndexesWas", dropped.indexes().size())
                 .append("ns", dropped.namespace().toString());

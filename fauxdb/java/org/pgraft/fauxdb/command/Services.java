@@ -28,7 +28,7 @@ public record Services(
     public static Services create(Settings settings) {
         Postgres postgres = new Postgres(settings);
         Monitor monitor = new Monitor(postgres);
-        Cursors cursors = new Cursors(settings.maxPostgresConnections());
+        Cursors cursors = new Cursors(settings.maxPostgresConnections(), settings.maxUserConnections());
         Catalog catalog = new Catalog();
         return new Services(
                 settings,

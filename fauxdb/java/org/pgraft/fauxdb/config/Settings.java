@@ -24,7 +24,7 @@ public record Settings(
         String postgresUrl,
         String postgresUser,
         String postgresPassword,
-        int maxPostgresConnections,
+        int maxPostgresConnections, int maxUserConnections,
         int maxConnections,
         String replicaSet,
         List<String> members,
@@ -63,19 +63,21 @@ public record Settings(
                         text(values, "members", "").toLowerCase(Locale.ROOT).split("[, ]+"))
                 .filter(m -> !m.isEmpty())
                 .toList();
-        Settings settings = new Settings(
+        int pool = number(values, "max_postgres_connections", 32, 2, 1000);
+boolean authentication = flag(values, "authentication", !address.isLoopbackAddress());
+Settings settings = new Settings(
                 address,
                 number(values, "port", 27017, 1, 65535),
                 text(values, "postgres_url", "jdbc:postgresql://localhost:5432/fauxdb"),
                 text(values, "postgres_user", "fauxdb"),
                 text(values, "postgres_password", ""),
-                number(values, "max_postgres_connections", 32, 2, 1000),
+                pool, Math.min(pool, number(values, "max_user_connections", authentication ? Math.max(2, pool / 2) : pool, 2, 1000)),
                 number(values, "max_connections", 5000, 1, 100_000),
                 text(values, "replica_set", "pgraft"),
                 members,
                 text(values, "member", members.size() == 1 ? members.get(0) : "")
                         .toLowerCase(Locale.ROOT),
-                flag(values, "authentication", !address.isLoopbackAddress()),
+                authentication,
                 text(values, "tls_certificate_file", ""),
                 text(values, "tls_key_file", ""),
                 address(values, "metrics_address"),

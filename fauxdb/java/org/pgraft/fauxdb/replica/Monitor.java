@@ -32,7 +32,7 @@ public final class Monitor {
                     WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()
                          AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
                     ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
-               to_regproc('fauxdb.read_changes') IS NOT NULL\
+               to_regproc('fauxdb.run_as_owner') IS NOT NULL\
         """;
 
     private final Postgres postgres;

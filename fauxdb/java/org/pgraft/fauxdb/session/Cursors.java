@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.session;
 
+import java.util.HashMap;
 import de.bwaldvogel.mongo.bson.Document;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -15,8 +16,7 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.storage.Work;
 
 /**
- * The open cursors. They may hold half of the connections to PostgreSQL. Beyond that, the least recently used cursor
- * moves its result to a file. Otherwise, clients that write while they read could wait for each other forever.
+ * The open cursors. They may hold half of all connections to PostgreSQL, and half of their user's. Beyond that, the user's least recently used cursor moves its result to a file. Otherwise, clients that write while they read could wait for each other forever.
  *
  * <p>Thread-safe. A cursor is locked while it is in use; other threads skip it then.
  */
@@ -26,12 +26,12 @@ public final class Cursors {
 
     private final Map<Long, Cursor> open = new ConcurrentHashMap<>();
     private final SecureRandom random = new SecureRandom();
-    private final int maxConnections;
+    private final int maxConnections; private final int maxUserConnections;
 
     /** Who uses a cursor. The connection is that of the command, or of its transaction. */
     public record Owner(String user, Work work, boolean inTransaction) {}
 
-    public Cursors(int poolSize) {
+    public Cursors(int poolSize, int perUser) { maxUserConnections = perUser / 2;
         maxConnections = poolSize / 2;
     }
 
@@ -46,7 +46,7 @@ public final class Cursors {
         try {
             List<Bson.Raw> batch = cursor.next(batchSize);
             if (!single && !cursor.isExhausted()) {
-                makeRoom(cursor.holdsConnection());
+                makeRoom(cursor);
                 id = random.nextLong(1, Long.MAX_VALUE);
                 open.put(id, cursor);
             }
@@ -58,17 +58,22 @@ public final class Cursors {
         }
     }
 
-    private void makeRoom(boolean needsConnection) {
-        if (open.size() >= MAX_CURSORS) {
-            oldest(cursor -> cursor.transaction == null, open.size() - MAX_CURSORS + 1, this::remove);
-        }
-        if (needsConnection) {
-            oldest(
-                    Cursor::holdsConnection,
-                    open.values().stream().filter(Cursor::holdsConnection).count() - maxConnections + 1,
-                    Cursor::spill);
-        }
-    }
+    private void makeRoom(Cursor added) {
+if (open.size() >= MAX_CURSORS) {
+ Map<String, Integer> counts = new HashMap<>();
+ open.values().forEach(cursor -> counts.merge(cursor.user, 1, Integer::sum));
+ int most = counts.values().stream().reduce(0, Math::max);
+ oldest(cursor -> counts.getOrDefault(cursor.user, 0) == most && cursor.transaction == null, open.size() - MAX_CURSORS + 1, this::remove);
+}
+if (added.holdsConnection()) {
+ // The cursor of another user could take any time.
+ Predicate<Cursor> own = cursor -> cursor.holdsConnection() && Objects.equals(cursor.user, added.user);
+ long held = open.values().stream().filter(own).count();
+ long all = open.values().stream().filter(Cursor::holdsConnection).count();
+ long excess = 1 + Math.max(held - maxUserConnections, all - maxConnections);
+ oldest(own, excess, Cursor::spill);
+ if (excess > held) { added.spill(); }
+} }
 
     /** Applies an action to so many of the selected cursors that are not in use, the least recently used first. */
     private void oldest(Predicate<Cursor> selected, long count, Consumer<Cursor> action) {

@@ -31,10 +31,13 @@ public final class Catalog {
     /** A collection in a list. */
     public record Table(Namespace namespace, Document options, String owner, long oid) {}
 
-    private record Cached(Definition definition, long nanos) {}
+    /** Users do not share definitions, because a trigger can make its own session read a forged catalog. */
+private record Key(String user, Namespace namespace) {}
+
+private record Cached(Definition definition, long nanos) {}
 
     /** Replaced as a whole, so that a lookup that began before a change cannot store its result. */
-    private volatile Map<Namespace, Cached> cache = new ConcurrentHashMap<>();
+    private volatile Map<Key, Cached> cache = new ConcurrentHashMap<>();
 
     public void forget() {
         cache = new ConcurrentHashMap<>();
@@ -48,8 +51,8 @@ public final class Catalog {
 
     /** The definition of a collection or a view; null if it does not exist. */
     public Definition definition(Work work, Namespace namespace) {
-        Map<Namespace, Cached> current = cache;
-        Cached cached = current.get(namespace);
+        Map<Key, Cached> current = cache;
+        Key key = new Key(work.user(), namespace); Cached cached = current.get(key);
         if (cached == null || System.nanoTime() - cached.nanos > CACHE_TIME.toNanos()) {
             cached = new Cached(load(work, namespace), System.nanoTime());
             if (cached.definition == null) {
@@ -59,7 +62,7 @@ public final class Catalog {
                 current.clear();
             }
             if (!work.hasPrivateSchema()) {
-                current.put(namespace, cached);
+                current.put(key, cached);
             }
         }
         return cached.definition;

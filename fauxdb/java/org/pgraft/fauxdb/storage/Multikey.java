@@ -1,5 +1,8 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.regex.Matcher;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -65,7 +68,38 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
         END\
         """;
 
-    /** The name of the row trigger, the key table and the function. */
+    /**
+ * Creates the key table. Default privileges may grant it to roles that must not see all documents, so it has row
+ * security without a policy.
+ */
+private static final String ENABLE = """
+        DECLARE
+          collection regclass := %1$L;
+          owner regrole := (SELECT relowner FROM pg_class WHERE oid = collection);
+          forced boolean := row_security_active(collection);
+        BEGIN
+          LOCK %1$s IN SHARE ROW EXCLUSIVE MODE;
+          PERFORM FROM pg_trigger WHERE tgrelid = collection AND quote_ident(tgname) = <truncateText>;
+          IF FOUND THEN RETURN; END IF;
+          <collation>;
+          IF forced THEN ALTER TABLE %1$s NO FORCE ROW LEVEL SECURITY; END IF;
+          CREATE TABLE <name> AS SELECT k.* FROM (SELECT doc, key FROM %1$s) d, LATERAL (<keys>) k;
+          IF forced THEN ALTER TABLE %1$s FORCE ROW LEVEL SECURITY; END IF;
+          ALTER TABLE <name> ADD PRIMARY KEY (<columns>), ENABLE ROW LEVEL SECURITY;
+          CREATE FUNCTION <name>() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
+            SET search_path = pg_catalog, pg_temp SET plan_cache_mode = force_generic_plan
+            SET enable_seqscan = off SET jit = off AS <body>;
+          REVOKE ALL ON FUNCTION <name> FROM PUBLIC;
+          CREATE OR REPLACE TRIGGER <trigger> AFTER INSERT OR UPDATE OR DELETE ON %1$s
+            FOR EACH ROW EXECUTE FUNCTION <name>(<index>);
+          CREATE TRIGGER <truncate> AFTER TRUNCATE ON %1$s EXECUTE FUNCTION <name>(<index>);
+          COMMENT ON TRIGGER <trigger> ON %1$s IS NULL;
+          EXECUTE 'ALTER TABLE ' || <nameText> || ' OWNER TO ' || owner;
+          EXECUTE 'ALTER FUNCTION ' || <nameText> || ' OWNER TO ' || owner;
+        END
+        """;
+
+/** The name of the row trigger, the key table and the function. */
     private String name() {
         return "$keys" + part.substring(part.lastIndexOf('$'));
     }
@@ -83,7 +117,9 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
         work.run("CREATE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE ON " + namespace.sql()
                 + " FOR EACH ROW WHEN (" + index.hasArray("NEW.doc") + ") EXECUTE FUNCTION fauxdb.require_multikey("
                 + Sql.literal(part) + ")");
-        if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
+        // For fauxdb.allow_arrays(). Only the owner can write this comment.
+work.run("COMMENT ON TRIGGER " + Sql.identifier(name()) + " ON " + namespace.sql() + " IS " + Sql.literal(script()));
+if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
             withoutRowSecurity(() -> {
                 if (work.exists("SELECT FROM " + namespace.sql() + " WHERE " + index.hasArray("doc") + " LIMIT 1")) {
                     enable();
@@ -103,13 +139,10 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
 
     /** Makes the index a multikey index, unless it is one. Writes to the collection wait meanwhile; reads do not. */
     void enable() {
-        if (work.exists(
-                "SELECT FROM pg_trigger WHERE tgrelid = ?::regclass AND tgname = ?::name",
-                namespace.sql(),
-                name() + "$truncate")) {
-            return;
-        }
-        work.run("LOCK " + namespace.sql() + " IN SHARE ROW EXCLUSIVE MODE");
+work.execute(Sql.of("SELECT fauxdb.run_script(?::regclass, ?)", namespace.sql(), script())); }
+
+/** A block of PL/pgSQL, as a pattern for format(). Its argument is the collection, which can be renamed. */
+private String script() {
         List<String> keys = IntStream.range(0, index.keys().size())
                 .boxed()
                 .flatMap(i -> keyColumns("(e->" + i + ")").stream())
@@ -128,35 +161,19 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
         // Documents outside a partial index may have parallel arrays, so their entries must not be computed.
         String entries = "LATERAL (SELECT fauxdb.entries(doc, " + paths + ", "
                 + index.specification().containsKey("sparse") + ") AS e WHERE " + index.where() + ") entries";
-        if (!index.collation().isSimple()) {
-            work.run(index.createCollation(namespace));
-        }
-        withoutRowSecurity(
-                () -> work.run("CREATE TABLE " + qualifiedName() + " AS SELECT k.* FROM (SELECT doc, key FROM "
-                        + namespace.sql() + ") d, LATERAL (SELECT DISTINCT " + values + " FROM " + entries + ") k"));
-        work.run("ALTER TABLE " + qualifiedName() + " ADD PRIMARY KEY (" + columns + ")");
-        // Default privileges may have granted the table to roles that must not see all documents. Without a policy,
-        // only the owner sees rows.
-        work.run("ALTER TABLE " + qualifiedName() + " ENABLE ROW LEVEL SECURITY");
         String fields = names.stream().map(name -> "entry." + name).collect(Collectors.joining(", "));
-        work.run("CREATE FUNCTION " + qualifiedName()
-                + "() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp"
-                + " SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET jit = off AS "
-                + Sql.literal(TRIGGER.formatted(qualifiedName(), entries, values, columns, fields)));
-        work.run("REVOKE ALL ON FUNCTION " + qualifiedName() + " FROM PUBLIC");
-        String execute = " EXECUTE FUNCTION " + qualifiedName() + "(" + Sql.literal(part) + ")";
-        work.run("CREATE OR REPLACE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE OR DELETE ON "
-                + namespace.sql() + " FOR EACH ROW" + execute);
-        work.run("CREATE TRIGGER " + truncateTrigger() + " AFTER TRUNCATE ON " + namespace.sql() + execute);
-        String owner = Sql.identifier(work.query(
-                        Sql.of(
-                                "SELECT pg_get_userbyid(relowner) FROM pg_class WHERE oid = ?::regclass",
-                                namespace.sql()),
-                        row -> row.getString(1))
-                .get(0));
-        work.run("ALTER TABLE " + qualifiedName() + " OWNER TO " + owner);
-        work.run("ALTER FUNCTION " + qualifiedName() + " OWNER TO " + owner);
-    }
+Map<String, String> parts = Map.of(
+"name", qualifiedName(),
+"nameText", Sql.literal(qualifiedName()),
+"trigger", Sql.identifier(name()),
+"truncate", truncateTrigger(),
+"truncateText", Sql.literal(truncateTrigger()),
+"keys", "SELECT DISTINCT " + values + " FROM " + entries,
+"columns", columns,
+"body", Sql.literal(TRIGGER.formatted(qualifiedName(), entries, values, columns, fields)),
+"index", Sql.literal(part),
+"collation", index.collation().isSimple() ? "NULL" : index.createCollation(namespace));
+return Pattern.compile("<(\\w+)>").matcher(ENABLE).replaceAll(found -> Matcher.quoteReplacement(parts.get(found.group(1)).replace("%", "%%"))); }
 
     private List<String> keyColumns(String value) {
         String key = "fauxdb.key(" + value + ", true) COLLATE \"C\"";

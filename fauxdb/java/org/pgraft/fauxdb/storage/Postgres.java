@@ -1,169 +1,91 @@
 package org.pgraft.fauxdb.storage;
 
-import com.zaxxer.hikari.HikariConfig;
-import com.zaxxer.hikari.HikariDataSource;
-import com.zaxxer.hikari.SQLExceptionOverride;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.List;
+import org.slf4j.LoggerFactory;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Properties;
-import java.util.WeakHashMap;
-import org.pgraft.fauxdb.bson.Code;
-import org.pgraft.fauxdb.config.Settings;
+import java.util.Optional;
 import org.postgresql.PGConnection;
+import org.pgraft.fauxdb.config.Settings;
 
 /**
- * The pool of connections to the PostgreSQL server of this instance. The pool exists only while the server is known to
- * be up, so that no command waits for a server that is gone. Thread-safe.
+ * The connections to the PostgreSQL server of this instance. The commands of a user run in sessions that are logged in as
+ * that user. The pools exist only while the server is known to be up, so that no command waits for a server that is gone.
+ * Thread-safe.
  */
 public final class Postgres {
-    private static final Duration MAX_WAIT = Duration.ofSeconds(30);
+/** For logins, and for the two tasks of change streams. */
+private static final int OWN_CONNECTIONS = 3;
 
-    /**
-     * Like MongoDB, a query uses an index whenever it has one, with one plan for all values. Otherwise, a plan from the
-     * time when the table was small would stay in use until the next ANALYZE.
-     */
-    private static final String OPTIONS =
-            "-c plan_cache_mode=force_generic_plan -c enable_seqscan=off -c jit=off -c search_path=pg_catalog,pg_temp"
-                    + " -c default_transaction_isolation=read\\ committed -c role=none"
-                    + " -c standard_conforming_strings=on -c array_nulls=on";
+private record Pools(Pool clients, Pool own) {}
 
-    /**
-     * A write concern relies on commits that wait for the disk and for the synchronous standbys. pgraft enforces the
-     * same.
-     */
-    private static final String DURABLE_COMMITS = "SELECT set_config('synchronous_commit', CASE"
-            + " current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false)";
+private final Settings settings;
+private final Connector connector;
+private final Accounts accounts;
+private volatile Pools pools;
 
-    private final Settings settings;
-    private final Map<PGConnection, String> roles = Collections.synchronizedMap(new WeakHashMap<>());
-    private volatile HikariDataSource pool;
+public Postgres(Settings settings) {
+ this.settings = settings;
+ connector = new Connector(settings);
+ accounts = new Accounts(connector, ended -> running().ifPresent(both -> both.clients.close(ended)));
+}
 
-    public Postgres(Settings settings) {
-        this.settings = settings;
-    }
+private Optional<Pools> running() { return Optional.ofNullable(pools); }
 
-    private Properties properties() {
-        Properties properties = new Properties();
-        properties.putAll(Map.of(
-                "user",
-                settings.postgresUser(),
-                "password",
-                settings.postgresPassword(),
-                "ApplicationName",
-                "fauxdb",
-                "options",
-                OPTIONS,
-                "prepareThreshold",
-                "2",
-                "tcpKeepAlive",
-                "true",
-                "connectTimeout",
-                "5"));
-        return properties;
-    }
+public Accounts accounts() { return accounts; }
 
-    /** A connection outside the pool, on which each call fails after the timeout. */
-    public Connection connect(Duration timeout) throws SQLException {
-        Properties properties = properties();
-        properties.setProperty("socketTimeout", Long.toString(timeout.toSeconds()));
-        return DriverManager.getConnection(settings.postgresUrl(), properties);
-    }
+/** A connection outside the pools, on which each call fails after the timeout. */
+public Connection connect(Duration timeout) throws SQLException { return connector.connect(null, timeout); }
 
-    /** Creates the pool, unless it exists. */
-    public synchronized void start() {
-        if (pool == null) {
-            HikariConfig config = new HikariConfig();
-            config.setPoolName("fauxdb");
-            config.setJdbcUrl(settings.postgresUrl());
-            config.setDataSourceProperties(properties());
-            config.setConnectionInitSql(DURABLE_COMMITS);
-            config.setMaximumPoolSize(settings.maxPostgresConnections());
-            config.setMinimumIdle(1);
-            config.setConnectionTimeout(250);
-            config.setInitializationFailTimeout(-1);
-            config.setExceptionOverride(new SQLExceptionOverride() {
-                /**
-                 * The pool would close the connection after the error "feature not supported", and the client would see
-                 * a failover.
-                 */
-                @java.lang.Override
-                public Override adjudicate(SQLException error) {
-                    return "0A000".equals(error.getSQLState()) ? Override.DO_NOT_EVICT : Override.CONTINUE_EVICT;
-                }
-            });
-            pool = new HikariDataSource(config);
-        }
-    }
+/** Creates the pools, unless they exist. */
+public synchronized void start() {
+ if (pools == null) { pools = new Pools(new Pool(connector, settings.maxPostgresConnections(), settings.maxUserConnections()), new Pool(connector, OWN_CONNECTIONS, OWN_CONNECTIONS)); }
+}
 
-    /** Closes all connections in the background. Commands that use one fail as after a lost connection. */
-    public synchronized void stop() {
-        if (pool != null) {
-            new Thread(pool::close, "close-pool").start();
-            pool = null;
-        }
-    }
+/** Closes all connections in the background. Commands that use one fail as after a lost connection. */
+public synchronized void stop() {
+ running().ifPresent(both -> new Thread(() -> List.of(both.clients, both.own).forEach(Pool::close), "close-pool").start());
+ pools = null;
+}
 
-    /** Replaces all connections as soon as they are free. After one was lost, the others may be broken, too. */
-    public void renew() {
-        HikariDataSource current = pool;
-        if (current != null) {
-            current.getHikariPoolMXBean().softEvictConnections();
-        }
-    }
+/** Closes the idle connections of a user. After one was lost, the others may be broken, too. */
+public void renew(Account account) { running().ifPresent(both -> both.clients.closeIdle(Optional.ofNullable(account))); }
 
-    public int connectionsInUse() {
-        HikariDataSource current = pool;
-        return current == null ? 0 : current.getHikariPoolMXBean().getActiveConnections();
-    }
+public int connectionsInUse() { return running().map(both -> both.clients.inUse()).orElse(0); }
 
-    /**
-     * Takes a connection.
-     *
-     * @param role the role whose privileges apply; null for the role of FauxDB
-     */
-    public Work open(String role) {
-        Connection connection = take();
-        Work work = new Work(connection);
-        try {
-            PGConnection physical = connection.unwrap(PGConnection.class);
-            if (!Objects.equals(roles.get(physical), role)) {
-                work.execute(Sql.of(role == null ? "RESET ROLE" : "SET ROLE " + Sql.identifier(role)));
-                roles.put(physical, role);
-            }
-            return work;
-        } catch (SQLException | RuntimeException e) {
-            work.close();
-            throw e instanceof SQLException failure ? new SqlFailure(failure) : (RuntimeException) e;
-        }
-    }
+/**
+ * Takes a connection for a command.
+ *
+ * @param user null for a client without a login, which has the role of FauxDB
+ */
+public Work open(String user) { return running().orElseThrow(Pool::unavailable).clients.open(Optional.ofNullable(user).map(accounts::require)); }
 
-    private Connection take() {
-        long start = System.nanoTime();
-        while (true) {
-            HikariDataSource current = pool;
-            if (current == null) {
-                throw Code.NotPrimaryOrSecondary.error(
-                        "node is not in primary or recovering state: PostgreSQL is not available");
-            }
-            try {
-                return current.getConnection();
-            } catch (SQLTransientConnectionException e) {
-                if (System.nanoTime() - start > MAX_WAIT.toNanos()) {
-                    throw Code.ExceededTimeLimit.error(
-                            "no connection to PostgreSQL became free within " + MAX_WAIT.toSeconds() + " seconds: "
-                                    + (e.getCause() == null
-                                            ? "check max_postgres_connections"
-                                            : e.getCause().getMessage()));
-                }
-            } catch (SQLException e) {
-                throw new SqlFailure(e);
-            }
-        }
-    }
+/** Takes a connection that clients cannot occupy. It must not use collections, because these can run code of users. */
+public Work openOwn() { return running().orElseThrow(Pool::unavailable).own.open(Optional.empty()); }
+
+/**
+ * Opens a connection for the functions of sql/tasks.sql, for one owner. Its session is terminated after the limit,
+ * because code of the owner can ignore a cancel. Nobody uses the session afterwards.
+ */
+public Work openForTask(Duration limit) {
+ try {
+  Connection connection = connector.session(null);
+  int pid = connection.unwrap(PGConnection.class).getBackendPID();
+  CompletableFuture<Boolean> finished = new CompletableFuture<>();
+  finished.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS).thenAcceptAsync(inTime -> endTask(connection, pid, inTime));
+  return new Work(connection, null, () -> finished.complete(true));
+ } catch (SQLException e) { throw new SqlFailure(e); }
+}
+
+private void endTask(Connection connection, int pid, boolean inTime) {
+ try (connection) {
+  // The driver also gives up after a message that it cannot accept, while the task continues.
+  if (!inTime || connection.isClosed()) {
+   try (Work work = openOwn()) { work.execute(Sql.of("SELECT pg_terminate_backend(?)", pid)); } finally { Connector.abort(connection); }
+  }
+ } catch (SQLException | RuntimeException e) { LoggerFactory.getLogger(Postgres.class).warn("could not end session {}: {}", pid, e.getMessage()); }
+}
 }

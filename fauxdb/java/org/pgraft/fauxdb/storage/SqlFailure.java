@@ -51,7 +51,10 @@ public final class SqlFailure extends RuntimeException {
                 || (state.equals("23505") && "pg_catalog".equals(details.getSchema()));
     }
 
-    public boolean isLockTimeout() {
+    /** For an attempt to connect: whether the role, its password or pg_hba.conf is the cause. */
+public boolean isRefusedLogin() { return state.startsWith("28") || state.equals("42501") || state.equals("08004"); }
+
+public boolean isLockTimeout() {
         return state.equals("55P03");
     }
 

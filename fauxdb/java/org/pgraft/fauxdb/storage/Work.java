@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -36,30 +37,25 @@ public final class Work implements AutoCloseable {
     private static final int FETCH_SIZE = 128;
 
     private final Connection connection;
-    private int owners = 1;
+    private final String user; private final Runnable release; private final AtomicInteger owners = new AtomicInteger(1);
     private boolean inTransaction;
     private boolean privateSchema;
     private boolean deferring;
     private Sql deferred;
     private Long deadline;
 
-    Work(Connection connection) {
-        this.connection = connection;
-    }
+    Work(Connection connection, String user, Runnable release) { this.connection = connection; this.user = user; this.release = release; }
 
-    private <T> T call(Call<T> call) {
+/** Null for the role of FauxDB. */
+String user() { return user; }
+
+    private <T> T call(Call<T> call) { if (owners.get() == 0) { throw new IllegalStateException("the connection is back in the pool"); }
         try {
             return call.call();
-        } catch (SQLException e) {
-            throw new SqlFailure(e);
-        } catch (VirtualMachineError e) {
+        } catch (SQLException e) { SqlFailure failure = new SqlFailure(e); if (failure.lostConnection()) { Connector.abort(connection); } throw failure; } catch (VirtualMachineError e) {
             // The driver may have stopped in the middle of a message. The next user of the connection would get the
             // rest.
-            try {
-                connection.abort(Runnable::run);
-            } catch (SQLException failure) {
-                e.addSuppressed(failure);
-            }
+            Connector.abort(connection);
             throw e;
         }
     }
@@ -270,19 +266,13 @@ public final class Work implements AutoCloseable {
     }
 
     /** Keeps the connection until one more call of {@link #close}. */
-    public synchronized void retain() {
-        owners++;
+    public void retain() { owners.incrementAndGet();
     }
 
     /** Rolls back, and returns the connection to the pool. */
     @Override
-    public synchronized void close() {
-        if (--owners == 0) {
-            try {
-                connection.close();
-            } catch (SQLException e) {
-                LoggerFactory.getLogger(Work.class).debug("could not reset a connection; the pool discards it", e);
-            }
+    public void close() { if (owners.decrementAndGet() == 0) {
+            release.run();
         }
     }
 }

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.watch;
 
+import java.util.HashMap;
 import de.bwaldvogel.mongo.bson.Document;
 import java.security.SecureRandom;
 import java.time.Clock;
@@ -91,7 +92,7 @@ public final class ChangeStreams {
             leastXid = 0;
         }
         News news = null;
-        try (Work work = postgres.open(null)) {
+        try (Work work = postgres.openOwn()) {
             news = History.poll(work, clock.instant(), head, leastXid);
         } finally {
             publish(news);
@@ -116,7 +117,7 @@ public final class ChangeStreams {
     /** Deletes old changes. Only the primary may call this. */
     public void trim(Instant now) {
         if (head != UNKNOWN) {
-            try (Work work = postgres.open(null)) {
+            try (Work work = postgres.openOwn()) {
                 History.trim(work, now);
             }
         }
@@ -138,7 +139,7 @@ public final class ChangeStreams {
         return next(work, "firstBatch", id, stream, batchSize);
     }
 
-    /** Closes the least recently used streams. Their drivers resume them if they are still in use. */
+    /** Closes the least recently used streams of the user who has the most. Their drivers resume them if they are still in use. */
     private void makeRoom(long size) {
         while (!open.isEmpty()
                 && size
@@ -146,8 +147,10 @@ public final class ChangeStreams {
                                         .mapToLong(stream -> stream.size)
                                         .sum()
                         > MAX_BYTES) {
-            open.values().stream()
-                    .min(Comparator.comparingLong(stream -> stream.usedNanos))
+            Map<String, Long> sizes = new HashMap<>();
+open.values().forEach(stream -> sizes.merge(stream.request.user(), stream.size, Long::sum));
+long most = sizes.values().stream().reduce(0L, Math::max);
+open.values().stream().filter(stream -> sizes.getOrDefault(stream.request.user(), 0L) == most).min(Comparator.comparingLong(stream -> stream.usedNanos))
                     .ifPresent(this::close);
         }
     }

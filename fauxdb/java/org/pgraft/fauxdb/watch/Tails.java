@@ -133,7 +133,7 @@ public final class Tails {
         List<Tail> waiting = open.values().stream().filter(Tail::isWaiting).toList();
         if (!waiting.isEmpty()) {
             Map<Long, Long> newest;
-            try (Work work = postgres.open(null)) {
+            try (Work work = postgres.openOwn()) {
                 newest = Capped.newest(work, waiting.stream().mapToLong(tail -> tail.table).distinct().toArray());
             }
             waiting.stream().filter(tail -> tail.isBefore(newest.getOrDefault(tail.table, 0L))).forEach(Tail::wake);

@@ -82,7 +82,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 cancelTimeout();
                 busy = true;
                 server.commands.incrementAndGet();
-                server.executor(complete.bytes().length > Budget.SMALL ? Lane.HAS_CONNECTION : Lane.IMMEDIATE)
+                server.executor(client, complete.bytes().length > Budget.SMALL ? Lane.HAS_CONNECTION : Lane.IMMEDIATE)
                         .execute(() -> parse(complete));
             }
         }
@@ -151,8 +151,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void submit(Message complete, Request request, int responseTo) {
         server.dispatcher
                 .ready(client, request)
-                .thenRun(() -> server.executor(server.dispatcher.lane(client, request))
-                        .execute(server.activity.track(request, () -> execute(complete, request, responseTo))));
+.thenRun(() -> server.executor(client, server.dispatcher.lane(client, request)).execute(server.activity.track(request, () -> execute(complete, request, responseTo))));
     }
 
     private void execute(Message complete, Request request, int responseTo) {

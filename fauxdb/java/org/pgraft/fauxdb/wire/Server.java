@@ -1,5 +1,8 @@
 package org.pgraft.fauxdb.wire;
 
+import java.util.Objects;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -27,8 +30,7 @@ import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Hello;
 
 /**
- * Accepts clients. Event loops do the network I/O and never block. Commands run in two pools of workers, each as large
- * as the pool of connections. Their queues are bounded by max_connections, because a client has one command at a time.
+ * Accepts clients. Event loops do the network I/O and never block. Each user has two pools of workers, each as large as that user's limit for connections. Their queues are bounded by max_connections, because a client has one command at a time.
  */
 public final class Server {
     final Dispatcher dispatcher;
@@ -41,32 +43,29 @@ public final class Server {
     final AtomicInteger commands = new AtomicInteger();
 
     private final Settings settings;
-    private final Executor starting;
-    private final Executor continuing;
+    private final Map<String, Executor> starting = new ConcurrentHashMap<>(); private final Map<String, Executor> continuing = new ConcurrentHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
     public Server(Services services) {
         settings = services.settings();
         dispatcher = new Dispatcher(services);
-        activity = services.activity();
-        starting = workers("command");
-        continuing = workers("continue");
+activity = services.activity();
     }
 
     private Executor workers(String name) {
-        int count = settings.maxPostgresConnections();
+        int count = settings.maxUserConnections();
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory(name));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }
 
-    Executor executor(Dispatcher.Lane lane) {
+    Executor executor(Client client, Dispatcher.Lane lane) { String user = Objects.requireNonNullElse(client.user(), "");
         return switch (lane) {
             case IMMEDIATE -> Runnable::run;
-            case NEEDS_CONNECTION -> starting;
-            case HAS_CONNECTION -> continuing;
+            case NEEDS_CONNECTION -> starting.computeIfAbsent(user, name -> workers("command"));
+            case HAS_CONNECTION -> continuing.computeIfAbsent(user, name -> workers("continue"));
         };
     }
 

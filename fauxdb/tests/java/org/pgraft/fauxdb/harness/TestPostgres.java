@@ -45,6 +45,12 @@ public final class TestPostgres implements AutoCloseable {
                     "--locale=C",
                     "--locale-provider=icu",
                     "--icu-locale=en");
+Files.writeString(dataDirectory().resolve("pg_hba.conf"), """
+        local all all trust
+        host all,replication postgres,fauxdb all trust
+        host all rejected all reject
+        host all all all scram-sha-256
+        """);
             start();
             program(
                     "psql",
@@ -61,8 +67,7 @@ public final class TestPostgres implements AutoCloseable {
                     "CREATE DATABASE fauxdb",
                     "-c",
                     "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
-            sql(Files.readString(Path.of("sql/fauxdb.sql")) + Files.readString(Path.of("sql/changes.sql")));
-            sql(Files.readString(Path.of("sql/search.sql")) + Files.readString(Path.of("sql/capped.sql")));
+            for (String file : List.of("fauxdb", "users", "changes", "search", "capped", "tasks")) { sql(Files.readString(Path.of("sql", file + ".sql"))); }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
