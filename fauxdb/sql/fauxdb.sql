@@ -248,6 +248,25 @@ END
 $$;
 COMMENT ON FUNCTION fauxdb.any_between(text[], text, text) IS 'whether a key is at least low and less than high';
 
+CREATE OR REPLACE FUNCTION fauxdb.lexemes(keys text[]) RETURNS tsvector
+LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
+BEGIN
+    -- A tsvector has at most 1 MB.
+    IF cardinality(keys) > 20000 THEN
+        RETURN '*';
+    END IF;
+    FOR i IN 2 .. cardinality(keys) LOOP
+        keys[i] := left(keys[i], 26);
+        IF keys[i] COLLATE "C" ~ '[^ -~]' THEN
+            keys[i] := regexp_replace(regexp_replace(keys[i] COLLATE "C", E'[\001-\037].*', ''), '[^ -~].*', E'\177');
+        END IF;
+    END LOOP;
+    RETURN array_to_tsvector(keys[2:]);
+END
+$$;
+COMMENT ON FUNCTION fauxdb.lexemes(text[]) IS
+    'the starts of the keys from fauxdb.keys(), in ASCII; KeyPrefixes.java searches them for a range';
+
 CREATE OR REPLACE FUNCTION fauxdb.sort_key(doc jsonb, path text[], descending boolean) RETURNS text
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
 BEGIN

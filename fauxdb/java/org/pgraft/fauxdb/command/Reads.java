@@ -113,7 +113,9 @@ final class Reads {
         Memory memory = new Memory("distinct", call.services().settings().stageMemory());
         Variables variables = call.variables(call.fields());
         Set<Object> values = new TreeSet<>(variables.collation());
-        try (Stream<Document> documents = documents(call, query(call, "query", variables), variables)) {
+        Query query = query(call, "query", variables);
+Collection whole = query.filter().conjuncts().isEmpty() ? direct(call, query) : null;
+try (Stream<Document> documents = whole == null ? documents(call, query, variables) : whole.withAllValues(path).map(Row::document)) {
             documents.forEachOrdered(document ->
                     path.values(document).stream().filter(values::add).forEach(memory::keep));
         }
@@ -233,7 +235,7 @@ final class Reads {
             reply.put(
                     "executionStats",
                     new Document("executionSuccess", true)
-                            .append("nReturned", count)
+                            .append("nReturned", count).append("totalDocsExamined", plan.getOrDefault("docsExamined", 0L))
                             .append("executionTimeMillis", (System.nanoTime() - start) / 1_000_000));
         }
         return reply;

@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb.pipeline;
 
+import java.util.function.Function;
+import java.util.function.BiFunction;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +22,7 @@ import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.storage.Query;
 
 /**
- * The stages that read another collection. A lookup is one query per document, which can use the indexes of that
+ * The stages that read another collection. Their queries can use the indexes of that
  * collection.
  */
 final class Joins {
@@ -39,23 +41,13 @@ final class Joins {
         Path local = byField ? Path.strict(fields.string("localField")) : null;
         Path foreign = byField ? Path.strict(fields.string("foreignField")) : null;
         List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
-        return documents -> documents.map(document -> {
-            Pipeline pipeline =
-                    new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
-            Stream<Document> found;
-            if (byField) {
-                List<Object> values = local.values(document);
-                Filter same = FilterParser.in(foreign, values.isEmpty() ? Collections.singletonList(null) : values);
-                found = pipeline.apply(
-                        context.find(
-                                from, Query.of(context.variables().collation().apply(same))),
-                        0);
-            } else {
-                found = pipeline.run(from);
-            }
-            return with(document, as, Stages.collect(found, context.memory("$lookup")), context);
-        });
-    }
+        Function<Document, Pipeline> pipeline = document -> new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
+BiFunction<Document, Stream<Document>, Document> join = (document, found) -> with(document, as, Stages.collect(found, context.memory("$lookup")), context);
+if (!byField) { return documents -> documents.map(document -> join.apply(document, pipeline.apply(document).run(from))); }
+return documents -> {
+ LookupBatches batches = new LookupBatches(documents.iterator(), from, local, foreign, context);
+ return Stream.generate(batches::next).takeWhile(Objects::nonNull).map(document -> join.apply(document, pipeline.apply(document).apply(batches.matches(document), 0))).onClose(documents::close);
+}; }
 
     static Stage graphLookup(Fields fields, Context context) {
         fields.allow(Set.of(

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.pipeline;
 
+import org.pgraft.fauxdb.storage.Row;
 import de.bwaldvogel.mongo.backend.aggregation.stage.UnwindStage;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
@@ -116,6 +117,8 @@ public final class Pipeline {
     /** Runs the pipeline on a collection. The caller closes the stream. */
     public Stream<Document> run(String name) {
         Collection collection = context.collection(name);
+if (collection != null && !sources.isEmpty() && sources.get(0).getKey().equals("$sample") && query.filter().conjuncts().isEmpty()) {
+ return apply(collection.sample(Fields.of("$sample", sources.get(0).getValue()).count("size", 0)).map(Row::document), 0); }
         if (collection != null
                 && leading < stages.size()
                 && stages.get(leading) instanceof Group group

@@ -15,8 +15,7 @@ import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 
 /**
- * The rules of a language for comparing strings. ICU provides them, as in MongoDB. PostgreSQL has no keys for them, so
- * FauxDB compares and sorts such strings in memory. Immutable.
+ * The rules of a language for comparing strings. ICU provides them, as in MongoDB. FauxDB compares and sorts such strings in memory; an index only narrows the search. Immutable.
  */
 public final class Collation implements Comparator<Object> {
     /** Compares code points. It does not load ICU. */
@@ -207,10 +206,10 @@ public final class Collation implements Comparator<Object> {
         } else if (filter instanceof Filter.In in && in.values().stream().anyMatch(Collation::hasString)) {
             Set<Object> keys = new TreeSet<>(Values::compare);
             in.values().forEach(value -> keys.add(key(value)));
-            return new Filter.Collated(in, value -> keys.contains(key(value)));
+            return new Filter.Collated(in, this, value -> keys.contains(key(value)));
         } else if (filter instanceof Filter.Range range && hasString(range.bound())) {
             Filter.Range keys = new Filter.Range(range.path(), range.greater(), range.inclusive(), key(range.bound()));
-            return new Filter.Collated(range, value -> keys.accepts(key(value)));
+            return new Filter.Collated(range, this, value -> keys.accepts(key(value)));
         }
         return filter;
     }

@@ -81,7 +81,14 @@ public sealed interface Filter {
         }
     }
 
-    /** {@code $jsonSchema}. */
+    /**
+ * A field is at least, or at most, the bound in the order of all types. This only narrows the search in SQL; an {@link Expr}
+ * next to it decides.
+ */
+record Beyond(Path path, boolean greater, Object bound) implements Filter {
+@Override public boolean matches(Object root) { return true; } }
+
+/** {@code $jsonSchema}. */
     record Conforms(Predicate<Object> schema) implements Filter {
         @Override
         public boolean matches(Object root) {
@@ -196,7 +203,7 @@ public sealed interface Filter {
     }
 
     /** A comparison with strings by the rules of a {@link Collation}. */
-    record Collated(Leaf original, Predicate<Object> test) implements Leaf {
+    record Collated(Leaf original, Collation collation, Predicate<Object> test) implements Leaf {
         @Override
         public Path path() {
             return original.path();

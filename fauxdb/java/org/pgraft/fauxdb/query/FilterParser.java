@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb.query;
 
+import de.bwaldvogel.mongo.bson.ObjectId;
+import java.time.Instant;
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.bson.Document;
 import java.math.BigDecimal;
@@ -21,7 +23,20 @@ import org.pgraft.fauxdb.geo.Region;
 
 /** Parses the query operators of MongoDB. An invalid filter fails here, also if there is no document to test. */
 public final class FilterParser {
-    private static final Path ELEMENT = new Path(List.of());
+    /** The smallest value of some types. With it, a range can find all values of the type. */
+public static final Map<String, Object> SMALLEST = Map.of(
+            "string",
+            "",
+            "number",
+            Double.NEGATIVE_INFINITY,
+            "bool",
+            false,
+            "objectId",
+            new ObjectId(new byte[12]),
+            "date",
+            Instant.ofEpochMilli(Long.MIN_VALUE));
+
+private static final Path ELEMENT = new Path(List.of());
     private static final Set<String> LOGICAL = Set.of("$and", "$or", "$nor", "$expr", "$comment", "$where");
 
     /** The names of the types, by their numbers in BSON. */
@@ -108,31 +123,8 @@ public final class FilterParser {
         return list.stream().map(part -> document((Document) part)).toList();
     }
 
-    /**
-     * Adds the equalities that an index can look up. Without them, a {@code $lookup} with a pipeline would scan once
-     * per document.
-     */
     private Filter expr(Object source) {
-        List<Filter> parts = new ArrayList<>(List.of(new Filter.Expr(source, Expression.parse(source, variables))));
-        List<?> conditions = source instanceof Document and && and.get("$and") instanceof List<?> list
-                ? list
-                : Collections.singletonList(source);
-        for (Object condition : conditions) {
-            if (condition instanceof Document eq && eq.get("$eq") instanceof List<?> sides) {
-                for (int i = 0; i < 2; i++) {
-                    if (sides.get(i) instanceof String field
-                            && field.matches("\\$[^$.]+")
-                            && sides.get(1 - i) instanceof String variable
-                            && variable.startsWith("$$")
-                            && !variable.matches("\\$\\$(ROOT|CURRENT).*")) {
-                        Object value = Expression.parse(variable, variables).evaluate(new Document());
-                        parts.add(in(Path.of(field.substring(1)), Collections.singletonList(value)));
-                    }
-                }
-            }
-        }
-        return new Filter.And(parts);
-    }
+return new Filter.And(List.of(new Filter.Expr(source, Expression.parse(source, variables)), new ImpliedFilter(variables).of(source))); }
 
     private Filter field(Path path, Object condition) {
         if (!isOperators(condition)) {
@@ -171,7 +163,8 @@ public final class FilterParser {
                 long size = wholeNumber(name, operand);
                 yield new Filter.Other(path, false, value -> value instanceof List<?> list && list.size() == size);
             }
-            case "$type" -> type(path, operand);
+            case "$type" -> operand instanceof String type && !type.equals("number") && SMALLEST.containsKey(type)
+ ? new Filter.And(List.of(type(path, type), new Filter.Range(path, true, true, SMALLEST.get(type)))) : type(path, operand);
             case "$mod" -> mod(path, array(name, operand));
             case "$bitsAllSet", "$bitsAllClear", "$bitsAnySet", "$bitsAnyClear" -> bits(path, name, operand);
             case "$geoWithin", "$geoIntersects", "$within" -> new Filter.Within(path, Region.parse(operand));

@@ -51,7 +51,7 @@ private record Cached(Definition definition, long nanos) {}
 
     /** The definition of a collection or a view; null if it does not exist. */
     public Definition definition(Work work, Namespace namespace) {
-        Map<Key, Cached> current = cache;
+        if (work.definitions().containsKey(namespace)) { return work.definitions().get(namespace); } Map<Key, Cached> current = cache;
         Key key = new Key(work.user(), namespace); Cached cached = current.get(key);
         if (cached == null || System.nanoTime() - cached.nanos > CACHE_TIME.toNanos()) {
             cached = new Cached(load(work, namespace), System.nanoTime());
@@ -63,7 +63,7 @@ private record Cached(Definition definition, long nanos) {}
             }
             if (!work.hasPrivateSchema()) {
                 current.put(key, cached);
-            }
+            } else { work.definitions().put(namespace, cached.definition); }
         }
         return cached.definition;
     }

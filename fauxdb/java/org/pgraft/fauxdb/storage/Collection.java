@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import org.pgraft.fauxdb.query.Path;
 import de.bwaldvogel.mongo.bson.Document;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -81,9 +82,7 @@ public final class Collection {
         Stream<Row> rows = first.stream();
         if (first.size() > SMALL_RESULT || first.stream().anyMatch(row -> row.bson() == null)) {
             // Start again, so that all rows are from one snapshot.
-            rows = work.stream(select.rows(Columns.of(needed, false), skip, limit), Collection::row)
-                    .map(row -> row.bson() != null ? row : reread(row, query.filter(), ""))
-                    .filter(Objects::nonNull);
+            rows = stream(select.rows(Columns.of(needed, false), skip, limit), query.filter());
         }
         return exact
                 ? rows
@@ -92,7 +91,23 @@ public final class Collection {
                         .limit(query.limit());
     }
 
-    /** The current version of a row; null if it was deleted or no longer matches. */
+    /** Documents that together have all values of a field. The caller closes the stream. */
+public Stream<Row> withAllValues(Path path) { return subset(new Subset(work, definition).withAllValues(path)); }
+
+/** So many random documents, or else all. The caller closes the stream. */
+public Stream<Row> sample(long size) { return subset(new Subset(work, definition).sample(size)); }
+
+private Stream<Row> subset(Sql condition) {
+ if (condition == null) { return find(Query.of(Filter.all())); }
+ Sql rows = Sql.concat("SELECT key, xmin AS version, doc, bson FROM " + table + " WHERE ", condition);
+ return stream(Sql.concat("SELECT ", Columns.of(Selection.ALL, false), " FROM (", rows, ") AS found"), Filter.all());
+}
+
+private Stream<Row> stream(Sql sql, Filter filter) {
+ return work.stream(sql, Collection::row).map(row -> row.bson() != null ? row : reread(row, filter, "")).filter(Objects::nonNull);
+}
+
+/** The current version of a row; null if it was deleted or no longer matches. */
     private Row reread(Row row, Filter filter, String locking) {
         return work
                 .query(
@@ -132,10 +147,10 @@ public final class Collection {
         Sql sql = select.isExact()
                 ? select.rows(Columns.of(selection, true), query.skip(), query.limit())
                 : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
-        List<String> plan =
-                work.query(Sql.concat(analyze ? "EXPLAIN (ANALYZE) " : "EXPLAIN ", sql), row -> row.getString(1));
-        Document result = new Document("stage", "COLLSCAN");
-        for (String line : plan) {
+        Plan plan = Plan.of(work, sql, analyze);
+Document result = new Document("stage", "COLLSCAN");
+result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
+        for (String line : plan.lines()) {
             String found = definition.parts().keySet().stream()
                     .filter(name -> line.contains(name.replace("\"", "\"\"")))
                     .findAny()
@@ -148,7 +163,7 @@ public final class Collection {
                 break;
             }
         }
-        return result.append("sql", sql.text()).append("plan", plan).append("filteredInMemory", !select.isExact());
+        return result.append("sql", sql.text()).append("plan", plan.lines()).append("filteredInMemory", !select.isExact());
     }
 
     /** Rejects documents that do not match the validator of the collection, from now on. */
@@ -312,7 +327,7 @@ public final class Collection {
 
     /** Deletes all documents that match, and returns their number. */
     public long deleteAll(Filter filter) {
-        FilterSql.Condition condition = new FilterSql(Map.of(), definition::isInPartialFilter).translate(filter);
+        FilterSql.Condition condition = new FilterSql(Map.of(), definition).translate(filter);
         if (condition.exact()) {
             return work.execute(Sql.concat("DELETE FROM ", table, " WHERE ", condition.sql()));
         }

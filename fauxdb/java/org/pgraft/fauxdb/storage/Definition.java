@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb.storage;
 
+import org.pgraft.fauxdb.query.Collation;
+import java.util.function.Predicate;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,7 +76,17 @@ public record Definition(Namespace namespace, Document options, Map<String, Inde
                                 index.keys().stream().anyMatch(key -> key.path().equals(path)));
     }
 
-    boolean hasIndexBelow(Path path) {
+    /** Whether the field is the first one of such an index. */
+boolean startsIndex(Path path, Predicate<Index> kind) {
+ return !path.equals(Path.ID) && parts.values().stream().anyMatch(index -> index.keys().get(0).path().equals(path) && kind.test(index)); }
+
+/** The name in SQL of the collation, if the field has an index with it; otherwise null. */
+String indexedCollation(Path path, Collation collation) {
+ return parts.entrySet().stream().filter(part -> part.getKey().contains(Index.COLLATED_PART)).map(Map.Entry::getValue)
+  .filter(index -> index.keys().stream().anyMatch(key -> key.path().equals(path)) && Values.equal(index.specification().get("collation"), collation.specification()))
+  .map(index -> index.collationName(namespace)).findAny().orElse(null); }
+
+boolean hasIndexBelow(Path path) {
         return !path.equals(Path.ID)
                 && parts.values().stream()
                         .anyMatch(index -> index.keys().get(0).path().startsWith(path));

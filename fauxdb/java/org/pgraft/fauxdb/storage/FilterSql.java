@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,9 +20,9 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * other documents, too, and the caller must test each of them in memory. A condition may be null instead of false.
  *
  * @param shapes what is known about fields; the default is ANY
- * @param literals the fields whose values must be in the text, so that PostgreSQL can use a partial index
+ * @param collection null for the condition of a partial index
  */
-record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
+record FilterSql(Map<Path, Shape> shapes, Definition collection) {
     record Condition(Sql sql, boolean exact) {}
 
     private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
@@ -60,7 +62,7 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
             return prefix(matches);
         } else if (filter instanceof Filter.ElemMatch match) {
             return elemMatch(match);
-        }
+        } else if (filter instanceof Filter.Collated collated && collection != null) { return collated(collated); } else if (filter instanceof Filter.Beyond beyond && isOrdered(beyond.bound())) { return beyond(beyond); }
         return UNKNOWN;
     }
 
@@ -91,13 +93,16 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
         };
     }
 
-    private Sql key(FieldSql field, String key) {
-        return literals.test(field.path()) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
+    /** PostgreSQL can use a partial index only if the values are in the text. */
+private boolean needsLiterals(FieldSql field) { return collection == null || collection.isInPartialFilter(field.path()); }
+
+private Sql key(FieldSql field, String key) {
+        return needsLiterals(field) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
     }
 
     private Condition in(FieldSql field, Set<Object> values) {
         List<String> keys = values.stream().map(Keys::of).toList();
-        Sql list = literals.test(field.path())
+        Sql list = needsLiterals(field)
                 ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
                 : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
         Supplier<Sql> plain = () -> keys.size() == 1
@@ -107,17 +112,49 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
         boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
         boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
         return new Condition(
-                byShape(field, plain, () -> wholeArray ? Sql.TRUE : Sql.concat(field.keys(), " && ", list)), exact);
+                byShape(field, plain, () -> wholeArray ? withArrays(field, values) : Sql.concat(field.keys(), " && ", list)), exact);
     }
 
-    private Condition range(Filter.Range range) {
-        Rank rank = Values.rank(range.bound());
-        String key = Keys.of(range.bound());
-        if (List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY)
-                        .contains(rank)
-                || Keys.isLong(key)) {
-            return UNKNOWN;
-        }
+    /** An equal array has the same first element. */
+private static Sql withArrays(FieldSql field, Set<Object> values) {
+ List<String> keys = new ArrayList<>();
+ for (Object value : values) {
+  keys.add(Keys.of(value));
+  if (value instanceof List<?> list) { keys.add(list.isEmpty() ? "" : Keys.of(list.get(0))); }
+ }
+ return Sql.of(field.keys() + " && ?::text[]", (Object) keys.toArray(String[]::new));
+}
+
+/** The index has long strings as the empty one. */
+private Condition collated(Filter.Collated filter) {
+ String collation = collection.indexedCollation(filter.path(), filter.collation());
+ List<Object> values = filter.original() instanceof Filter.In in ? new ArrayList<>(in.values()) : List.of(((Filter.Range) filter.original()).bound());
+ if (collation == null || !values.stream().allMatch(String.class::isInstance)) { return UNKNOWN; }
+ FieldSql field = new FieldSql(filter.path());
+ String text = field.collated(collation);
+ String[] strings = Stream.concat(values.stream(), Stream.of("")).map(value -> Json.escape((String) value)).toArray(String[]::new);
+ Sql plain = filter.original() instanceof Filter.Range range
+  ? Sql.of("(" + text + (range.greater() ? " >= ?" : " <= ?") + " OR " + text + " = '')", strings[0])
+  : Sql.of(text + " = ANY (?::text[])", (Object) strings);
+ return new Condition(byShape(field, () -> plain, () -> Sql.of(field.anyKey())), false);
+}
+
+private Condition beyond(Filter.Beyond filter) {
+ FieldSql field = new FieldSql(filter.path());
+ String key = Keys.of(filter.bound());
+ String low = filter.greater() ? key : "";
+ String high = filter.greater() ? Keys.first(Rank.values().length) : key + Keys.NEXT;
+ return new Condition(byShape(field, () -> plainBetween(field, low, high), () -> Sql.of(field.anyKey())), false);
+}
+
+/** Whether other keys compare with the key of this value as their values do. */
+private static boolean isOrdered(Object value) {
+ return !List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY).contains(Values.rank(value)) && !Keys.isLong(Keys.of(value)); }
+
+private Condition range(Filter.Range range) {
+ if (!isOrdered(range.bound())) { return UNKNOWN; }
+ Rank rank = Values.rank(range.bound());
+ String key = Keys.of(range.bound());
         // NaN is comparable only with itself.
         String first = Values.isNaN(range.bound())
                 ? key
@@ -130,15 +167,17 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     }
 
     private Sql between(FieldSql field, String low, String high) {
-        return byShape(
-                field,
-                () -> Sql.concat(
-                        "(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"),
-                () -> Sql.concat(
-                        "fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")"));
-    }
+ return byShape(field, () -> plainBetween(field, low, high), () -> {
+  Sql exact = Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
+  // The subquery parses the prefixes once.
+  return collection == null || !collection.isIndexed(field.path()) ? exact
+   : Sql.concat("(", exact, Sql.of(" AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))", KeyPrefixes.between(low, high)));
+ }); }
 
-    private Condition prefix(Filter.Matches matches) {
+private Sql plainBetween(FieldSql field, String low, String high) {
+ return Sql.concat("(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"); }
+
+private Condition prefix(Filter.Matches matches) {
         String start = Keys.of(matches.regex().prefix());
         if (matches.regex().prefix().isEmpty() || Keys.isLong(start)) {
             return UNKNOWN;
@@ -159,14 +198,12 @@ record FilterSql(Map<Path, Shape> shapes, Predicate<Path> literals) {
     private Condition elemMatch(Filter.ElemMatch match) {
         List<Filter> implied = new ArrayList<>();
         for (Filter part : match.element().conjuncts()) {
-            if (part instanceof Filter.In in && !in.values().contains(null)) {
-                List<String> steps = new ArrayList<>(match.path().steps());
-                steps.addAll(in.path().steps());
-                if (steps.stream().noneMatch(step -> step.matches("\\d+"))) {
-                    implied.add(new Filter.In(new Path(steps), in.values()));
-                }
-            }
-        }
-        return new Condition(combine(implied, " AND ").sql, false);
+            if (part instanceof Filter.Leaf leaf) {
+ Path path = new Path(Stream.concat(match.path().steps().stream(), leaf.path().steps().stream()).toList());
+ if (path.steps().stream().anyMatch(step -> step.matches("\\d+"))) { continue; }
+ if (part instanceof Filter.In in && !in.values().contains(null)) { implied.add(new Filter.In(path, in.values())); }
+ else if (part instanceof Filter.Range range && Values.rank(range.bound()) != Rank.NULL) { implied.add(new Filter.Range(path, range.greater(), range.inclusive(), range.bound())); }
+} }
+return new Condition(combine(implied, " AND ").sql, false);
     }
 }

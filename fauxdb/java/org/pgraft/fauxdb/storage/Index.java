@@ -30,21 +30,12 @@ import org.pgraft.fauxdb.query.Variables;
  * @param partial the documents in the index
  */
 public record Index(Document specification, List<Sort.Key> keys, Filter partial) {
-    private static final Map<String, Object> SMALLEST = Map.of(
-            "string",
-            "",
-            "number",
-            Double.NEGATIVE_INFINITY,
-            "bool",
-            false,
-            "objectId",
-            new ObjectId(new byte[12]),
-            "date",
-            Instant.ofEpochMilli(Long.MIN_VALUE));
+    
 
     public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
-    static final String COLLATION_PREFIX = "fauxdb$";
+    static final String COLLATED_PART = "$icu";
+static final String COLLATION_PREFIX = "fauxdb$";
     static final int MAX_FIELDS = 32;
 
     /** Checks the specification of a client. */
@@ -98,7 +89,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
                 FilterParser.parse((Document) typesAsRanges(fields.document("partialFilterExpression")), variables));
         if (!index.condition().exact()) {
             throw Code.CannotCreateIndex.error(
-                    "FauxDB supports only $exists, $type with " + String.join(", ", new TreeSet<>(SMALLEST.keySet()))
+                    "FauxDB supports only $exists, $type with " + String.join(", ", new TreeSet<>(FilterParser.SMALLEST.keySet()))
                             + ", and comparisons with single values that need no collation in partialFilterExpression");
         }
         return index;
@@ -114,9 +105,9 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
             document.forEach((name, value) -> {
                 boolean known = name.equals("$type")
                         && value instanceof String
-                        && SMALLEST.containsKey(value)
+                        && FilterParser.SMALLEST.containsKey(value)
                         && !document.containsKey("$gte");
-                result.put(known ? "$gte" : name, known ? SMALLEST.get(value) : typesAsRanges(value));
+                result.put(known ? "$gte" : name, known ? FilterParser.SMALLEST.get(value) : typesAsRanges(value));
             });
             return result;
         }
@@ -155,7 +146,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     }
 
     private FilterSql.Condition condition() {
-        return new FilterSql(Map.of(), path -> true).translate(partial);
+        return new FilterSql(Map.of(), null).translate(partial);
     }
 
     Set<Path> partialPaths() {
@@ -167,7 +158,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
     static void collectPaths(Filter filter, Set<Path> paths) {
         if (filter instanceof Filter.Leaf leaf) {
             paths.add(leaf.path());
-        } else if (filter instanceof Filter.And and) {
+        } else if (filter instanceof Filter.Beyond beyond) { paths.add(beyond.path()); } else if (filter instanceof Filter.And and) {
             and.parts().forEach(part -> collectPaths(part, paths));
         } else if (filter instanceof Filter.Or or) {
             or.parts().forEach(part -> collectPaths(part, paths));
@@ -185,7 +176,12 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         return SearchIndexes.type(specification) != null;
     }
 
-    boolean isUnique() {
+    /** Whether its B-tree has all documents. That of a sparse index has. */
+boolean isComplete() { return !specification.containsKey("partialFilterExpression"); }
+
+boolean isSparse() { return specification.containsKey("sparse"); }
+
+boolean isUnique() {
         return specification.containsKey("unique");
     }
 
@@ -225,61 +221,13 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         if (isSearch()) {
             return SearchIndexes.create(this, namespace, suffix);
         }
-        boolean sparse = specification.containsKey("sparse");
-        String where = where();
-        List<FieldSql> fields =
-                keys.stream().map(key -> new FieldSql(key.path())).toList();
-        String columns = keys.stream()
-                .map(key -> "(" + new FieldSql(key.path()).key() + ")" + (key.descending() ? " DESC" : ""))
-                .collect(Collectors.joining(", "));
-        List<String> definitions = new ArrayList<>();
-        for (FieldSql field : fields) {
-            if (!field.isId()) {
-                definitions.add("INDEX %s "
-                        + ("USING gin ((" + field.keys() + ")) WITH (fastupdate = off) WHERE " + field.isArray()
-                                        + " AND " + where)
-                                .replace("%", "%%"));
-            }
-        }
-        // The planner could search a whole partial B-tree for arrays. Other B-trees stay complete: it ignores the
-        // statistics of partial indexes.
-        FieldSql first = fields.get(0);
-        String plain = first.isId() || partial.conjuncts().isEmpty() ? where : first.isPlain() + " AND " + where;
-        // Queries need the exact keys of all documents. A second B-tree enforces uniqueness where that has other rules.
-        boolean collated = isUnique() && !collation().isSimple();
-        boolean second = collated || (isUnique() && (sparse || keys.size() == MAX_FIELDS));
-        // The last column is null for documents with arrays, so that they are never duplicates here.
-        definitions.add(
-                isUnique() && !second
-                        ? "UNIQUE INDEX %s "
-                                + ("(" + columns + ", nullif(" + hasArray("doc") + " IS TRUE, true)) WHERE " + plain)
-                                        .replace("%", "%%")
-                        : "INDEX %s " + ("(" + columns + ") WHERE " + plain).replace("%", "%%"));
         List<String> statements = new ArrayList<>();
-        if (collated) {
-            statements.add(createCollation(namespace));
-            columns = fields.stream()
-                    .flatMap(field ->
-                            FieldSql.collatedKey(field.value(), field.key(), collationName(namespace)).stream())
-                    .collect(Collectors.joining(", "));
-        }
-        if (second) {
-            String present = fields.stream()
-                    .map(field -> field.value() + " IS NOT NULL")
-                    .collect(Collectors.joining(" OR ", "(", ") AND "));
-            definitions.add("UNIQUE INDEX %s "
-                    + ("(" + columns + ") WHERE " + (sparse ? present : "") + hasArray("doc") + " IS NOT TRUE AND "
-                                    + where)
-                            .replace("%", "%%"));
-        }
-        for (int i = 0; i < definitions.size(); i++) {
-            // No collection has "$" in its name.
-            String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44)
-                    + (i < keys.size() && i + 1 < definitions.size() ? "$array" + i : "$" + i) + "$" + suffix);
-            statements.add("CREATE " + definitions.get(i).formatted(name + " ON " + namespace.sql()));
-            statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS "
-                    + Sql.literal(Catalog.MARK + Json.write(specification)));
-        }
-        return statements;
-    }
+if (!collation().isSimple()) { statements.add(createCollation(namespace)); }
+for (IndexPart part : IndexPart.of(this, namespace)) {
+ // No collection has "$" in its name.
+ String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + part.label() + "$" + suffix);
+ statements.add("CREATE " + (part.unique() ? "UNIQUE " : "") + "INDEX " + name + " ON " + namespace.sql() + " " + part.columns() + " WHERE " + part.condition());
+ statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS " + Sql.literal(Catalog.MARK + Json.write(specification)));
+}
+return statements; }
 }

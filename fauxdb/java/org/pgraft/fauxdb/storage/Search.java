@@ -102,7 +102,7 @@ final class Search implements QuerySql {
         } else if (filter instanceof Filter.Or or && searches(collection, or)) {
             return combine(or.parts(), " OR ", required && or.parts().size() == 1);
         }
-        return new FilterSql(Map.of(), collection::isInPartialFilter).translate(filter.refuseSearch("$nor or $not"));
+        return new FilterSql(Map.of(), collection).translate(filter.refuseSearch("$nor or $not"));
     }
 
     private Sql rank(Filter.Ranked search, boolean required) {

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import org.pgraft.fauxdb.bson.Values;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,11 +24,13 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * exist. So outdated knowledge about indexes can make a query slow, but not wrong.
  */
 final class Select implements QuerySql {
-    private static final int MAX_SPLITS = 4;
+    private static final int MAX_SPLITS = 4; private static final int MAX_GAPS = 8;
 
     private final Definition collection;
     private final Query query;
     private final Set<Path> equal = new HashSet<>();
+private final Set<Path> ranged = new HashSet<>();
+private final OrderedElements elements;
     private final List<Path> splits;
     private final boolean indexed;
     private final List<FilterSql.Condition> conditions = new ArrayList<>();
@@ -35,16 +38,19 @@ final class Select implements QuerySql {
     Select(Definition collection, Query query) {
         this.collection = collection;
         this.query = query;
-        Set<Path> candidates = new LinkedHashSet<>();
+        elements = OrderedElements.of(collection, query);
+Set<Path> candidates = new LinkedHashSet<>(elements == null ? List.of() : elements.paths());
         for (Filter part : query.filter().conjuncts()) {
             if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
                 candidates.add(((Filter.Leaf) part).path());
                 if (part instanceof Filter.In in) {
                     equal.add(in.path());
-                }
+                } else if (!(part instanceof Filter.Matches matches) || !matches.regex().prefix().isEmpty()) { ranged.add(((Filter.Leaf) part).path()); }
             } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
                 candidates.add(missing.path());
-            }
+            } else if (part instanceof Filter.Exists exists && collection.startsIndex(exists.path(), Index::isSparse)) { candidates.add(exists.path()); }
+else if (part instanceof Filter.Collated collated) { candidates.add(collated.path()); }
+else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); }
         }
         boolean byId = equal.contains(Path.ID);
         Set<Path> filtered = new HashSet<>();
@@ -78,18 +84,31 @@ final class Select implements QuerySql {
 
     private FilterSql.Condition condition(int branch) {
         FilterSql.Condition filter =
-                new FilterSql(shapes(branch), collection::isInPartialFilter).translate(query.filter());
+                new FilterSql(shapes(branch), collection).translate(query.filter());
         List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
-        if (branch < splits.size() && !equal.contains(splits.get(branch))) {
-            // This is always true. Without a condition, the planner considers even an empty GIN index too expensive.
-            parts.add(Sql.of(new FieldSql(splits.get(branch)).keys() + " && ARRAY['']"));
+        if (branch < splits.size() && !equal.contains(splits.get(branch)) && !ranged.contains(splits.get(branch))) { parts.add(Sql.of(new FieldSql(splits.get(branch)).anyKey()));
         }
         for (int i = 0; i <= branch && i < splits.size(); i++) {
             parts.add(Sql.of(
                     i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
         }
-        return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
+        if (!indexed && !equal.contains(Path.ID)) { query.filter().conjuncts().forEach(part -> addGaps(part, parts)); }
+return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
     }
+
+/**
+ * For {@code $ne} and {@code $nin}: the ranges between the keys. These are in the text, because the index helps only
+ * if most documents have one of the values.
+ */
+private void addGaps(Filter filter, List<Sql> parts) {
+ if (filter instanceof Filter.Not not && not.part() instanceof Filter.In in && in.values().size() <= MAX_GAPS
+   && collection.startsIndex(in.path(), Index::isComplete) && new FilterSql(Map.of(), collection).translate(in).exact()) {
+  FieldSql field = new FieldSql(in.path());
+  StringBuilder gaps = new StringBuilder("(" + field.isArray() + " AND " + field.anyKey() + " OR true");
+  in.values().stream().map(Keys::of).sorted(Values::compareStrings).map(Sql::literal)
+   .forEach(key -> gaps.append(" AND " + field.key() + " < " + key + " OR " + field.key() + " > " + key));
+  parts.add(Sql.of(gaps + ")"));
+ } }
 
     /**
      * The order. Unless an index gives one, _id is the last key: rows move when they are updated, and pages must be
@@ -123,15 +142,13 @@ final class Select implements QuerySql {
                         .append(" AS s")
                         .append(i);
             }
-            branches.add(Sql.concat(
-                    "(SELECT key, xmin AS version, doc, bson",
-                    keys,
-                    " FROM ",
-                    collection.namespace().sql(),
-                    " WHERE ",
-                    conditions.get(branch).sql(),
-                    splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)),
-                    ")"));
+            Sql select = Sql.concat("SELECT key, xmin AS version, doc, bson", keys, " FROM " + collection.namespace().sql() + " WHERE ");
+Sql condition = conditions.get(branch).sql();
+if (elements != null && branch < splits.size() && splits.subList(0, branch + 1).equals(elements.paths()) && OrderedElements.isPage(skip, limit)) {
+ branches.add(elements.branch(select, condition, orderBy, skip + limit, new FilterSql(shapes(branch), collection)));
+} else {
+ branches.add(Sql.concat("(", select, condition, splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)), ")"));
+}
         }
         return Sql.concat(
                 "SELECT ",

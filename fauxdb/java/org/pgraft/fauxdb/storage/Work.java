@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -40,7 +42,7 @@ public final class Work implements AutoCloseable {
     private final String user; private final Runnable release; private final AtomicInteger owners = new AtomicInteger(1);
     private boolean inTransaction;
     private boolean privateSchema;
-    private boolean deferring;
+    private final Map<Namespace, Definition> definitions = new HashMap<>(); private boolean deferring;
     private Sql deferred;
     private Long deadline;
 
@@ -168,8 +170,7 @@ String user() { return user; }
             return null;
         });
         inTransaction = open;
-        privateSchema = false;
-    }
+        privateSchema = false; definitions.clear(); }
 
     /** Runs a change of the schema in the open transaction, or else in its own. */
     <T> T changeSchema(Supplier<T> change) {
@@ -177,8 +178,7 @@ String user() { return user; }
         if (own) {
             begin();
         }
-        privateSchema = true;
-        T result = change.get();
+        privateSchema = true; definitions.clear(); T result = change.get(); definitions.clear();
         if (own) {
             execute(Sql.of("COMMIT"));
             setTransaction(false);
@@ -191,7 +191,10 @@ String user() { return user; }
         return privateSchema;
     }
 
-    /** Undoes the changes of the body if it fails, so that the transaction can continue. */
+    /** The cache of {@link Catalog} for a transaction with a private schema. */
+Map<Namespace, Definition> definitions() { return definitions; }
+
+/** Undoes the changes of the body if it fails, so that the transaction can continue. */
     public <T> T undoOnError(Supplier<T> body) {
         execute(Sql.of("SAVEPOINT statement"));
         try {
@@ -200,7 +203,7 @@ String user() { return user; }
             return result;
         } catch (RuntimeException e) {
             if (!(e instanceof SqlFailure failure && failure.lostConnection())) {
-                execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
+                definitions.clear(); execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
             }
             throw e;
         }
