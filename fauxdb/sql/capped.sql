@@ -19,15 +19,20 @@ COMMENT ON TABLE fauxdb.capped IS 'the size of each capped collection; the next 
 COMMENT ON COLUMN fauxdb.capped.newest IS 'position of the last inserted document';
 COMMENT ON COLUMN fauxdb.capped.evicted IS 'position of the last document that was deleted to make room';
 
-ALTER TABLE fauxdb.capped ENABLE ROW LEVEL SECURITY;
-DROP POLICY IF EXISTS readers ON fauxdb.capped;
-CREATE POLICY readers ON fauxdb.capped FOR SELECT
-    USING (current_user = 'fauxdb' OR has_table_privilege(collection, 'SELECT'));
-DROP POLICY IF EXISTS writers ON fauxdb.capped;
--- The privilege is null for a dropped table, whose row every role may delete.
-CREATE POLICY writers ON fauxdb.capped
-    USING (has_table_privilege(collection, 'INSERT, UPDATE, DELETE, TRUNCATE') IS NOT FALSE)
-    WITH CHECK (has_table_privilege(collection, 'INSERT, UPDATE, DELETE, TRUNCATE'));
+-- These statements would wait for all users of the table, also in a repeated setup.
+DO $$
+BEGIN
+    IF NOT EXISTS (SELECT FROM pg_policy WHERE polrelid = 'fauxdb.capped'::regclass) THEN
+        ALTER TABLE fauxdb.capped ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY readers ON fauxdb.capped FOR SELECT
+            USING (current_user = 'fauxdb' OR has_table_privilege(collection, 'SELECT'));
+        -- The privilege is null for a dropped table, whose row every role may delete.
+        CREATE POLICY writers ON fauxdb.capped
+            USING (has_table_privilege(collection, 'INSERT, UPDATE, DELETE, TRUNCATE') IS NOT FALSE)
+            WITH CHECK (has_table_privilege(collection, 'INSERT, UPDATE, DELETE, TRUNCATE'));
+    END IF;
+END
+$$;
 GRANT SELECT, INSERT, UPDATE, DELETE ON fauxdb.capped TO PUBLIC;
 
 CREATE OR REPLACE FUNCTION fauxdb.document_size(doc jsonb, bson bytea) RETURNS int
@@ -92,4 +97,5 @@ $$;
 COMMENT ON FUNCTION fauxdb.enforce_cap() IS
     'trigger: track the size of a capped collection, and delete its oldest documents after an insert';
 
+CALL fauxdb.revoke_default_grants();
 COMMIT;

@@ -471,4 +471,5 @@ REVOKE ALL ON FUNCTION fauxdb.add_change, fauxdb.record_change(), fauxdb.enable_
 GRANT EXECUTE ON FUNCTION fauxdb.poll_changes(bigint, bigint, xid8), fauxdb.trim_changes(bigint) TO fauxdb;
 GRANT SELECT ON fauxdb.collections TO PUBLIC;
 
+CALL fauxdb.revoke_default_grants();
 COMMIT;

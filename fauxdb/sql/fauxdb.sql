@@ -35,6 +35,31 @@ $$;
 
 GRANT USAGE ON SCHEMA fauxdb TO PUBLIC;
 
+-- With the privilege TRIGGER on one of the tables, a role could run code as their owner. So each file ends with this.
+CREATE OR REPLACE PROCEDURE fauxdb.revoke_default_grants()
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    role text;
+    relation regclass;
+BEGIN
+    FOR role IN SELECT DISTINCT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
+                  FROM pg_default_acl, aclexplode(defaclacl)
+                 WHERE pg_get_userbyid(defaclrole) = current_user AND grantee <> defaclrole
+                   AND defaclnamespace IN (0, 'fauxdb'::regnamespace::oid) LOOP
+        EXECUTE format('REVOKE CREATE ON SCHEMA fauxdb FROM %s CASCADE', role);
+        FOR relation IN SELECT oid FROM pg_class
+                         WHERE relnamespace = 'fauxdb'::regnamespace AND relkind IN ('r', 'S') LOOP
+            EXECUTE format('REVOKE %s ON %s FROM %s CASCADE', CASE relation::text WHEN 'fauxdb.capped'
+                           THEN 'TRIGGER, TRUNCATE, REFERENCES' ELSE 'ALL' END, relation, role);
+        END LOOP;
+        IF role NOT IN ('PUBLIC', 'fauxdb') THEN
+            EXECUTE format('REVOKE ALL ON ALL ROUTINES IN SCHEMA fauxdb FROM %s CASCADE', role);
+        END IF;
+    END LOOP;
+END
+$$;
+COMMENT ON PROCEDURE fauxdb.revoke_default_grants() IS 'undo what ALTER DEFAULT PRIVILEGES has granted in this schema';
+
 /* ---------- keys ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.key(value jsonb, nested boolean DEFAULT false) RETURNS text
@@ -447,7 +472,8 @@ COMMENT ON FUNCTION fauxdb.final_reply(bytea, bigint) IS
 
 CREATE OR REPLACE FUNCTION fauxdb.expire_sessions() RETURNS void
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-    DELETE FROM fauxdb.sessions WHERE written_at < now() - interval '1 hour'
+    DELETE FROM fauxdb.sessions WHERE id IN (
+        SELECT id FROM fauxdb.sessions WHERE written_at < now() - interval '1 hour' FOR UPDATE SKIP LOCKED)
 $$;
 COMMENT ON FUNCTION fauxdb.expire_sessions() IS 'delete the replies of sessions that have not written for an hour';
 
@@ -478,4 +504,5 @@ COMMENT ON FUNCTION fauxdb.standbys() IS
 REVOKE ALL ON FUNCTION fauxdb.standbys() FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.standbys() TO fauxdb;
 
+CALL fauxdb.revoke_default_grants();
 COMMIT;

@@ -206,4 +206,5 @@ $$;
 COMMENT ON FUNCTION fauxdb.geo_distance(point[], point, float8) IS
     'distance to the nearest of the points, on a sphere with this radius; in the plane if the radius is 0';
 
+CALL fauxdb.revoke_default_grants();
 COMMIT;

@@ -46,7 +46,7 @@ COMMENT ON FUNCTION fauxdb.run_as_owner(regclass, text) IS 'evaluate a condition
 /* ---------- TTL indexes ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.delete_expired(collection regclass) RETURNS boolean
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET quote_all_identifiers = off AS $$
 DECLARE
     batch CONSTANT int := 5000;
     part record;
@@ -93,15 +93,17 @@ $$;
 COMMENT ON FUNCTION fauxdb.run_script(regclass, text) IS
     'run a block of PL/pgSQL, given as a pattern for format() with the collection as its argument';
 
-CREATE OR REPLACE FUNCTION fauxdb.allow_arrays(collection oid, index_name text) RETURNS boolean
+CREATE OR REPLACE FUNCTION fauxdb.allow_arrays(collection oid, index_name text, writer name) RETURNS boolean
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 RETURN (SELECT fauxdb.run_as_owner(collection, format('fauxdb.run_script(%s::oid, %L)', collection, script))
           FROM pg_trigger t, obj_description(t.oid, 'pg_trigger') script
-         WHERE tgrelid = collection AND tgname = '$keys$' || split_part(index_name, '$', -1) AND script IS NOT NULL);
-COMMENT ON FUNCTION fauxdb.allow_arrays(oid, text) IS
+         WHERE tgrelid = collection AND tgname = '$keys$' || split_part(index_name, '$', -1) AND script IS NOT NULL
+           AND has_table_privilege(writer, collection, 'INSERT, UPDATE'));
+COMMENT ON FUNCTION fauxdb.allow_arrays(oid, text, name) IS
     'create the key table of a unique index, with the script that the owner has stored; see Multikey.java';
 
 REVOKE ALL ON FUNCTION fauxdb.run_as_owner, fauxdb.expire_documents, fauxdb.allow_arrays FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.expire_documents, fauxdb.allow_arrays TO fauxdb;
 
+CALL fauxdb.revoke_default_grants();
 COMMIT;

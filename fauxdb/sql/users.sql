@@ -22,6 +22,7 @@ BEGIN
     END LOOP;
     FOR granted IN SELECT roleid FROM pg_auth_members WHERE member = 'fauxdb'::regrole LOOP
         EXECUTE format('REVOKE %s FROM fauxdb', granted);
+        RAISE WARNING 'revoked role % from fauxdb', granted;
     END LOOP;
     IF EXISTS (SELECT FROM pg_auth_members WHERE member = 'fauxdb'::regrole) THEN
         RAISE 'role "fauxdb" is a member of other roles' USING ERRCODE = 'invalid_grant_operation',
@@ -32,8 +33,6 @@ $$;
 
 CREATE TABLE IF NOT EXISTS fauxdb.secrets (role text PRIMARY KEY, secret text NOT NULL);
 COMMENT ON TABLE fauxdb.secrets IS 'copies of the secrets of users, where setup may not read pg_authid';
--- Default privileges may have granted the table. Without a policy, only the owner sees rows.
-ALTER TABLE fauxdb.secrets ENABLE ROW LEVEL SECURITY;
 
 CREATE OR REPLACE FUNCTION fauxdb.password(role text) RETURNS text
 LANGUAGE plpgsql STABLE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -51,12 +50,19 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.password(text) IS 'SCRAM secret of a user of FauxDB who may log in; otherwise null';
-REVOKE ALL ON FUNCTION fauxdb.password(text) FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION fauxdb.password(text) TO fauxdb;
+
+CREATE OR REPLACE FUNCTION fauxdb.end_sessions(role text) RETURNS bigint
+LANGUAGE sql STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity
+     WHERE usename = role AND application_name = 'fauxdb' AND datname = current_database()
+       AND pg_has_role(usesysid, 'USAGE') AND fauxdb.password(role) IS NULL
+$$;
+COMMENT ON FUNCTION fauxdb.end_sessions(text) IS 'terminate the sessions of FauxDB for a role that has lost its access';
+REVOKE ALL ON FUNCTION fauxdb.password, fauxdb.end_sessions FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION fauxdb.password, fauxdb.end_sessions TO fauxdb;
 
 CREATE TABLE IF NOT EXISTS fauxdb.tasks (pid int PRIMARY KEY, owner oid NOT NULL);
 COMMENT ON TABLE fauxdb.tasks IS 'has a row while fauxdb.run_as_owner() runs; no other transaction sees it';
-ALTER TABLE fauxdb.tasks ENABLE ROW LEVEL SECURITY;
 
 CREATE OR REPLACE FUNCTION fauxdb.caller() RETURNS oid
 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
@@ -65,4 +71,5 @@ RETURN coalesce((SELECT owner FROM fauxdb.tasks WHERE pid = pg_backend_pid()),
 COMMENT ON FUNCTION fauxdb.caller() IS
     'the role of the session or of its task, also inside a function with SECURITY DEFINER';
 
+CALL fauxdb.revoke_default_grants();
 COMMIT;

@@ -28,14 +28,14 @@ private Expiry() {}
 
 public static void run(Services services) {
  if (services.monitor().status().role() != Role.PRIMARY) { return; }
- List<Catalog.Table> tables;
+ List<Catalog.Expiring> tables;
  try (Work work = services.postgres().openOwn()) {
   work.execute(Sql.of("SELECT fauxdb.expire_sessions()"));
   tables = new ArrayList<>(Catalog.withTtl(work));
  }
  // A slow collection must not always come first.
  Collections.shuffle(tables);
- for (List<Catalog.Table> owned : tables.stream().collect(Collectors.groupingBy(Catalog.Table::owner)).values()) {
+ for (List<Catalog.Expiring> owned : tables.stream().collect(Collectors.groupingBy(Catalog.Expiring::owner)).values()) {
   try (Work work = services.postgres().openForTask(TIME_PER_OWNER)) {
    work.execute(Sql.of("SET lock_timeout = '5s'"));
    while (!owned.isEmpty()) { owned.removeIf(table -> !deleteBatch(work, table)); }
@@ -44,11 +44,11 @@ public static void run(Services services) {
 }
 
 /** Returns whether there can be more. */
-private static boolean deleteBatch(Work work, Catalog.Table table) {
+private static boolean deleteBatch(Work work, Catalog.Expiring table) {
  try {
   return work.query(Sql.of("SELECT fauxdb.expire_documents(?::oid)", table.oid()), row -> row.getBoolean(1)).get(0);
  } catch (SqlFailure | OutOfMemoryError e) {
-  LoggerFactory.getLogger(Expiry.class).warn("could not delete all expired documents of {}: {}", table.namespace(), e.getMessage());
+  LoggerFactory.getLogger(Expiry.class).warn("could not delete all expired documents of {}: {}", table.name(), e.getMessage());
   return false;
  }
 }

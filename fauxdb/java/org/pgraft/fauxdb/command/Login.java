@@ -77,17 +77,17 @@ record Login(String user, String secret, String nonce, String transcript, byte[]
                 .append("payload", new BinData(payload.getBytes(StandardCharsets.UTF_8)));
     }
 
-    static Document start(Call call) {
+    /** Null unless the role may use FauxDB. */
+private static String secretOf(Call call, String user) {
+try (Work work = call.services().postgres().openOwn()) { return work.query(Sql.of("SELECT fauxdb.password(?)", user), row -> row.getString(1)).get(0); } }
+
+static Document start(Call call) {
         if (!call.fields().string("mechanism").equals(MECHANISM)) {
             throw Code.MechanismUnavailable.error("FauxDB supports only the mechanism " + MECHANISM);
         }
         Matcher first = payload(call, FIRST);
         String user = first.group(2).replace("=2C", ",").replace("=3D", "=");
-        String secret;
-        try (Work work = call.services().postgres().openOwn()) {
-            secret = work.query(Sql.of("SELECT fauxdb.password(?)", user), row -> row.getString(1))
-                    .get(0);
-        }
+        String secret = secretOf(call, user);
         // SCRAM-SHA-256$iterations:salt$stored key:server key
         String[] parts = secret != null
                 ? secret.split("[$:]")
@@ -126,6 +126,8 @@ record Login(String user, String secret, String nonce, String transcript, byte[]
         if (!MessageDigest.isEqual(Keys.sha256(clientKey), login.storedKey)
                 || !last.group(2).equals(login.nonce)) {
             throw login.refuse(call, "wrong password, or the role is not a user of FauxDB"); }
+// A client can wait for any time between its messages.
+if (!login.secret.equals(secretOf(call, login.user))) { throw login.refuse(call, "the role has changed during the login"); }
 Account account = new Account(login.user, login.secret, base64(clientKey));
 try { call.services().postgres().accounts().admit(account); } catch (SqlFailure e) { throw e.isRefusedLogin() ? login.refuse(call, e.getCause().getMessage()) : e; }
 call.client().logIn(account);

@@ -133,14 +133,14 @@ static void allowArrays(Services services, String user, SqlFailure.FirstArray re
  try (Work work = services.postgres().open(user)) {
   Catalog.Table table = Catalog.of(work, refused);
   if (table == null) { return; }
-  if (table.owner().equals(user == null ? services.settings().postgresUser() : user)) {
+  String writer = user == null ? services.settings().postgresUser() : user; if (table.owner().equals(writer)) {
    work.limitTime(maxTime);
    Schema.change(work, table.namespace(), schema -> { schema.allowArrays(refused.index()); return null; });
   } else {
    // The user's connection stays taken, so that its limit applies.
    try (Work task = services.postgres().openForTask(Duration.ofHours(1))) {
     task.limitTime(maxTime);
-    task.execute(Sql.of("SELECT fauxdb.allow_arrays(?::oid, ?)", table.oid(), refused.index()));
+    task.execute(Sql.of("SELECT fauxdb.allow_arrays(?::oid, ?, ?::name)", table.oid(), refused.index(), writer));
    }
   }
  }

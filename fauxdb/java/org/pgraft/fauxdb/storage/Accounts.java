@@ -14,12 +14,15 @@ public final class Accounts {
 /** Drivers open many connections at once. PostgreSQL is asked only for the first of them. */
 private static final Duration ADMISSION_TIME = Duration.ofSeconds(1);
 
+/** Without a review for this long, nobody knows whether a user still has access. */
+private static final Duration REVIEW_TIME = Duration.ofSeconds(30);
+
 private record Admitted(Account account, long nanos) {}
 
 private final Map<String, Admitted> current = new ConcurrentHashMap<>();
 private final Map<String, Object> locks = new ConcurrentHashMap<>();
 private final Connector connector;
-private final Consumer<Account> closeSessions;
+private final Consumer<Account> closeSessions; private volatile long reviewedNanos = System.nanoTime();
 
 Accounts(Connector connector, Consumer<Account> closeSessions) { this.connector = connector; this.closeSessions = closeSessions; }
 
@@ -46,7 +49,7 @@ public void admit(Account account) {
 /** False after the role has lost its access, or has got another password. */
 public boolean isValid(Account account) {
  Admitted admitted = current.get(account.name());
- return admitted != null && admitted.account.equals(account);
+ long now = System.nanoTime(); return admitted != null && admitted.account.equals(account) && Math.min(now - reviewedNanos, now - admitted.nanos) < REVIEW_TIME.toNanos();
 }
 
 Account require(String name) {
@@ -67,6 +70,9 @@ public List<String> review(Supplier<Work> connection) {
    Account account = all.get(i).account;
    if (!account.secret().equals(secrets.get(i)) && current.remove(account.name(), all.get(i))) { closeSessions.accept(account); ended.add(account.name()); }
   }
+reviewedNanos = System.nanoTime();
+// A running statement does not notice that its connection is closed.
+ended.forEach(name -> work.execute(Sql.of("SELECT fauxdb.end_sessions(?)", name)));
  }
  return ended;
 }

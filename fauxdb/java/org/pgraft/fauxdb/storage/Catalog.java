@@ -116,15 +116,15 @@ private record Cached(Definition definition, long nanos) {}
                         " AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE') ORDER BY 1, 2"));
     }
 
-    /** The collections of all owners that have a TTL index. */
-    public static List<Table> withTtl(Work work) {
-        return tables(
-                work,
-                Sql.of(" AND c.oid IN (SELECT indrelid FROM pg_index WHERE obj_description(indexrelid, 'pg_class')"
-                        + " LIKE '%\"expireAfterSeconds\"%')"));
-    }
+    /** A collection with a TTL index. Its name is that in SQL. */
+public record Expiring(long oid, String name, long owner) {}
 
-    /** The collection with the unique index that has refused an array; null if it is gone. */
+/** Those of all owners. Their options are not read, because one owner could make them too large. */
+public static List<Expiring> withTtl(Work work) {
+return work.query(Sql.of("SELECT c.oid, c.oid::regclass::text, c.relowner" + TABLES + " AND c.oid IN (SELECT indrelid FROM pg_index" + " WHERE obj_description(indexrelid, 'pg_class') LIKE '%\"expireAfterSeconds\"%')"),
+ row -> new Expiring(row.getLong(1), row.getString(2), row.getLong(3))); }
+
+/** The collection with the unique index that has refused an array; null if it is gone. */
     public static Table of(Work work, SqlFailure.FirstArray refused) {
         return tables(
                         work,

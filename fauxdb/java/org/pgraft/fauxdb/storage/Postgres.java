@@ -84,7 +84,7 @@ private void endTask(Connection connection, int pid, boolean inTime) {
  try (connection) {
   // The driver also gives up after a message that it cannot accept, while the task continues.
   if (!inTime || connection.isClosed()) {
-   try (Work work = openOwn()) { work.execute(Sql.of("SELECT pg_terminate_backend(?)", pid)); } finally { Connector.abort(connection); }
+   try (Work work = openOwn()) { work.execute(Sql.of("SELECT pg_terminate_backend(pid) FROM pg_stat_activity" + " WHERE pid = ? AND query ~ '^SELECT fauxdb.(expire_documents|allow_arrays)'", pid)); } finally { Connector.abort(connection); }
   }
  } catch (SQLException | RuntimeException e) { LoggerFactory.getLogger(Postgres.class).warn("could not end session {}: {}", pid, e.getMessage()); }
 }

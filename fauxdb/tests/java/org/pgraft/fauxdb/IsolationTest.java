@@ -1,5 +1,9 @@
 package org.pgraft.fauxdb;
 
+import org.bson.BsonBinary;
+import java.nio.charset.StandardCharsets;
+import org.postgresql.shaded.com.ongres.scram.client.ScramClient;
+import org.postgresql.shaded.com.ongres.scram.common.exception.ScramException;
 import java.nio.file.Files;
 import org.pgraft.fauxdb.harness.TestFauxdb;
 import com.mongodb.client.MongoClients;
@@ -146,5 +150,62 @@ private void asEvil(String sql) { POSTGRES.sql(("SET SESSION AUTHORIZATION EVIL;
  POSTGRES.sql(Files.readString(Path.of("sql/users.sql")));
  own.insertOne(json("{}"));
  assertEquals(List.of(), POSTGRES.sql("SELECT roleid FROM pg_auth_members WHERE member = 'fauxdb'::regrole"));
+}
+
+@Test void when_default_privileges_grant_all_then_they_do_not_apply_to_the_objects_of_fauxdb() throws IOException {
+ String defaults = "ALTER DEFAULT PRIVILEGES %1$s ALL ON TABLES %2$s; ALTER DEFAULT PRIVILEGES %1$s ALL ON ROUTINES %2$s";
+ POSTGRES.sql(defaults.formatted("GRANT", "TO " + evil));
+ POSTGRES.sql("DROP TABLE fauxdb.secrets; DROP FUNCTION fauxdb.password;" + Files.readString(Path.of("sql/users.sql")));
+ POSTGRES.sql(defaults.formatted("REVOKE", "FROM " + evil));
+ for (String attack : List.of("TRUNCATE fauxdb.secrets", "SELECT fauxdb.password('VICTIM')")) {
+  assertTrue(assertThrows(IllegalStateException.class, () -> asEvil(attack)).getMessage().contains("permission denied"));
+ }
+}
+
+private void beforeEachInsert(String statement) {
+ asEvil("CREATE OR REPLACE FUNCTION EVIL.trap() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + statement + "; RETURN NULL; END $$;" + " CREATE OR REPLACE TRIGGER trap BEFORE INSERT ON EVIL.c EXECUTE FUNCTION EVIL.trap()");
+}
+
+@Test void when_a_trigger_forges_errors_then_other_users_are_not_affected() {
+ own.insertOne(json("{}"));
+ secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+ String triggers = "SELECT tgname FROM pg_trigger WHERE tgname ~ 'keys' AND tgrelid = '" + victim + ".c'::regclass";
+ List<String> before = POSTGRES.sql(triggers);
+ beforeEachInsert("RAISE USING ERRCODE = 'FX002', SCHEMA = 'VICTIM', TABLE = 'c', CONSTRAINT = '" + before.get(0) + "'");
+ assertEquals(112, code(() -> own.insertOne(json("{}"))));
+ assertEquals(before, POSTGRES.sql(triggers));
+
+ beforeEachInsert("RAISE USING ERRCODE = 'connection_failure'");
+ POSTGRES.sql("ALTER ROLE fauxdb CONNECTION LIMIT 1");
+ try {
+  assertEquals(11602, code(() -> own.insertOne(json("{}"))));
+  assertEquals(1, TestFauxdb.metric(METRICS, "fauxdb_up"));
+ } finally { POSTGRES.sql("ALTER ROLE fauxdb CONNECTION LIMIT -1"); }
+}
+
+@Test void when_access_ends_during_a_write_then_the_write_ends_too() {
+ own.insertOne(json("{}"));
+ beforeEachInsert("PERFORM pg_sleep(600)");
+ String sleeping = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = '" + evil + "'";
+ CompletableFuture<Integer> write = CompletableFuture.supplyAsync(() -> code(() -> own.insertOne(json("{}"))));
+ Programs.await("the write runs", () -> !POSTGRES.sql(sleeping).isEmpty());
+ POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
+ write.join();
+ Programs.await("the write has ended", () -> POSTGRES.sql(sleeping).isEmpty());
+}
+
+@Test void when_access_ends_during_a_login_then_the_login_fails() throws ScramException {
+ ScramClient scram = ScramClient.builder().advertisedMechanisms(List.of("SCRAM-SHA-256")).username(evil).password("secret".toCharArray()).build();
+ try (MongoClient client = MongoClients.create(server.uri() + "?maxPoolSize=1")) {
+  scram.serverFirstMessage(sasl(client, "{saslStart: 1, mechanism: 'SCRAM-SHA-256'}", scram.clientFirstMessage()));
+  POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
+  assertEquals(18, code(() -> sasl(client, "{saslContinue: 1}", scram.clientFinalMessage())));
+  assertTrue(server.log().contains("the role has changed during the login"), server.log());
+ }
+}
+
+private static String sasl(MongoClient client, String command, Object message) {
+ BsonDocument request = json(command).append("payload", new BsonBinary(message.toString().getBytes(StandardCharsets.UTF_8)));
+ return new String(client.getDatabase("admin").runCommand(request, BsonDocument.class).getBinary("payload").getData(), StandardCharsets.UTF_8);
 }
 }
