@@ -36,7 +36,7 @@ long: all ## run the long tests
 suites: all ## run a third-party test suite (SUITE=pymongo, mongoose or java)
 	@tests/suites/run $(SUITE)
 
-bench: all ## compare the speed with plain SQL; no other load may run
+bench: all ## compare the speed with MongoDB; no other load may run
 	@$(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups=
 
 install: all ## install the command fauxdb (prefix=/usr/local, DESTDIR=DIR)

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Json;
 import java.util.ArrayList;
@@ -21,16 +22,19 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  *
  * @param shapes what is known about fields; the default is ANY
  * @param collection null for the condition of a partial index
+ * @param showsValues whether the planner shall see the values. Each query is then planned again
  */
-record FilterSql(Map<Path, Shape> shapes, Definition collection) {
+record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues) {
     record Condition(Sql sql, boolean exact) {}
 
     private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
-    private static final int MAX_TEXT = 200_000;
+    private static final int MAX_TEXT = 200_000; private static final int MAX_SHOWN = 50;
+
+FilterSql(Map<Path, Shape> shapes, Definition collection) { this(shapes, collection, false); }
 
     Condition translate(Filter filter) {
         if (filter instanceof Filter.And and) {
-            return combine(and.parts(), " AND ");
+            return and(and.parts());
         } else if (filter instanceof Filter.Or or) {
             return combine(or.parts(), " OR ");
         } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
@@ -66,7 +70,16 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection) {
         return UNKNOWN;
     }
 
-    private Condition combine(List<Filter> filters, String operator) {
+    /** The two bounds of a range must be next to each other, or an index would use only one of them. */
+private Condition and(List<Filter> parts) {
+ if (parts.size() == 2 && parts.get(0) instanceof Filter.Range low && parts.get(1) instanceof Filter.Range high && low.path().equals(high.path()) && !needsLiterals(new FieldSql(low.path()))) {
+  Function<Shape, Sql> both = shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues).combine(parts, " AND ").sql;
+  return new Condition(byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)), isOrdered(low.bound()) && isOrdered(high.bound()));
+ }
+ return combine(parts, " AND ");
+}
+
+private Condition combine(List<Filter> filters, String operator) {
         List<Sql> parts = new ArrayList<>();
         boolean exact = true;
         int length = 0;
@@ -97,12 +110,12 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection) {
 private boolean needsLiterals(FieldSql field) { return collection == null || collection.isInPartialFilter(field.path()); }
 
 private Sql key(FieldSql field, String key) {
-        return needsLiterals(field) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
+        return showsValues || needsLiterals(field) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
     }
 
     private Condition in(FieldSql field, Set<Object> values) {
         List<String> keys = values.stream().map(Keys::of).toList();
-        Sql list = needsLiterals(field)
+        Sql list = (showsValues && keys.size() <= MAX_SHOWN) || needsLiterals(field)
                 ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
                 : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
         Supplier<Sql> plain = () -> keys.size() == 1

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Values;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +33,7 @@ final class Select implements QuerySql {
 private final Set<Path> ranged = new HashSet<>();
 private final OrderedElements elements;
     private final List<Path> splits;
-    private final boolean indexed;
+    private final boolean indexed; private final boolean choosesIndex;
     private final List<FilterSql.Condition> conditions = new ArrayList<>();
 
     Select(Definition collection, Query query) {
@@ -63,7 +64,7 @@ else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); 
                         .limit(MAX_SPLITS)
                         .toList();
         indexed = !splits.isEmpty() || (!byId && filtered.stream().anyMatch(collection::hasIndexBelow));
-        for (int branch = 0; branch <= splits.size(); branch++) {
+        choosesIndex = !byId && indexesCompete(filtered); for (int branch = 0; branch <= splits.size(); branch++) {
             conditions.add(condition(branch));
         }
     }
@@ -73,7 +74,14 @@ else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); 
         return conditions.stream().allMatch(FilterSql.Condition::exact);
     }
 
-    /** Branch n has its first array in the field n. The last branch has none. */
+    /** Whether several indexes fit a part of the query, and none fits all of it. The best one then depends on the values. */
+private boolean indexesCompete(Set<Path> filtered) {
+ if (filtered.size() + query.sort().keys().size() < 2) { return false; }
+ List<Path> used = Stream.concat(filtered.stream(), query.sort().keys().stream().limit(1).map(Sort.Key::path)).filter(path -> path.equals(Path.ID) || collection.isIndexed(path)).distinct().toList();
+ return used.size() > 1 && collection.indexes().stream().noneMatch(index -> index.keys().stream().limit(used.size()).map(Sort.Key::path).toList().containsAll(used));
+}
+
+/** Branch n has its first array in the field n. The last branch has none. */
     private Map<Path, Shape> shapes(int branch) {
         Map<Path, Shape> shapes = new HashMap<>();
         for (int i = 0; i <= branch && i < splits.size(); i++) {
@@ -84,7 +92,7 @@ else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); 
 
     private FilterSql.Condition condition(int branch) {
         FilterSql.Condition filter =
-                new FilterSql(shapes(branch), collection).translate(query.filter());
+                new FilterSql(shapes(branch), collection, choosesIndex).translate(query.filter());
         List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
         if (branch < splits.size() && !equal.contains(splits.get(branch)) && !ranged.contains(splits.get(branch))) { parts.add(Sql.of(new FieldSql(splits.get(branch)).anyKey()));
         }

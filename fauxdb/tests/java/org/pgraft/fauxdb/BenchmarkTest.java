@@ -1,5 +1,11 @@
 package org.pgraft.fauxdb;
 
+import java.util.function.Consumer;
+import org.pgraft.fauxdb.harness.Orders;
+import org.junit.jupiter.api.AfterEach;
+import com.mongodb.client.MongoDatabase;
+import org.pgraft.fauxdb.harness.TestMongodb;
+import org.junit.jupiter.api.BeforeEach;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.mongodb.client.MongoClient;
@@ -36,8 +42,7 @@ import org.pgraft.fauxdb.harness.TestPostgres;
 import org.postgresql.PGConnection;
 
 /**
- * Measures FauxDB and plain SQL on jsonb in turns, on one durable server, and prints the medians. Both tables have a
- * unique index on _id and an index on the field n. docs/performance.md has the results.
+ * Measures FauxDB and MongoDB in turns, both durable, and prints the medians. docs/performance.md has the results.
  */
 @Tag("bench")
 final class BenchmarkTest {
@@ -48,13 +53,25 @@ final class BenchmarkTest {
     private static final int ROUNDS = 3;
     private static final long ROUND_NANOS = 2_000_000_000L;
 
-    /** Operations per second, and microseconds of CPU time per operation. */
-    private record Result(double rate, double postgres, double fauxdb, double client) {}
+    private static final String QUERIES = """
+        find: 'orders', filter: {$expr: {$and: [{$eq: ['$_id', {$literal: 7}]}, {$ne: ['$_id', '$$REMOVE']}]}}
+        find: 'orders', filter: {mail: 'USER7@example.com'}, collation: {locale: 'en', strength: 2}
+        find: 'orders', filter: {'items.q': {$gte: 199990}}
+        find: 'orders', filter: {tags: 'red'}, sort: {at: -1}, limit: 20
+        find: 'orders', filter: {rare: {$exists: true}}
+        distinct: 'orders', key: 'status'
+        aggregate: 'orders', cursor: {}, pipeline: [{$sample: {size: 100}}]
+        aggregate: 'orders', cursor: {batchSize: 5001}, pipeline: [{$limit: 5000}, \
+        {$lookup: {from: 'orders', localField: 'n', foreignField: '_id', as: 'same'}}]
+        """;
+
+/** Operations per second, and microseconds of CPU time per operation. */
+    private record Result(double rate, double postgres, double fauxdb, double mongodb) {}
 
     private final TestPostgres postgres = new TestPostgres("-c shared_buffers=2GB -c max_wal_size=8GB");
     private final TestFauxdb fauxdb = new TestFauxdb(postgres);
     private final MongoClient client = fauxdb.connect();
-    private final List<Connection> connections = new ArrayList<>();
+    private final TestMongodb mongodb = new TestMongodb();
     private final AtomicInteger next = new AtomicInteger(SMALL);
     private ProcessHandle postmaster;
 
@@ -78,24 +95,6 @@ final class BenchmarkTest {
         return collection;
     }
 
-    private void table(String name) {
-        postgres.sql("CREATE TABLE " + name + " (doc jsonb NOT NULL); CREATE UNIQUE INDEX ON " + name
-                + " ((doc->'_id')); CREATE INDEX ON " + name + " ((doc->'n'))");
-    }
-
-    private void sql(int connection, String sql, Object value) {
-        try (PreparedStatement statement = connections.get(connection).prepareStatement(sql)) {
-            statement.setObject(1, value);
-            if (statement.execute()) {
-                ResultSet rows = statement.getResultSet();
-                rows.next();
-                Document.parse(rows.getString(1));
-            }
-        } catch (SQLException e) {
-            throw new IllegalStateException(e);
-        }
-    }
-
     private static double micros(Stream<ProcessHandle> processes) {
         return processes
                 .flatMap(process -> process.info().totalCpuDuration().stream())
@@ -107,7 +106,7 @@ final class BenchmarkTest {
         List<ProcessHandle> proxy = ProcessHandle.of(fauxdb.pid()).stream().toList();
         double postgresBefore = micros(postmaster.children());
         double fauxdbBefore = micros(proxy.stream());
-        double clientBefore = micros(Stream.of(ProcessHandle.current()));
+        double mongodbBefore = micros(Stream.of(mongodb.process()));
         LongAdder count = new LongAdder();
         long start = System.nanoTime();
         Programs.inParallel(clients, number -> {
@@ -120,13 +119,12 @@ final class BenchmarkTest {
                 count.sum() * 1e9 / (System.nanoTime() - start),
                 (micros(postmaster.children()) - postgresBefore) / count.sum(),
                 (micros(proxy.stream()) - fauxdbBefore) / count.sum(),
-                (micros(Stream.of(ProcessHandle.current())) - clientBefore) / count.sum());
+                (micros(Stream.of(mongodb.process())) - mongodbBefore) / count.sum());
     }
 
     /** The rounds with the median rate of two operations, after a warm-up. */
     private List<Result> inTurns(int clients, int warmUpRounds, IntConsumer first, IntConsumer second) {
-        run(first, clients, ROUND_NANOS);
-        run(second, clients, warmUpRounds * ROUND_NANOS);
+        run(first, clients, ROUND_NANOS); run(second, clients, warmUpRounds * ROUND_NANOS);
         List<List<Result>> rounds = Stream.generate(
                         () -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS)))
                 .limit(ROUNDS)
@@ -140,91 +138,57 @@ final class BenchmarkTest {
                 .toList();
     }
 
-    private void compare(String name, IntConsumer plain, IntConsumer driver) {
-        List<Result> results = inTurns(CLIENTS, 12, plain, driver);
-        Result sql = results.get(0);
-        Result faux = results.get(1);
-        System.out.printf(
-                "%s: %.0f per second, SQL %.0f (%.2f); CPU %.0f us in PostgreSQL and %.0f us in FauxDB, SQL %.0f us"
-                        + " (%.2f); client %.0f us, SQL %.0f us%n",
-                name,
-                faux.rate,
-                sql.rate,
-                faux.rate / sql.rate,
-                faux.postgres,
-                faux.fauxdb,
-                sql.postgres,
-                (faux.postgres + faux.fauxdb) / sql.postgres,
-                faux.client,
-                sql.client);
-    }
+    private void compare(String name, Consumer<MongoCollection<Document>> operation) {
+ MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
+ MongoCollection<Document> ours = collection("items");
+ List<Result> results = inTurns(CLIENTS, 12, c -> operation.accept(theirs), c -> operation.accept(ours));
+ print(name, results.get(1), results.get(0));
+}
 
-    private double copy(String table, int count) throws SQLException, IOException {
-        String rows =
-                IntStream.range(0, count).mapToObj(id -> document(id).toJson()).collect(Collectors.joining("\n"));
-        table(table);
-        long start = System.nanoTime();
-        assertEquals(
-                count,
-                connections
-                        .get(0)
-                        .unwrap(PGConnection.class)
-                        .getCopyAPI()
-                        .copyIn("COPY " + table + " FROM STDIN", new StringReader(rows)));
-        return (System.nanoTime() - start) / 1e9;
-    }
+private static void print(String name, Result ours, Result theirs) {
+ System.out.printf("%s: CPU %.0f us in PostgreSQL and %.0f us in FauxDB, MongoDB %.0f us (%.2f);" + " %.0f per second, MongoDB %.0f%n",
+  name, ours.postgres, ours.fauxdb, theirs.mongodb, (ours.postgres + ours.fauxdb) / theirs.mongodb, ours.rate, theirs.rate);
+}
 
-    private static double insert(MongoCollection<Document> collection, int first, int end) {
+private static void insert(MongoCollection<Document> collection, int first, int end) {
         List<Document> documents =
                 IntStream.range(first, end).mapToObj(BenchmarkTest::document).toList();
-        long start = System.nanoTime();
         collection.insertMany(documents);
-        return (System.nanoTime() - start) / 1e9;
     }
 
-    @Test
-    void when_fauxdb_and_plain_sql_run_in_turns_then_their_speeds_are_printed() throws Exception {
-        try (postgres;
-                fauxdb;
-                client) {
-            postmaster = ProcessHandle.of(Long.parseLong(
-                            Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid"))
-                                    .get(0)))
-                    .orElseThrow();
-            for (int i = 0; i < CLIENTS; i++) {
-                connections.add(postgres.connect());
-            }
-            MongoCollection<Document> items = collection("items");
-            copy("items", SMALL);
-            insert(items, 0, SMALL);
-            postgres.sql("VACUUM ANALYZE");
-            compare(
-                    "find",
-                    c -> sql(c, "SELECT doc FROM items WHERE doc->'n' = to_jsonb(?)", any(SMALL)),
-                    c -> items.find(Filters.eq("n", any(SMALL))).first());
-            compare(
-                    "update",
-                    c -> sql(
-                            c,
-                            "UPDATE items SET doc = jsonb_set(doc, '{visits}', to_jsonb((doc->'visits')::int + 1))"
-                                    + " WHERE doc->'_id' = to_jsonb(?)",
-                            any(SMALL)),
-                    c -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
-            compare(
-                    "insert",
-                    c -> sql(
-                            c,
-                            "INSERT INTO items VALUES (?::jsonb)",
-                            document(next.getAndIncrement()).toJson()),
-                    c -> items.insertOne(document(next.getAndIncrement())));
-            measureMemory();
-            measureRecording();
-            measureProjection();
-            measureSizes();
-        }
-    }
+    @BeforeEach void findServer() throws IOException {
+ postmaster = ProcessHandle.of(Long.parseLong(Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid")).get(0))).orElseThrow(); }
 
-    private void measureMemory() {
+@AfterEach void stop() { client.close(); fauxdb.close(); mongodb.close(); postgres.close(); }
+
+@Test void when_many_clients_work_then_the_cpu_times_are_printed() {
+ MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
+ theirs.createIndex(Indexes.ascending("n"));
+ insert(theirs, 0, SMALL);
+ insert(collection("items"), 0, SMALL);
+ postgres.sql("VACUUM ANALYZE");
+ compare("find", items -> items.find(Filters.eq("n", any(SMALL))).first());
+ compare("update", items -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
+ compare("insert", items -> items.insertOne(document(next.getAndIncrement())));
+ measureMemory();
+}
+
+@Test void when_queries_have_indexes_then_their_cpu_times_are_printed() {
+ MongoDatabase ours = client.getDatabase("bench");
+ MongoDatabase theirs = mongodb.database("bench");
+ Orders.create(ours, 200_000);
+ Orders.create(theirs, 200_000);
+ postgres.sql("VACUUM ANALYZE");
+ for (String query : QUERIES.lines().toList()) {
+  Document command = Document.parse("{" + query + "}");
+  run(c -> ours.runCommand(command), 1, 2 * ROUND_NANOS);
+  print(query, run(c -> ours.runCommand(command), 1, ROUND_NANOS), run(c -> theirs.runCommand(command), 1, ROUND_NANOS));
+ }
+}
+
+@Test void when_sizes_and_features_vary_then_their_costs_are_printed() { measureRecording(); measureProjection(); measureSizes(); }
+
+private void measureMemory() {
         try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
             run(
                     c -> many.getDatabase("bench")
@@ -283,14 +247,11 @@ final class BenchmarkTest {
         }
     }
 
-    private void measureSizes() throws SQLException, IOException {
+    private void measureSizes() {
         MongoCollection<Document> small = collection("small");
         MongoCollection<Document> large = collection("large");
         insert(small, 0, SMALL);
-        double copy = copy("bulk", BULK);
-        double insert = insert(large, 0, BULK);
-        System.out.printf("bulk insert: %.2f s, COPY %.2f s (%.2f)%n", insert, copy, copy / insert);
-        for (int first = BULK; first < LARGE; first += BULK) {
+        for (int first = 0; first < LARGE; first += BULK) {
             insert(large, first, first + BULK);
         }
         postgres.sql("VACUUM ANALYZE");

@@ -40,6 +40,8 @@ private static final MongoDatabase SHOP = CLIENT.getDatabase("index_use");
         11 | {tags: /^t499/}
         20 | {tags: 'red'}, sort: {at: -1}, limit: 20
          1 | {tags: 't7'}, sort: {at: -1}, limit: 2
+         1 | {'items.q': 4000}, sort: {n: 1}, limit: 5
+         6 | {$or: [{n: {$gte: 2000, $lt: 2005}}, {tags: 't7'}]}
          3 | {rare: {$exists: true}}
          3 | {rare: {$ne: null}}
          3 | {rare: {$type: 'string'}}
