@@ -101,8 +101,8 @@ final class Commands {
         add("distinct", Kind.READ, Reads::distinct, "key query hint collation");
         add("explain", Kind.READ, Reads::explain, "verbosity");
 
-        add("insert", Kind.WRITE, Writes::insert, "documents ordered bypassDocumentValidation");
-        add("update", Kind.WRITE, Writes::update, "updates ordered bypassDocumentValidation let");
+        add("insert", Kind.WRITE, Writes::insert, "documents ordered bypassDocumentValidation bypassEmptyTsReplacement");
+        add("update", Kind.WRITE, Writes::update, "updates ordered bypassDocumentValidation bypassEmptyTsReplacement let");
         add("delete", Kind.WRITE, Writes::delete, "deletes ordered bypassDocumentValidation let");
         add(
                 "findAndModify findandmodify",

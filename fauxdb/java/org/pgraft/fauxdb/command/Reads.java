@@ -67,13 +67,17 @@ final class Reads {
         return projection == null ? Selection.ALL : projection.selection();
     }
 
-    static Document find(Call call) {
-        Fields fields = call.fields();
+    static void checkFindOptions(Fields fields) {
         for (String option : List.of("returnKey", "showRecordId")) {
             if (fields.flag(option, false)) {
                 throw Code.unsupported("the option '" + option + "' of find");
             }
         }
+    }
+
+    static Document find(Call call) {
+        Fields fields = call.fields();
+        checkFindOptions(fields);
         Variables variables = call.variables(fields);
         Query query = query(call, "filter", variables);
         Projection projection = projection(fields, query, variables);

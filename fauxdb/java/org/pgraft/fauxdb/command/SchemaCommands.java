@@ -1,13 +1,14 @@
 package org.pgraft.fauxdb.command;
 
-import java.time.Duration;
 import de.bwaldvogel.mongo.bson.Document;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.pipeline.Context;
 import org.pgraft.fauxdb.pipeline.Pipeline;
 import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.FilterParser;
@@ -44,8 +45,9 @@ final class SchemaCommands {
         }
     }
 
-    private static Document options(Call call) {
-        Fields fields = call.fields();
+    /** Checks the options of a collection, and returns them as they are stored. */
+    static Document options(Request request) {
+        Fields fields = request.fields();
         if (fields.has("timeseries") || fields.has("expireAfterSeconds")) {
             throw Code.unsupported("time series collections");
         }
@@ -64,10 +66,10 @@ final class SchemaCommands {
             if (!options.isEmpty()) {
                 throw Code.unsupported("views with a size, a validator or a collation");
             }
-            Namespace source = new Namespace(call.request().database(), fields.string("viewOn"));
+            Namespace source = new Namespace(request.database(), fields.string("viewOn"));
             List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
             // This checks the stages.
-            new Pipeline(stages, call.context(variables));
+            new Pipeline(stages, Context.forParsing(request.database(), variables));
             options.append("viewOn", source.collection()).append("pipeline", stages);
         }
         return options;
@@ -75,7 +77,7 @@ final class SchemaCommands {
 
     static Document create(Call call) {
         RestoreOptions.checkIdIndex(call.fields());
-        Document options = options(call);
+        Document options = options(call.request());
         return Schema.change(call.work(), call.request().namespace(), schema -> {
             if (schema.find() != null) {
                 throw Code.NamespaceExists.error(
@@ -87,7 +89,7 @@ final class SchemaCommands {
     }
 
     static Document modify(Call call) {
-        Document options = options(call);
+        Document options = options(call.request());
         return Schema.change(call.work(), call.request().namespace(), schema -> {
             Definition definition = schema.require();
             if (!options.isEmpty() && definition.isView() != options.containsKey("viewOn")) {

@@ -31,7 +31,7 @@ final class Writes {
     /** Documents are inserted in groups of about this size. */
     private static final int GROUP_BYTES = 512 << 10;
 
-    private static final Set<String> UPDATE_FIELDS =
+    static final Set<String> UPDATE_FIELDS =
             Set.of("q", "u", "upsert", "multi", "arrayFilters", "hint", "collation");
     private static final Set<String> DELETE_FIELDS = Set.of("q", "limit", "hint", "collation");
 
@@ -190,7 +190,7 @@ final class Writes {
         }
     }
 
-    private static Update parseUpdate(Fields statement, String name, Filter filter, Variables variables) {
+    static Update parseUpdate(Fields statement, String name, Filter filter, Variables variables) {
         return new Update(
                 statement.required(name),
                 filter,

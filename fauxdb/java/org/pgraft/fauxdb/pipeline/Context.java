@@ -26,6 +26,11 @@ import org.pgraft.fauxdb.storage.Work;
 public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory, boolean allowDiskUse, int views) {
     private static final int MAX_VIEWS = 20;
 
+    /** For a pipeline that is only checked, and never runs. */
+    public static Context forParsing(String database, Variables variables) {
+        return new Context(null, null, database, variables, 0, false, 0);
+    }
+
     Context with(Variables inner) {
         return new Context(work, catalog, database, inner, stageMemory, allowDiskUse, views);
     }

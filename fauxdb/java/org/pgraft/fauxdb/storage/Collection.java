@@ -204,6 +204,13 @@ result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
         return encode(ordered, idFirst && bson != null ? bson : Bson.encode(ordered));
     }
 
+    /** Fails if the collection cannot store the document. This needs no connection, and ignores the validator. */
+    public static void checkStorable(Definition definition, byte[] bson) {
+        Document document = Bson.decode(bson);
+        new Collection(null, definition).prepare(document, bson);
+        GeoIndex.all(definition).forEach(geo -> geo.checkPoints(document));
+    }
+
     private void validate(Document document) {
         if (validator != null && !validator.matches(document)) {
             throw Code.DocumentValidationFailure.error("Document failed validation");

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Json;
+import org.pgraft.fauxdb.geo.Point;
 import org.pgraft.fauxdb.geo.Proximity;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Path;
@@ -49,6 +50,14 @@ public record GeoIndex(Index index, Path path, boolean spherical) {
 
     boolean isPartial() {
         return index.specification().containsKey("partialFilterExpression");
+    }
+
+    /** Fails if the document has a location that MongoDB can index, but FauxDB cannot. */
+    void checkPoints(Document document) {
+        if (index.partial().matches(document)
+                && path.values(document).stream().anyMatch(value -> value instanceof Document && Point.of(value) == null)) {
+            throw Code.unsupported("the names of the coordinates in " + path);
+        }
     }
 
     private String points() {

@@ -13,6 +13,7 @@ import de.bwaldvogel.mongo.backend.DefaultQueryMatcher;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -207,8 +208,9 @@ final class ComparisonTest extends WithServer {
         Random random = new Random(seed);
         Function<String, String> any = words -> words.split(" ")[random.nextInt(words.split(" ").length)];
         Supplier<Instant> time = () -> Instant.parse(
-                        any.apply("2024-03-31 2024-10-27 2024-03-10 2024-11-03 1999-12-31 2024-01-31") + "T00:00:00Z")
-                .plusMillis(random.nextInt(-120_000_000, 120_000_000));
+                        any.apply("2024-03-31T01 2024-10-27T01 2024-03-10T07 2024-11-03T06 1999-12-31T23") + ":00:00Z")
+                .plus(Duration.ofDays(random.nextInt(-1, 2)))
+                .plusMillis(random.nextInt(-5_000_000, 5_000_000));
         for (int i = 0; i < 400; i++) {
             Instant start = time.get();
             String zone = ", timezone: '" + any.apply("UTC Europe/Berlin America/New_York Asia/Kolkata -03:30") + "'";
@@ -217,6 +219,7 @@ final class ComparisonTest extends WithServer {
             String week = unit + ", startOfWeek: '" + any.apply("sun Monday SAT") + "'";
             for (String call : List.of(
                     "$dateAdd: {startDate: " + date + unit + ", amount: " + random.nextInt(-2, 3),
+                    "$dateSubtract: {startDate: " + date + ", unit: 'day', amount: " + any.apply("1 -1"),
                     "$dateDiff: {startDate: " + date + week + ", endDate: {$date: " + time.get().toEpochMilli() + "}",
                     "$dateTrunc: {date: " + date + week + ", binSize: " + random.nextInt(1, 6),
                     "$dateToParts: {date: " + date + ", iso8601: " + random.nextBoolean(),

@@ -38,6 +38,12 @@ class ToolCommandsTest extends WithServer {
     }
 
     @Test
+    void when_a_restore_keeps_empty_timestamps_then_they_are_stored_as_they_are() {
+        run("{insert: 'items', documents: [{_id: 1, at: Timestamp(0, 0)}], bypassEmptyTsReplacement: true}");
+        assertEquals(documents("{_id: 1, at: Timestamp(0, 0)}"), all(items.find()));
+    }
+
+    @Test
     void when_clients_work_then_the_server_status_counts_it() {
         BsonDocument before = run("{serverStatus: 1, recordStats: 0}");
         items.insertMany(numbered(3, "text: '" + "x".repeat(10_000) + "'"));

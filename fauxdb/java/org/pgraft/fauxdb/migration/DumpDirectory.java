@@ -1,0 +1,71 @@
+package org.pgraft.fauxdb.migration;
+
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.bson.RawBsonDocument;
+
+/** The output of {@code mongodump --out}, or its subdirectory for one database. */
+final class DumpDirectory implements Source {
+    private static final Pattern METADATA = Pattern.compile("(.+)\\.metadata\\.json(\\.gz|)");
+
+    private final Map<Name, Description> collections = new TreeMap<>();
+    private final Map<Name, Path> documents = new HashMap<>();
+
+    DumpDirectory(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory.toRealPath(), 2)) {
+            for (Path path : files.filter(Files::isRegularFile).toList()) {
+                Matcher found = METADATA.matcher(path.getFileName().toString());
+                if (found.matches()) {
+                    add(path, found.group(1), found.group(2));
+                }
+            }
+        }
+    }
+
+    private static DumpFile openFile(Path path) throws IOException {
+        return new DumpFile(path, path.toString().endsWith(".gz"));
+    }
+
+    private void add(Path path, String stem, String ending) throws IOException {
+        try (DumpFile file = openFile(path)) {
+            RawBsonDocument metadata = RawBsonDocument.parse(file.text());
+            // The name of the file is shortened if it is long, but old dumps have no other name.
+            Name name = new Name(
+                    path.getParent().getFileName().toString(),
+                    metadata.isString("collectionName")
+                            ? metadata.getString("collectionName").getValue()
+                            : URLDecoder.decode(stem, StandardCharsets.UTF_8));
+            if (!name.isInternal()) {
+                collections.put(name, Description.of(metadata));
+                documents.put(name, path.resolveSibling(stem + ".bson" + ending));
+            }
+        }
+    }
+
+    @Override
+    public Map<Name, Description> collections() {
+        return collections;
+    }
+
+    @Override
+    public void read(Set<Name> names, BiConsumer<Name, byte[]> reader) throws IOException {
+        for (Name name : names) {
+            try (DumpFile file = openFile(documents.get(name))) {
+                while (file.hasMore()) {
+                    reader.accept(name, file.document());
+                }
+            }
+        }
+    }
+}
