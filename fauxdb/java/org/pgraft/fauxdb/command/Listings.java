@@ -78,7 +78,14 @@ final class Listings {
         return view
                 ? entry.append("info", new Document("readOnly", true))
                 : entry.append("info", new Document("readOnly", false).append("uuid", new UUID(0, table.oid())))
-                        .append("idIndex", Index.ID.specification());
+                        .append("idIndex", idIndex(table.options()));
+    }
+
+    /** MongoDB restores a dump only if this index has the collation of its collection. */
+    private static Document idIndex(Document options) {
+        Document index = new Document(Index.ID.specification());
+        index.putIfNotNull("collation", options.get("collation"));
+        return index;
     }
 
     static Document indexes(Call call) {
@@ -89,6 +96,7 @@ final class Listings {
         }
         return call.cursor(
                 call.request().namespace().toString(),
-                collection.definition().indexes().stream().map(Index::specification));
+                collection.definition().indexes().stream()
+                        .map(index -> index.isId() ? idIndex(collection.definition().options()) : index.specification()));
     }
 }

@@ -44,6 +44,13 @@ class ToolCommandsTest extends WithServer {
     }
 
     @Test
+    void when_a_collection_has_a_collation_then_a_dump_finds_it_in_the_id_index() {
+        run("{create: 'items', collation: {locale: 'de'}}");
+        BsonDocument index = items.listIndexes(BsonDocument.class).first();
+        assertEquals("de", index.getDocument("collation").getString("locale").getValue());
+    }
+
+    @Test
     void when_clients_work_then_the_server_status_counts_it() {
         BsonDocument before = run("{serverStatus: 1, recordStats: 0}");
         items.insertMany(numbered(3, "text: '" + "x".repeat(10_000) + "'"));

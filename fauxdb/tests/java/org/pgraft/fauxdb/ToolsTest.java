@@ -52,6 +52,21 @@ class ToolsTest extends WithServer {
     }
 
     @Test
+    void when_large_collections_are_restored_in_parallel_then_the_copy_equals_the_dump() {
+        for (int count : List.of(2, 200, 2000, 20_000)) {
+            database.getCollection("items" + count, BsonDocument.class)
+                    .insertMany(numbered(count, "text: '" + "x".repeat(20_000_000 / count) + "'"));
+        }
+        String archive = directory.resolve("archive").toString();
+        run("mongodump", uri, "--archive=" + archive);
+        database.drop();
+        run("mongorestore", FAUXDB.uri(), "--archive=" + archive);
+        assertEquals(
+                "collections: 4, indexes: 0, documents: 22202\nproblems: 0",
+                Programs.run(List.of("bin/fauxdb", "check", archive, FAUXDB.uri())));
+    }
+
+    @Test
     void when_an_export_is_imported_then_the_documents_are_back() {
         List<BsonDocument> stored = numbered(120, "name: 'tea'");
         items.insertMany(stored);
