@@ -211,7 +211,7 @@ if (collection != null && !sources.isEmpty() && sources.get(0).getKey().equals("
                 yield documents -> sort.apply(group.apply(documents));
             }
             case "$bucket" -> Group.buckets(Fields.of(name, operand), context);
-            case "$unwind" -> new UnwindStage(operand)::apply;
+            case "$unwind" -> Stages.unwind(operand);
             case "$sample" -> Stages.sample(Fields.of(name, operand), context);
             case "$facet" -> Stages.facet(Fields.of(name, operand), context);
             case "$geoNear" -> {

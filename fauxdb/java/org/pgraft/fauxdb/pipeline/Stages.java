@@ -1,5 +1,10 @@
 package org.pgraft.fauxdb.pipeline;
 
+import java.util.Iterator;
+import de.bwaldvogel.mongo.backend.aggregation.stage.UnwindStage;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
@@ -16,7 +21,7 @@ import org.pgraft.fauxdb.pipeline.Pipeline.Stage;
 import org.pgraft.fauxdb.query.Expression;
 import org.pgraft.fauxdb.query.Sort;
 
-/** The stages {@code $sort}, {@code $sample}, {@code $facet} and {@code $redact}. */
+/** The stages {@code $sort}, {@code $unwind}, {@code $sample}, {@code $facet} and {@code $redact}. */
 final class Stages {
     private Stages() {}
 
@@ -58,7 +63,19 @@ final class Stages {
         };
     }
 
-    /** Reservoir sampling. */
+    /** One document at a time. Otherwise, an iterator would keep all combinations of several such stages in memory. */
+static Stage unwind(Object operand) {
+UnwindStage stage = new UnwindStage(operand);
+return documents -> {
+ Iterator<Document> input = documents.iterator();
+ Deque<Document> ready = new ArrayDeque<>();
+ return Stream.generate(() -> {
+  while (ready.isEmpty() && input.hasNext()) { stage.apply(Stream.of(input.next())).forEachOrdered(ready::add); }
+  return ready.poll();
+ }).takeWhile(Objects::nonNull).onClose(documents::close);
+}; }
+
+/** Reservoir sampling. */
     static Stage sample(Fields fields, Context context) {
         fields.allow(Set.of("size")).required("size");
         long size = fields.count("size", 0);

@@ -48,6 +48,9 @@ public sealed interface Filter {
     }
 
     record And(List<Filter> parts) implements Filter {
+/** The parts that the client wrote. Those after an {@link Expr} are derived from it, and only for indexes. */
+List<Filter> written() { return !parts.isEmpty() && parts.get(0) instanceof Expr ? parts.subList(0, 1) : parts; }
+
         @Override
         public boolean matches(Object root) {
             for (Filter part : parts) {

@@ -86,6 +86,10 @@ String indexedCollation(Path path, Collation collation) {
   .filter(index -> index.keys().stream().anyMatch(key -> key.path().equals(path)) && Values.equal(index.specification().get("collation"), collation.specification()))
   .map(index -> index.collationName(namespace)).findAny().orElse(null); }
 
+/** False for the indexes of earlier versions, which lack {@link FieldSql#lexemes}. */
+boolean findsRangesInArrays(Path path) {
+return parts.entrySet().stream().anyMatch(part -> part.getKey().contains(Index.ARRAY_PART) && part.getValue().keys().stream().anyMatch(key -> key.path().equals(path))); }
+
 boolean hasIndexBelow(Path path) {
         return !path.equals(Path.ID)
                 && parts.values().stream()

@@ -183,7 +183,7 @@ private Condition range(Filter.Range range) {
  return byShape(field, () -> plainBetween(field, low, high), () -> {
   Sql exact = Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
   // The subquery parses the prefixes once.
-  return collection == null || !collection.isIndexed(field.path()) ? exact
+  return collection == null || !collection.findsRangesInArrays(field.path()) ? exact
    : Sql.concat("(", exact, Sql.of(" AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))", KeyPrefixes.between(low, high)));
  }); }
 

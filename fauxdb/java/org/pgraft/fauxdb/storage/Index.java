@@ -34,7 +34,7 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
 
     public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
-    static final String COLLATED_PART = "$icu";
+    static final String ARRAY_PART = "$items"; static final String COLLATED_PART = "$icu";
 static final String COLLATION_PREFIX = "fauxdb$";
     static final int MAX_FIELDS = 32;
 

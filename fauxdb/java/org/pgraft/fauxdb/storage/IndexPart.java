@@ -16,7 +16,7 @@ static List<IndexPart> of(Index index, Namespace namespace) {
  for (int i = 0; i < fields.size(); i++) {
   FieldSql field = fields.get(i);
   if (!field.isId()) {
-   parts.add(new IndexPart("$array" + i, false, "USING gin ((" + field.keys() + "), " + field.lexemes() + ") WITH (fastupdate = off)", field.isArray() + andPartial));
+   parts.add(new IndexPart(Index.ARRAY_PART + i, false, "USING gin ((" + field.keys() + "), " + field.lexemes() + ") WITH (fastupdate = off)", field.isArray() + andPartial));
   }
   if (!index.collation().isSimple()) {
    parts.add(new IndexPart(Index.COLLATED_PART + i, false, "(" + field.collated(index.collationName(namespace)) + ")", index.where()));

@@ -53,7 +53,7 @@ Set<Path> candidates = new LinkedHashSet<>(elements == null ? List.of() : elemen
 else if (part instanceof Filter.Collated collated) { candidates.add(collated.path()); }
 else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); }
         }
-        boolean byId = equal.contains(Path.ID);
+        ranged.removeIf(path -> !collection.findsRangesInArrays(path)); boolean byId = equal.contains(Path.ID);
         Set<Path> filtered = new HashSet<>();
         Index.collectPaths(query.filter(), filtered);
         query.sort().keys().forEach(key -> candidates.add(key.path()));

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb;
 
+import com.mongodb.client.model.UpdateOptions;
 import java.util.stream.IntStream;
 import java.util.function.Supplier;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,4 +91,9 @@ void when_an_index_fits_then_the_query_examines_few_documents(int results, Strin
         """.formatted(field.equals("n") ? 300 : 5, field)))));
  }
 }
+
+@Test void when_an_expression_narrows_the_search_then_it_affects_neither_upserts_nor_positions() {
+items.updateOne(json("{_id: 1, $expr: {$eq: ['$n', 5]}}"), json("{$inc: {n: 1}, $set: {list: [{k: 1}, {k: 2}]}}"), new UpdateOptions().upsert(true));
+items.updateOne(json("{'list.k': 2, $expr: {$or: [{$eq: ['$list.k', 1]}, {$eq: ['$n', 1]}]}}"), json("{$set: {'list.$.k': 9}}"));
+assertEquals(json("{_id: 1, n: 1, list: [{k: 1}, {k: 9}]}"), items.find().first()); }
 }
