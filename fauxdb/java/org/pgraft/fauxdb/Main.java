@@ -66,9 +66,14 @@ public final class Main {
             services.changeStreams().expire(System.nanoTime());
         });
         repeat("check the users", Duration.ofSeconds(1), () -> {
-if (services.monitor().status().role() != Role.UNAVAILABLE) {
-services.postgres().accounts().review(services.postgres()::openOwn).forEach(services.transactions()::endAll); } });
-repeat(
+            if (services.monitor().status().role() != Role.UNAVAILABLE) {
+                services.postgres()
+                        .accounts()
+                        .review(services.postgres()::openOwn)
+                        .forEach(services.transactions()::endAll);
+            }
+        });
+        repeat(
                 "look for changes",
                 Duration.ofMillis(1),
                 () -> services.changeStreams().pollWhenDue(Clock.systemUTC()));
@@ -78,10 +83,7 @@ repeat(
                 services.changeStreams().trim(Instant.now());
             }
         });
-        repeat(
-                "expire documents",
-                Duration.ofSeconds(settings.ttlIntervalSeconds()),
-                () -> Expiry.run(services));
+        repeat("expire documents", Duration.ofSeconds(settings.ttlIntervalSeconds()), () -> Expiry.run(services));
         LoggerFactory.getLogger(Main.class)
                 .info(
                         "listening on {} port {}, {} authentication, {} TLS",

@@ -82,7 +82,9 @@ public final class Activity {
         String name = request.name();
         String field = BATCHES.get(name);
         if (field == null) {
-            operations.get(name.equals("find") ? "query" : name.equals("getMore") ? "getmore" : "command").increment();
+            operations
+                    .get(name.equals("find") ? "query" : name.equals("getMore") ? "getmore" : "command")
+                    .increment();
         } else if (request.sequences().containsKey(field)) {
             operations.get(name).add(request.sequences().get(field).size());
         } else if (request.body().get(field) instanceof List<?> batch) {
@@ -116,6 +118,8 @@ public final class Activity {
     }
 
     private static Document clients(int reading, int writing) {
-        return new Document("total", reading + writing).append("readers", reading).append("writers", writing);
+        return new Document("total", reading + writing)
+                .append("readers", reading)
+                .append("writers", writing);
     }
 }

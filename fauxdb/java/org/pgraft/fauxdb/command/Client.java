@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.command;
 
 import org.pgraft.fauxdb.storage.Account;
+
 /** The state of one connection of a client. Its commands run one after the other. */
 public final class Client {
     final long id;
@@ -12,8 +13,8 @@ public final class Client {
     /** The role that has logged in; otherwise null. */
     volatile String user;
 
-/** The same role with its keys. */
-volatile Account account;
+    /** The same role with its keys. */
+    volatile Account account;
 
     volatile String application;
     volatile Login login;
@@ -29,8 +30,13 @@ volatile Account account;
         return user != null;
     }
 
-/** Null without a login. */
-public String user() { return user; }
+    /** Null without a login. */
+    public String user() {
+        return user;
+    }
 
-void logIn(Account next) { account = next; user = next == null ? null : next.name(); }
+    void logIn(Account next) {
+        account = next;
+        user = next == null ? null : next.name();
+    }
 }

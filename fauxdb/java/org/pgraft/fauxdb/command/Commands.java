@@ -101,8 +101,16 @@ final class Commands {
         add("distinct", Kind.READ, Reads::distinct, "key query hint collation");
         add("explain", Kind.READ, Reads::explain, "verbosity");
 
-        add("insert", Kind.WRITE, Writes::insert, "documents ordered bypassDocumentValidation bypassEmptyTsReplacement");
-        add("update", Kind.WRITE, Writes::update, "updates ordered bypassDocumentValidation bypassEmptyTsReplacement let");
+        add(
+                "insert",
+                Kind.WRITE,
+                Writes::insert,
+                "documents ordered bypassDocumentValidation bypassEmptyTsReplacement");
+        add(
+                "update",
+                Kind.WRITE,
+                Writes::update,
+                "updates ordered bypassDocumentValidation bypassEmptyTsReplacement let");
         add("delete", Kind.WRITE, Writes::delete, "deletes ordered bypassDocumentValidation let");
         add(
                 "findAndModify findandmodify",
@@ -130,7 +138,11 @@ final class Commands {
         add("drop", Kind.SCHEMA, SchemaCommands::drop, "");
         add("dropDatabase", Kind.SCHEMA, SchemaCommands::dropDatabase, "");
         add("renameCollection", Kind.SCHEMA, SchemaCommands::rename, "to dropTarget");
-        add("createIndexes", Kind.SCHEMA, SchemaCommands::createIndexes, "indexes commitQuorum ignoreUnknownIndexOptions");
+        add(
+                "createIndexes",
+                Kind.SCHEMA,
+                SchemaCommands::createIndexes,
+                "indexes commitQuorum ignoreUnknownIndexOptions");
         add("dropIndexes deleteIndexes", Kind.SCHEMA, SchemaCommands::dropIndexes, "index");
     }
 

@@ -82,9 +82,10 @@ public final class Dispatcher {
     }
 
     public Result execute(Client client, Request request) {
-if (client.isLoggedIn() && !services.postgres().accounts().isValid(client.account)) {
-// The driver connects again, and then reports the failed login.
-return new Result(null, null); }
+        if (client.isLoggedIn() && !services.postgres().accounts().isValid(client.account)) {
+            // The driver connects again, and then reports the failed login.
+            return new Result(null, null);
+        }
         long start = System.nanoTime();
         long version = services.monitor().status().version();
         String label = Commands.names().contains(request.name()) ? request.name() : "other";

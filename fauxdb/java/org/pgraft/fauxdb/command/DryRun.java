@@ -26,8 +26,9 @@ public final class DryRun {
 
     /** Returns the options of a collection or a view as FauxDB would store them. */
     public static Document collection(Namespace namespace, Document options) {
-        Document create =
-                new Document("create", namespace.collection()).appendAll(options).append("$db", namespace.database());
+        Document create = new Document("create", namespace.collection())
+                .appendAll(options)
+                .append("$db", namespace.database());
         Document stored = SchemaCommands.options(new Request(create, Map.of()));
         command(create);
         return stored;
@@ -98,14 +99,17 @@ public final class DryRun {
         List<Object> ordinary = new ArrayList<>(stages);
         for (Object element : stages) {
             Map.Entry<String, Object> stage = Reshaping.stage(element);
-            Fields operand = new Fields(stage.getKey(), stage.getValue() instanceof Document given ? given : new Document());
+            Fields operand =
+                    new Fields(stage.getKey(), stage.getValue() instanceof Document given ? given : new Document());
             switch (stage.getKey()) {
                 case "$collStats", "$indexStats", "$documents", "$changeStream", "$out", "$merge" ->
                     ordinary.remove(element);
-                case "$facet" -> operand.document().keySet().forEach(name -> pipeline(operand.list(name), variables, database));
+                case "$facet" ->
+                    operand.document().keySet().forEach(name -> pipeline(operand.list(name), variables, database));
                 case "$lookup", "$unionWith" -> {
                     Variables inner = variables;
-                    for (Map.Entry<String, Object> variable : operand.document("let").entrySet()) {
+                    for (Map.Entry<String, Object> variable :
+                            operand.document("let").entrySet()) {
                         Expression.parse(variable.getValue(), variables);
                         inner = inner.with(variable.getKey(), null);
                     }

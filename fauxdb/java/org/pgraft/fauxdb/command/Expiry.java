@@ -1,17 +1,12 @@
 package org.pgraft.fauxdb.command;
 
-import java.util.ArrayList;
 import java.time.Duration;
-import java.util.stream.Collectors;
+import java.util.ArrayList;
 import java.util.Collections;
-import de.bwaldvogel.mongo.exception.MongoServerError;
-import java.time.Instant;
 import java.util.List;
-import org.pgraft.fauxdb.query.Filter;
+import java.util.stream.Collectors;
 import org.pgraft.fauxdb.replica.Status.Role;
 import org.pgraft.fauxdb.storage.Catalog;
-import org.pgraft.fauxdb.storage.Collection;
-import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Sql;
 import org.pgraft.fauxdb.storage.SqlFailure;
 import org.pgraft.fauxdb.storage.Work;
@@ -22,34 +17,42 @@ import org.slf4j.LoggerFactory;
  */
 public final class Expiry {
     /** The collections of one owner cannot delay those of others for longer. The next round continues. */
-private static final Duration TIME_PER_OWNER = Duration.ofSeconds(20);
+    private static final Duration TIME_PER_OWNER = Duration.ofSeconds(20);
 
-private Expiry() {}
+    private Expiry() {}
 
-public static void run(Services services) {
- if (services.monitor().status().role() != Role.PRIMARY) { return; }
- List<Catalog.Expiring> tables;
- try (Work work = services.postgres().openOwn()) {
-  work.execute(Sql.of("SELECT fauxdb.expire_sessions()"));
-  tables = new ArrayList<>(Catalog.withTtl(work));
- }
- // A slow collection must not always come first.
- Collections.shuffle(tables);
- for (List<Catalog.Expiring> owned : tables.stream().collect(Collectors.groupingBy(Catalog.Expiring::owner)).values()) {
-  try (Work work = services.postgres().openForTask(TIME_PER_OWNER)) {
-   work.execute(Sql.of("SET lock_timeout = '5s'"));
-   while (!owned.isEmpty()) { owned.removeIf(table -> !deleteBatch(work, table)); }
-  }
- }
-}
+    public static void run(Services services) {
+        if (services.monitor().status().role() != Role.PRIMARY) {
+            return;
+        }
+        List<Catalog.Expiring> tables;
+        try (Work work = services.postgres().openOwn()) {
+            work.execute(Sql.of("SELECT fauxdb.expire_sessions()"));
+            tables = new ArrayList<>(Catalog.withTtl(work));
+        }
+        // A slow collection must not always come first.
+        Collections.shuffle(tables);
+        for (List<Catalog.Expiring> owned : tables.stream()
+                .collect(Collectors.groupingBy(Catalog.Expiring::owner))
+                .values()) {
+            try (Work work = services.postgres().openForTask(TIME_PER_OWNER)) {
+                work.execute(Sql.of("SET lock_timeout = '5s'"));
+                while (!owned.isEmpty()) {
+                    owned.removeIf(table -> !deleteBatch(work, table));
+                }
+            }
+        }
+    }
 
-/** Returns whether there can be more. */
-private static boolean deleteBatch(Work work, Catalog.Expiring table) {
- try {
-  return work.query(Sql.of("SELECT fauxdb.expire_documents(?::oid)", table.oid()), row -> row.getBoolean(1)).get(0);
- } catch (SqlFailure | OutOfMemoryError e) {
-  LoggerFactory.getLogger(Expiry.class).warn("could not delete all expired documents of {}: {}", table.name(), e.getMessage());
-  return false;
- }
-}
+    /** Returns whether there can be more. */
+    private static boolean deleteBatch(Work work, Catalog.Expiring table) {
+        try {
+            return work.query(Sql.of("SELECT fauxdb.expire_documents(?::oid)", table.oid()), row -> row.getBoolean(1))
+                    .get(0);
+        } catch (SqlFailure | OutOfMemoryError e) {
+            LoggerFactory.getLogger(Expiry.class)
+                    .warn("could not delete all expired documents of {}: {}", table.name(), e.getMessage());
+            return false;
+        }
+    }
 }

@@ -29,7 +29,11 @@ final class Information {
     static Document buildInfo(Call call) {
         String version = call.services().settings().mongodbVersion();
         return new Document("version", version)
-                .append("versionArray", Stream.of((version + ".0").split("\\.")).map(Integer::valueOf).toList())
+                .append(
+                        "versionArray",
+                        Stream.of((version + ".0").split("\\."))
+                                .map(Integer::valueOf)
+                                .toList())
                 .append("modules", List.of())
                 .append("bits", 64)
                 .append("maxBsonObjectSize", Bson.MAX_SIZE)

@@ -97,6 +97,7 @@ final class Listings {
         return call.cursor(
                 call.request().namespace().toString(),
                 collection.definition().indexes().stream()
-                        .map(index -> index.isId() ? idIndex(collection.definition().options()) : index.specification()));
+                        .map(index ->
+                                index.isId() ? idIndex(collection.definition().options()) : index.specification()));
     }
 }

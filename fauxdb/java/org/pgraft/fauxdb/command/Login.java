@@ -1,7 +1,5 @@
 package org.pgraft.fauxdb.command;
 
-import org.pgraft.fauxdb.storage.SqlFailure;
-import org.pgraft.fauxdb.storage.Account;
 import de.bwaldvogel.mongo.bson.BinData;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
@@ -17,8 +15,10 @@ import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.storage.Account;
 import org.pgraft.fauxdb.storage.Keys;
 import org.pgraft.fauxdb.storage.Sql;
+import org.pgraft.fauxdb.storage.SqlFailure;
 import org.pgraft.fauxdb.storage.Work;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +28,14 @@ import org.slf4j.LoggerFactory;
  *
  * @param transcript the first two messages; null after the proof was accepted
  */
-record Login(String user, String secret, String nonce, String transcript, byte[] storedKey, byte[] serverKey, boolean skipEmptyExchange) {
+record Login(
+        String user,
+        String secret,
+        String nonce,
+        String transcript,
+        byte[] storedKey,
+        byte[] serverKey,
+        boolean skipEmptyExchange) {
     static final String MECHANISM = "SCRAM-SHA-256";
 
     private static final Pattern FIRST = Pattern.compile("[ny],,(n=([^,\0]+),r=([^,]+).*)");
@@ -78,10 +85,14 @@ record Login(String user, String secret, String nonce, String transcript, byte[]
     }
 
     /** Null unless the role may use FauxDB. */
-private static String secretOf(Call call, String user) {
-try (Work work = call.services().postgres().openOwn()) { return work.query(Sql.of("SELECT fauxdb.password(?)", user), row -> row.getString(1)).get(0); } }
+    private static String secretOf(Call call, String user) {
+        try (Work work = call.services().postgres().openOwn()) {
+            return work.query(Sql.of("SELECT fauxdb.password(?)", user), row -> row.getString(1))
+                    .get(0);
+        }
+    }
 
-static Document start(Call call) {
+    static Document start(Call call) {
         if (!call.fields().string("mechanism").equals(MECHANISM)) {
             throw Code.MechanismUnavailable.error("FauxDB supports only the mechanism " + MECHANISM);
         }
@@ -98,7 +109,8 @@ static Document start(Call call) {
         String nonce = first.group(3) + HexFormat.of().formatHex(random());
         String answer = "r=" + nonce + ",s=" + parts[2] + ",i=" + parts[1];
         call.client().login = new Login(
-                user, secret,
+                user,
+                secret,
                 nonce,
                 first.group(1) + "," + answer,
                 Base64.getDecoder().decode(parts[3]),
@@ -125,21 +137,36 @@ static Document start(Call call) {
         }
         if (!MessageDigest.isEqual(Keys.sha256(clientKey), login.storedKey)
                 || !last.group(2).equals(login.nonce)) {
-            throw login.refuse(call, "wrong password, or the role is not a user of FauxDB"); }
-// A client can wait for any time between its messages.
-if (!login.secret.equals(secretOf(call, login.user))) { throw login.refuse(call, "the role has changed during the login"); }
-Account account = new Account(login.user, login.secret, base64(clientKey));
-try { call.services().postgres().accounts().admit(account); } catch (SqlFailure e) { throw e.isRefusedLogin() ? login.refuse(call, e.getCause().getMessage()) : e; }
-call.client().logIn(account);
-        call.client().login = login.skipEmptyExchange ? null : new Login(login.user, null, null, null, null, null, false);
+            throw login.refuse(call, "wrong password, or the role is not a user of FauxDB");
+        }
+        // A client can wait for any time between its messages.
+        if (!login.secret.equals(secretOf(call, login.user))) {
+            throw login.refuse(call, "the role has changed during the login");
+        }
+        Account account = new Account(login.user, login.secret, base64(clientKey));
+        try {
+            call.services().postgres().accounts().admit(account);
+        } catch (SqlFailure e) {
+            throw e.isRefusedLogin() ? login.refuse(call, e.getCause().getMessage()) : e;
+        }
+        call.client().logIn(account);
+        call.client().login =
+                login.skipEmptyExchange ? null : new Login(login.user, null, null, null, null, null, false);
         return reply(login.skipEmptyExchange, "v=" + base64(hmac(login.serverKey, signed)));
     }
 
     private MongoServerError refuse(Call call, String reason) {
-LoggerFactory.getLogger(Login.class).warn("authentication failed for user \"{}\" from {}: {}", user.replaceAll("\\p{Cntrl}", "?"), call.client().remoteAddress, reason);
-return failed(); }
+        LoggerFactory.getLogger(Login.class)
+                .warn(
+                        "authentication failed for user \"{}\" from {}: {}",
+                        user.replaceAll("\\p{Cntrl}", "?"),
+                        call.client().remoteAddress,
+                        reason);
+        return failed();
+    }
 
-static Document logout(Call call) { call.client().logIn(null);
+    static Document logout(Call call) {
+        call.client().logIn(null);
         return new Document();
     }
 }

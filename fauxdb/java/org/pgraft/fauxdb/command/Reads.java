@@ -118,8 +118,10 @@ final class Reads {
         Variables variables = call.variables(call.fields());
         Set<Object> values = new TreeSet<>(variables.collation());
         Query query = query(call, "query", variables);
-Collection whole = query.filter().conjuncts().isEmpty() ? direct(call, query) : null;
-try (Stream<Document> documents = whole == null ? documents(call, query, variables) : whole.withAllValues(path).map(Row::document)) {
+        Collection whole = query.filter().conjuncts().isEmpty() ? direct(call, query) : null;
+        try (Stream<Document> documents = whole == null
+                ? documents(call, query, variables)
+                : whole.withAllValues(path).map(Row::document)) {
             documents.forEachOrdered(document ->
                     path.values(document).stream().filter(values::add).forEach(memory::keep));
         }
@@ -239,7 +241,8 @@ try (Stream<Document> documents = whole == null ? documents(call, query, variabl
             reply.put(
                     "executionStats",
                     new Document("executionSuccess", true)
-                            .append("nReturned", count).append("totalDocsExamined", plan.getOrDefault("docsExamined", 0L))
+                            .append("nReturned", count)
+                            .append("totalDocsExamined", plan.getOrDefault("docsExamined", 0L))
                             .append("executionTimeMillis", (System.nanoTime() - start) / 1_000_000));
         }
         return reply;

@@ -129,26 +129,32 @@ final class SchemaCommands {
         return index;
     }
 
-    /**
-     * Makes a unique index a multikey index. The writer need not own the collection. */
-static void allowArrays(Services services, String user, SqlFailure.FirstArray refused, long maxTime) {
- try (Work work = services.postgres().open(user)) {
-  Catalog.Table table = Catalog.of(work, refused);
-  if (table == null) { return; }
-  String writer = user == null ? services.settings().postgresUser() : user; if (table.owner().equals(writer)) {
-   work.limitTime(maxTime);
-   Schema.change(work, table.namespace(), schema -> { schema.allowArrays(refused.index()); return null; });
-  } else {
-   // The user's connection stays taken, so that its limit applies.
-   try (Work task = services.postgres().openForTask(Duration.ofHours(1))) {
-    task.limitTime(maxTime);
-    task.execute(Sql.of("SELECT fauxdb.allow_arrays(?::oid, ?, ?::name)", table.oid(), refused.index(), writer));
-   }
-  }
- }
-}
+    /** Makes a unique index a multikey index. The writer need not own the collection. */
+    static void allowArrays(Services services, String user, SqlFailure.FirstArray refused, long maxTime) {
+        try (Work work = services.postgres().open(user)) {
+            Catalog.Table table = Catalog.of(work, refused);
+            if (table == null) {
+                return;
+            }
+            String writer = user == null ? services.settings().postgresUser() : user;
+            if (table.owner().equals(writer)) {
+                work.limitTime(maxTime);
+                Schema.change(work, table.namespace(), schema -> {
+                    schema.allowArrays(refused.index());
+                    return null;
+                });
+            } else {
+                // The user's connection stays taken, so that its limit applies.
+                try (Work task = services.postgres().openForTask(Duration.ofHours(1))) {
+                    task.limitTime(maxTime);
+                    task.execute(Sql.of(
+                            "SELECT fauxdb.allow_arrays(?::oid, ?, ?::name)", table.oid(), refused.index(), writer));
+                }
+            }
+        }
+    }
 
-static Document drop(Call call) {
+    static Document drop(Call call) {
         Definition dropped = exclusively(call, call.request().namespace(), Schema::drop);
         return new Document("nIndexesWas", dropped.indexes().size())
                 .append("ns", dropped.namespace().toString());

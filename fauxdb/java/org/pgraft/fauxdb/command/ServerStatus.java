@@ -37,10 +37,12 @@ final class ServerStatus {
                 .append("mem", memory())
                 .append("repl", replication(call))
                 .append("storageEngine", new Document("name", "postgresql"))
-                .append("transactions", new Document("currentOpen", (long) services.transactions().count()))
+                .append("transactions", new Document("currentOpen", (long)
+                        services.transactions().count()))
                 .append("metrics", new Document("cursor", new Document("open", cursors)));
         status.entrySet()
-                .removeIf(field -> field.getValue() instanceof Document && !call.fields().flag(field.getKey(), true));
+                .removeIf(field ->
+                        field.getValue() instanceof Document && !call.fields().flag(field.getKey(), true));
         return status;
     }
 
@@ -57,9 +59,8 @@ final class ServerStatus {
             Document memory = new Document("supported", true);
             MEMORY.matcher(Files.readString(Path.of("/proc/self/status")))
                     .results()
-                    .forEach(line -> memory.put(
-                            line.group(1).equals("RSS") ? "resident" : "virtual",
-                            (int) (Long.parseLong(line.group(2)) / 1024)));
+                    .forEach(line -> memory.put(line.group(1).equals("RSS") ? "resident" : "virtual", (int)
+                            (Long.parseLong(line.group(2)) / 1024)));
             return memory;
         } catch (IOException e) {
             return new Document("supported", false);

@@ -46,10 +46,7 @@ final class Watches {
             return CompletableFuture.completedFuture(null);
         }
         return services.changeStreams()
-                .ready(
-                        client.user,
-                        ((Number) request.body().get("getMore")).longValue(),
-                        waitMillis(request));
+                .ready(client.user, ((Number) request.body().get("getMore")).longValue(), waitMillis(request));
     }
 
     static long waitMillis(Request getMore) {

@@ -31,8 +31,7 @@ final class Writes {
     /** Documents are inserted in groups of about this size. */
     private static final int GROUP_BYTES = 512 << 10;
 
-    static final Set<String> UPDATE_FIELDS =
-            Set.of("q", "u", "upsert", "multi", "arrayFilters", "hint", "collation");
+    static final Set<String> UPDATE_FIELDS = Set.of("q", "u", "upsert", "multi", "arrayFilters", "hint", "collation");
     private static final Set<String> DELETE_FIELDS = Set.of("q", "limit", "hint", "collation");
 
     private final Call call;

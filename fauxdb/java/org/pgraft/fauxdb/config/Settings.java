@@ -24,7 +24,8 @@ public record Settings(
         String postgresUrl,
         String postgresUser,
         String postgresPassword,
-        int maxPostgresConnections, int maxUserConnections,
+        int maxPostgresConnections,
+        int maxUserConnections,
         int maxConnections,
         String replicaSet,
         List<String> members,
@@ -64,14 +65,17 @@ public record Settings(
                 .filter(m -> !m.isEmpty())
                 .toList();
         int pool = number(values, "max_postgres_connections", 32, 2, 1000);
-boolean authentication = flag(values, "authentication", !address.isLoopbackAddress());
-Settings settings = new Settings(
+        boolean authentication = flag(values, "authentication", !address.isLoopbackAddress());
+        Settings settings = new Settings(
                 address,
                 number(values, "port", 27017, 1, 65535),
                 text(values, "postgres_url", "jdbc:postgresql://localhost:5432/fauxdb"),
                 text(values, "postgres_user", "fauxdb"),
                 text(values, "postgres_password", ""),
-                pool, Math.min(pool, number(values, "max_user_connections", authentication ? Math.max(2, pool / 2) : pool, 2, 1000)),
+                pool,
+                Math.min(
+                        pool,
+                        number(values, "max_user_connections", authentication ? Math.max(2, pool / 2) : pool, 2, 1000)),
                 number(values, "max_connections", 5000, 1, 100_000),
                 text(values, "replica_set", "pgraft"),
                 members,

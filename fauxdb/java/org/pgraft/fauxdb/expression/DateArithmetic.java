@@ -44,7 +44,8 @@ final class DateArithmetic {
         }
         String name = arguments.string("startOfWeek", "sunday");
         return Stream.of(DayOfWeek.values())
-                .filter(day -> name.equalsIgnoreCase(day.name()) || name.equalsIgnoreCase(day.name().substring(0, 3)))
+                .filter(day -> name.equalsIgnoreCase(day.name())
+                        || name.equalsIgnoreCase(day.name().substring(0, 3)))
                 .map(day -> ORIGIN.with(TemporalAdjusters.nextOrSame(day)))
                 .findAny()
                 .orElseThrow(() -> Code.BadValue.error("unrecognized startOfWeek: \"" + name + "\""));

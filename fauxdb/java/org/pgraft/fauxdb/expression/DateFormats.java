@@ -88,7 +88,8 @@ final class DateFormats {
             }
             switch (letter) {
                 case '%' -> {}
-                case 'b', 'B' -> parts.put('m', DateStrings.MONTHS.indexOf(found.group().substring(0, 3)) + 1);
+                case 'b', 'B' ->
+                    parts.put('m', DateStrings.MONTHS.indexOf(found.group().substring(0, 3)) + 1);
                 case 'z' -> parts.put('Z', DateStrings.offset(found).getTotalSeconds() / 60);
                 case 'L' -> parts.put('L', Integer.valueOf((found.group() + "00").substring(0, 3)));
                 default -> parts.put(letter, Integer.valueOf(found.group()));

@@ -56,7 +56,10 @@ final class DateParts {
 
     /** January 4 is always in the first week. */
     static LocalDate weekDate(int year, long week, long day) {
-        return LocalDate.of(year, 1, 4).with(DayOfWeek.MONDAY).plusWeeks(week - 1).plusDays(day - 1);
+        return LocalDate.of(year, 1, 4)
+                .with(DayOfWeek.MONDAY)
+                .plusWeeks(week - 1)
+                .plusDays(day - 1);
     }
 
     private static long small(Fields arguments, String name, long otherwise) {

@@ -109,7 +109,11 @@ final class DateStrings {
             if (zone != null && (found.group("zone") != null || found.group("sign") != null)) {
                 throw new IllegalArgumentException();
             }
-            return date(found).atTime(time(found)).atZone(zone == null ? offset(found) : zone).withLaterOffsetAtOverlap().toInstant();
+            return date(found)
+                    .atTime(time(found))
+                    .atZone(zone == null ? offset(found) : zone)
+                    .withLaterOffsetAtOverlap()
+                    .toInstant();
         } catch (DateTimeException e) {
             throw new IllegalArgumentException(e);
         }

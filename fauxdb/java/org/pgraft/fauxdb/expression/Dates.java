@@ -111,19 +111,23 @@ final class Dates {
         }
         try {
             Object result = operator.apply(arguments);
-            return result instanceof ZonedDateTime time ? Instant.ofEpochMilli(time.toInstant().toEpochMilli()) : result;
+            return result instanceof ZonedDateTime time
+                    ? Instant.ofEpochMilli(time.toInstant().toEpochMilli())
+                    : result;
         } catch (DateTimeException | ArithmeticException e) {
             throw Code.Overflow.error("the result of " + arguments.context() + " is out of range");
         }
     }
 
     static Object part(String name, Object value) {
-        ZonedDateTime time = local(new Fields(
-                        name,
-                        value instanceof Document named
-                                ? named
-                                : new Document("date", Operators.isNull(value) ? null : value))
-                .allow(Set.of("date", "timezone")), "date");
+        ZonedDateTime time = local(
+                new Fields(
+                                name,
+                                value instanceof Document named
+                                        ? named
+                                        : new Document("date", Operators.isNull(value) ? null : value))
+                        .allow(Set.of("date", "timezone")),
+                "date");
         return time == null
                 ? null
                 : name.equals("$isoWeekYear")

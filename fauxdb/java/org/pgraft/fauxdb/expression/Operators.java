@@ -33,7 +33,8 @@ public final class Operators {
      * @param names the names of its arguments, which then come as one document; empty if they have only positions
      * @param required those of the names that a call must have
      */
-    public record Operator(int fewest, int most, Set<String> names, Set<String> required, Function<List<Object>, Object> function) {}
+    public record Operator(
+            int fewest, int most, Set<String> names, Set<String> required, Function<List<Object>, Object> function) {}
 
     private static final int ANY = Integer.MAX_VALUE;
     private static final Map<String, Operator> ALL = new HashMap<>();
@@ -164,18 +165,23 @@ public final class Operators {
         Stream.of("$replaceOne", "$replaceAll")
                 .forEach(name -> named(name, "input find replacement", "", Strings::replace));
         named("$regexMatch", "input regex", "options", Strings::matches);
-        named("$regexFind", "input regex", "options", fields -> Strings.find(fields, 1).stream().findAny().orElse(null));
+        named(
+                "$regexFind",
+                "input regex",
+                "options",
+                fields -> Strings.find(fields, 1).stream().findAny().orElse(null));
         named("$regexFindAll", "input regex", "options", fields -> Strings.find(fields, ANY));
 
         named("$getField", "field input", "", DocumentFields::get);
         named("$setField", "field input value", "", DocumentFields::set);
         named("$unsetField", "field input", "", DocumentFields::set);
-        nullable("$bsonSize", 1, 1, values -> Bson.encode(Fields.of("$bsonSize", values.get(0)).document()).length);
+        nullable(
+                "$bsonSize",
+                1,
+                1,
+                values -> Bson.encode(Fields.of("$bsonSize", values.get(0)).document()).length);
 
-        Dates.PARTS
-                .keySet()
-                .forEach(name ->
-                        add(name, 1, 1, values -> Dates.part(name, values.get(0))));
+        Dates.PARTS.keySet().forEach(name -> add(name, 1, 1, values -> Dates.part(name, values.get(0))));
         named("$dateToString", "date", "format timezone onNull", Dates::format);
         named("$dateFromString", "dateString", "format timezone onError onNull", DateFormats::parse);
         date("$dateAdd", "startDate unit amount", "timezone", fields -> DateArithmetic.add(fields, 1));

@@ -77,8 +77,9 @@ public final class Regex {
                 position += text.codePointCount(start, matcher.start());
                 start = matcher.start();
                 List<String> captures = new ArrayList<>();
-                Document match =
-                        new Document("match", matcher.group()).append("idx", position).append("captures", captures);
+                Document match = new Document("match", matcher.group())
+                        .append("idx", position)
+                        .append("captures", captures);
                 bytes += Values.memory(match);
                 for (int group = 1; group <= matcher.groupCount() && bytes <= MAX_RESULT_BYTES; group++) {
                     captures.add(matcher.group(group));

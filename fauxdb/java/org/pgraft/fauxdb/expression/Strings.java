@@ -101,7 +101,7 @@ final class Strings {
         return arguments.get("regex") instanceof BsonRegularExpression given
                 ? new Regex(given.getPattern(), given.getOptions() + options)
                 : new Regex(arguments.string("regex", "(?!)"), options);
-        }
+    }
 
     static boolean matches(Fields arguments) {
         Regex regex = regex(arguments);

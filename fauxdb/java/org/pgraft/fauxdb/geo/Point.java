@@ -47,7 +47,11 @@ public record Point(double x, double y) {
     }
 
     private static Object first(Document document, String... names) {
-        return Stream.of(names).map(document::get).filter(Objects::nonNull).findFirst().orElse(null);
+        return Stream.of(names)
+                .map(document::get)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null);
     }
 
     /** Fails unless this is a valid longitude and latitude. */

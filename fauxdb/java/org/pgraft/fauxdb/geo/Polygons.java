@@ -46,7 +46,8 @@ final class Polygons {
             throw Code.unsupported("polygons that do not fit into the hemisphere around their center");
         }
         Region projected = flat(rings.stream()
-                .map(ring -> ring.stream().map(corner -> project(center, corner)).toList())
+                .map(ring ->
+                        ring.stream().map(corner -> project(center, corner)).toList())
                 .toList());
         return new Region(
                 Box.around(center, radius, true),
@@ -59,7 +60,8 @@ final class Polygons {
     }
 
     private static Point center(List<Point> ring) {
-        List<Point.Direction> corners = ring.stream().map(new Point(0, 0)::towards).toList();
+        List<Point.Direction> corners =
+                ring.stream().map(new Point(0, 0)::towards).toList();
         double east = middle(corners, Point.Direction::east);
         double north = middle(corners, Point.Direction::north);
         double up = middle(corners, Point.Direction::up);

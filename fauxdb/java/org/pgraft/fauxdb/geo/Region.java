@@ -64,7 +64,8 @@ public record Region(Box bounds, Predicate<Point> shape) {
             case "Point" -> circle(Point.parse(coordinates), 0, true);
             case "Polygon" -> polygon(coordinates);
             case "MultiPolygon" -> {
-                List<Region> parts = list(coordinates, 1).stream().map(Region::polygon).toList();
+                List<Region> parts =
+                        list(coordinates, 1).stream().map(Region::polygon).toList();
                 yield new Region(
                         parts.stream().map(Region::bounds).reduce(Box::union).orElseThrow(),
                         point -> parts.stream().anyMatch(part -> part.shape.test(point)));
@@ -74,7 +75,8 @@ public record Region(Box bounds, Predicate<Point> shape) {
     }
 
     private static Region polygon(Object coordinates) {
-        return Polygons.spherical(list(coordinates, 1).stream().map(Region::ring).toList());
+        return Polygons.spherical(
+                list(coordinates, 1).stream().map(Region::ring).toList());
     }
 
     private static List<Point> ring(Object coordinates) {

@@ -38,7 +38,9 @@ public final class CheckCommand {
             String summary = target == null
                     ? new Assessment(report).run(source, collections)
                     : new Comparison(target, report).run(source, collections);
-            int indexes = collections.values().stream().mapToInt(collection -> collection.indexes().size()).sum();
+            int indexes = collections.values().stream()
+                    .mapToInt(collection -> collection.indexes().size())
+                    .sum();
             report.print(output, "collections: " + collections.size() + ", indexes: " + indexes + ", " + summary);
             return report.isEmpty() ? 0 : 1;
         } catch (FileSystemException e) {

@@ -43,8 +43,8 @@ final class Comparison {
 
     /** Returns a summary of what it has compared. */
     String run(Source source, Map<Name, Description> originals) throws IOException {
-        Map<Name, Description> copies =
-                target.collections(originals.keySet().stream().map(Name::database).distinct().toList());
+        Map<Name, Description> copies = target.collections(
+                originals.keySet().stream().map(Name::database).distinct().toList());
         for (Name name : inBoth("", originals, copies)) {
             compareDefinitions(name, originals.get(name), copies.get(name));
             if (originals.get(name).hasDocuments()) {
@@ -56,7 +56,9 @@ final class Comparison {
         shared.forEach((name, count) -> {
             long extra = target.count(name) - count;
             if (extra != 0) {
-                report.add(name, extra > 0 ? "only in the target (documents: " + extra + ")" : "changed while it was read");
+                report.add(
+                        name,
+                        extra > 0 ? "only in the target (documents: " + extra + ")" : "changed while it was read");
             }
         });
         return "documents: " + documents;
@@ -74,12 +76,17 @@ final class Comparison {
     }
 
     private void compareDefinitions(Name name, Description original, Description copy) {
-        compareOptions(name, original.options(), copy.options(), options -> DryRun.collection(name.namespace(), options));
+        compareOptions(
+                name, original.options(), copy.options(), options -> DryRun.collection(name.namespace(), options));
         Map<Object, Document> originals = indexes(original);
         Map<Object, Document> copies = indexes(copy);
         String prefix = name + ", index ";
         for (Object index : inBoth(prefix, originals, copies)) {
-            compareOptions(prefix + index, originals.get(index), copies.get(index), given -> DryRun.index(given).specification());
+            compareOptions(
+                    prefix + index,
+                    originals.get(index),
+                    copies.get(index),
+                    given -> DryRun.index(given).specification());
         }
     }
 

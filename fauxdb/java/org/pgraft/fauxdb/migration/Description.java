@@ -9,13 +9,16 @@ import org.pgraft.fauxdb.bson.Fields;
 /** The options of a collection or a view, and its indexes except the one on _id. */
 record Description(Document options, List<Document> indexes) {
     Description {
-        indexes = indexes.stream().filter(index -> !"_id_".equals(index.get("name"))).toList();
+        indexes = indexes.stream()
+                .filter(index -> !"_id_".equals(index.get("name")))
+                .toList();
     }
 
     /** Reads the metadata that mongodump writes. */
     static Description of(RawBsonDocument metadata) {
         Fields fields = new Fields("metadata", Bson.decode(Source.bytes(metadata)));
-        return new Description(fields.document("options"), fields.has("indexes") ? fields.documents("indexes") : List.of());
+        return new Description(
+                fields.document("options"), fields.has("indexes") ? fields.documents("indexes") : List.of());
     }
 
     /** A time series collection is a view of an internal collection. */

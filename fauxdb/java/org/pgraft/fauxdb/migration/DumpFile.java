@@ -37,7 +37,9 @@ final class DumpFile implements AutoCloseable {
     }
 
     int integer() throws IOException {
-        return ByteBuffer.wrap(fill(new byte[Integer.BYTES], 0)).order(ByteOrder.LITTLE_ENDIAN).getInt();
+        return ByteBuffer.wrap(fill(new byte[Integer.BYTES], 0))
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .getInt();
     }
 
     byte[] document() throws IOException {

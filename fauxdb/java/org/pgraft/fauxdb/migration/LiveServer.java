@@ -31,8 +31,10 @@ final class LiveServer implements Source {
 
     LiveServer(String uri) {
         address = new ConnectionString(uri);
-        client = MongoClients.create(
-                MongoClientSettings.builder().applyConnectionString(address).applicationName(APPLICATION).build());
+        client = MongoClients.create(MongoClientSettings.builder()
+                .applyConnectionString(address)
+                .applicationName(APPLICATION)
+                .build());
     }
 
     private List<String> databases() {
@@ -82,7 +84,10 @@ final class LiveServer implements Source {
     public void readProfile(Consumer<RawBsonDocument> reader) {
         for (String database : databases()) {
             // Reading the profile needs a further privilege, even if it does not exist.
-            if (client.getDatabase(database).listCollectionNames().into(new HashSet<>()).contains("system.profile")) {
+            if (client.getDatabase(database)
+                    .listCollectionNames()
+                    .into(new HashSet<>())
+                    .contains("system.profile")) {
                 collection(new Name(database, "system.profile"))
                         .find(Filters.and(Filters.ne("appName", APPLICATION), Filters.exists("errCode", false)))
                         .forEach(reader);
@@ -91,7 +96,9 @@ final class LiveServer implements Source {
     }
 
     MongoIterable<RawBsonDocument> find(Name name, List<BsonValue> ids) {
-        return collection(name).find(Filters.in("_id", ids)).collation(Collation.builder().locale("simple").build());
+        return collection(name)
+                .find(Filters.in("_id", ids))
+                .collation(Collation.builder().locale("simple").build());
     }
 
     long count(Name name) {

@@ -23,7 +23,14 @@ import org.pgraft.fauxdb.storage.Work;
  * @param allowDiskUse whether sorts and groups beyond that limit use temporary files
  * @param views the number of views whose definition this pipeline is part of
  */
-public record Context(Work work, Catalog catalog, String database, Variables variables, long stageMemory, boolean allowDiskUse, int views) {
+public record Context(
+        Work work,
+        Catalog catalog,
+        String database,
+        Variables variables,
+        long stageMemory,
+        boolean allowDiskUse,
+        int views) {
     private static final int MAX_VIEWS = 20;
 
     /** For a pipeline that is only checked, and never runs. */

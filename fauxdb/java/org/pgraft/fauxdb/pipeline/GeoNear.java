@@ -25,7 +25,14 @@ import org.pgraft.fauxdb.storage.Query;
 /** The stage {@code $geoNear}. PostgreSQL finds and sorts the documents, and this stage adds their distance. */
 final class GeoNear implements Pipeline.Stage {
     private static final Set<String> OPTIONS = Set.of(
-            "near", "key", "query", "spherical", "minDistance", "maxDistance", "distanceField", "distanceMultiplier",
+            "near",
+            "key",
+            "query",
+            "spherical",
+            "minDistance",
+            "maxDistance",
+            "distanceField",
+            "distanceMultiplier",
             "includeLocs");
 
     private final Fields fields;
@@ -56,7 +63,11 @@ final class GeoNear implements Pipeline.Stage {
     Query query(Definition collection, long limit) {
         List<Path> keys = fields.has("key")
                 ? List.of(Path.strict(fields.string("key")))
-                : Stream.ofNullable(collection).flatMap(GeoIndex::all).map(GeoIndex::path).distinct().toList();
+                : Stream.ofNullable(collection)
+                        .flatMap(GeoIndex::all)
+                        .map(GeoIndex::path)
+                        .distinct()
+                        .toList();
         if (keys.size() != 1) {
             throw Code.IndexNotFound.error("$geoNear requires a 2d or 2dsphere index, but "
                     + (keys.isEmpty() ? "none were found" : "there are several; choose one with 'key'"));
@@ -73,7 +84,9 @@ final class GeoNear implements Pipeline.Stage {
         return documents.map(document -> {
             Document added = new Document();
             if (fields.has("distanceField")) {
-                added.put(fields.string("distanceField"), Metadata.DISTANCE.of(document).doubleValue() * multiplier);
+                added.put(
+                        fields.string("distanceField"),
+                        Metadata.DISTANCE.of(document).doubleValue() * multiplier);
             }
             if (fields.has("includeLocs")) {
                 added.put(fields.string("includeLocs"), new Document("$literal", nearestLocation(document)));

@@ -169,7 +169,11 @@ final class Group implements Pipeline.Stage {
     private static Stream<Document> partials(Map<Object, List<State>> groups) {
         return groups.entrySet().stream()
                 .map(group -> new Document("_id", group.getKey())
-                        .append("states", group.getValue().stream().map(state -> state.partial.get()).toList()));
+                        .append(
+                                "states",
+                                group.getValue().stream()
+                                        .map(state -> state.partial.get())
+                                        .toList()));
     }
 
     /** Combines the adjacent parts of each group. One group must fit into memory. */

@@ -1,15 +1,14 @@
 package org.pgraft.fauxdb.pipeline;
 
-import java.util.function.Function;
-import java.util.function.BiFunction;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
@@ -21,10 +20,7 @@ import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.storage.Query;
 
-/**
- * The stages that read another collection. Their queries can use the indexes of that
- * collection.
- */
+/** The stages that read another collection. Their queries can use the indexes of that collection. */
 final class Joins {
     private Joins() {}
 
@@ -41,13 +37,23 @@ final class Joins {
         Path local = byField ? Path.strict(fields.string("localField")) : null;
         Path foreign = byField ? Path.strict(fields.string("foreignField")) : null;
         List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
-        Function<Document, Pipeline> pipeline = document -> new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
-BiFunction<Document, Stream<Document>, Document> join = (document, found) -> with(document, as, Stages.collect(found, context.memory("$lookup")), context);
-if (!byField) { return documents -> documents.map(document -> join.apply(document, pipeline.apply(document).run(from))); }
-return documents -> {
- LookupBatches batches = new LookupBatches(documents.iterator(), from, local, foreign, context);
- return Stream.generate(batches::next).takeWhile(Objects::nonNull).map(document -> join.apply(document, pipeline.apply(document).apply(batches.matches(document), 0))).onClose(documents::close);
-}; }
+        Function<Document, Pipeline> pipeline = document ->
+                new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
+        BiFunction<Document, Stream<Document>, Document> join =
+                (document, found) -> with(document, as, Stages.collect(found, context.memory("$lookup")), context);
+        if (!byField) {
+            return documents -> documents.map(
+                    document -> join.apply(document, pipeline.apply(document).run(from)));
+        }
+        return documents -> {
+            LookupBatches batches = new LookupBatches(documents.iterator(), from, local, foreign, context);
+            return Stream.generate(batches::next)
+                    .takeWhile(Objects::nonNull)
+                    .map(document ->
+                            join.apply(document, pipeline.apply(document).apply(batches.matches(document), 0)))
+                    .onClose(documents::close);
+        };
+    }
 
     static Stage graphLookup(Fields fields, Context context) {
         fields.allow(Set.of(

@@ -1,7 +1,5 @@
 package org.pgraft.fauxdb.pipeline;
 
-import org.pgraft.fauxdb.storage.Row;
-import de.bwaldvogel.mongo.backend.aggregation.stage.UnwindStage;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
@@ -23,6 +21,7 @@ import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Namespace;
 import org.pgraft.fauxdb.storage.Query;
+import org.pgraft.fauxdb.storage.Row;
 
 /**
  * An aggregation pipeline. PostgreSQL runs the leading stages {@code $match}, {@code $sort}, {@code $skip} and
@@ -117,8 +116,17 @@ public final class Pipeline {
     /** Runs the pipeline on a collection. The caller closes the stream. */
     public Stream<Document> run(String name) {
         Collection collection = context.collection(name);
-if (collection != null && !sources.isEmpty() && sources.get(0).getKey().equals("$sample") && query.filter().conjuncts().isEmpty()) {
- return apply(collection.sample(Fields.of("$sample", sources.get(0).getValue()).count("size", 0)).map(Row::document), 0); }
+        if (collection != null
+                && !sources.isEmpty()
+                && sources.get(0).getKey().equals("$sample")
+                && query.filter().conjuncts().isEmpty()) {
+            return apply(
+                    collection
+                            .sample(Fields.of("$sample", sources.get(0).getValue())
+                                    .count("size", 0))
+                            .map(Row::document),
+                    0);
+        }
         if (collection != null
                 && leading < stages.size()
                 && stages.get(leading) instanceof Group group

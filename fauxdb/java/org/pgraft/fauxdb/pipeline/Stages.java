@@ -1,17 +1,17 @@
 package org.pgraft.fauxdb.pipeline;
 
-import java.util.Iterator;
 import de.bwaldvogel.mongo.backend.aggregation.stage.UnwindStage;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.Objects;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Deque;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
@@ -64,18 +64,23 @@ final class Stages {
     }
 
     /** One document at a time. Otherwise, an iterator would keep all combinations of several such stages in memory. */
-static Stage unwind(Object operand) {
-UnwindStage stage = new UnwindStage(operand);
-return documents -> {
- Iterator<Document> input = documents.iterator();
- Deque<Document> ready = new ArrayDeque<>();
- return Stream.generate(() -> {
-  while (ready.isEmpty() && input.hasNext()) { stage.apply(Stream.of(input.next())).forEachOrdered(ready::add); }
-  return ready.poll();
- }).takeWhile(Objects::nonNull).onClose(documents::close);
-}; }
+    static Stage unwind(Object operand) {
+        UnwindStage stage = new UnwindStage(operand);
+        return documents -> {
+            Iterator<Document> input = documents.iterator();
+            Deque<Document> ready = new ArrayDeque<>();
+            return Stream.generate(() -> {
+                        while (ready.isEmpty() && input.hasNext()) {
+                            stage.apply(Stream.of(input.next())).forEachOrdered(ready::add);
+                        }
+                        return ready.poll();
+                    })
+                    .takeWhile(Objects::nonNull)
+                    .onClose(documents::close);
+        };
+    }
 
-/** Reservoir sampling. */
+    /** Reservoir sampling. */
     static Stage sample(Fields fields, Context context) {
         fields.allow(Set.of("size")).required("size");
         long size = fields.count("size", 0);

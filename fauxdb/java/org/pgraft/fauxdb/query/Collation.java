@@ -15,7 +15,8 @@ import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 
 /**
- * The rules of a language for comparing strings. ICU provides them, as in MongoDB. FauxDB compares and sorts such strings in memory; an index only narrows the search. Immutable.
+ * The rules of a language for comparing strings. ICU provides them, as in MongoDB. FauxDB compares and sorts such
+ * strings in memory; an index only narrows the search. Immutable.
  */
 public final class Collation implements Comparator<Object> {
     /** Compares code points. It does not load ICU. */

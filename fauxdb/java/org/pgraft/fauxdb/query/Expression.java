@@ -257,7 +257,8 @@ public final class Expression {
         given.document().forEach((name, source) -> {
             Node value = node(source, scope);
             // A missing value counts as null, unless it can become the result.
-            boolean exact = Set.of("onError", "onNull", "value").contains(name) || given.context().equals("$getField");
+            boolean exact = Set.of("onError", "onNull", "value").contains(name)
+                    || given.context().equals("$getField");
             arguments.put(name, exact ? value : (root, variables) -> orNull(value.evaluate(root, variables)));
         });
         return (root, variables) -> {

@@ -48,8 +48,10 @@ public sealed interface Filter {
     }
 
     record And(List<Filter> parts) implements Filter {
-/** The parts that the client wrote. Those after an {@link Expr} are derived from it, and only for indexes. */
-List<Filter> written() { return !parts.isEmpty() && parts.get(0) instanceof Expr ? parts.subList(0, 1) : parts; }
+        /** The parts that the client wrote. Those after an {@link Expr} are derived from it, and only for indexes. */
+        List<Filter> written() {
+            return !parts.isEmpty() && parts.get(0) instanceof Expr ? parts.subList(0, 1) : parts;
+        }
 
         @Override
         public boolean matches(Object root) {
@@ -85,13 +87,17 @@ List<Filter> written() { return !parts.isEmpty() && parts.get(0) instanceof Expr
     }
 
     /**
- * A field is at least, or at most, the bound in the order of all types. This only narrows the search in SQL; an {@link Expr}
- * next to it decides.
- */
-record Beyond(Path path, boolean greater, Object bound) implements Filter {
-@Override public boolean matches(Object root) { return true; } }
+     * A field is at least, or at most, the bound in the order of all types. This only narrows the search in SQL; an
+     * {@link Expr} next to it decides.
+     */
+    record Beyond(Path path, boolean greater, Object bound) implements Filter {
+        @Override
+        public boolean matches(Object root) {
+            return true;
+        }
+    }
 
-/** {@code $jsonSchema}. */
+    /** {@code $jsonSchema}. */
     record Conforms(Predicate<Object> schema) implements Filter {
         @Override
         public boolean matches(Object root) {

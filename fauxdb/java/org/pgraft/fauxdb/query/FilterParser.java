@@ -1,11 +1,11 @@
 package org.pgraft.fauxdb.query;
 
-import de.bwaldvogel.mongo.bson.ObjectId;
-import java.time.Instant;
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.bson.ObjectId;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ import org.pgraft.fauxdb.geo.Region;
 /** Parses the query operators of MongoDB. An invalid filter fails here, also if there is no document to test. */
 public final class FilterParser {
     /** The smallest value of some types. With it, a range can find all values of the type. */
-public static final Map<String, Object> SMALLEST = Map.of(
+    public static final Map<String, Object> SMALLEST = Map.of(
             "string",
             "",
             "number",
@@ -36,7 +36,7 @@ public static final Map<String, Object> SMALLEST = Map.of(
             "date",
             Instant.ofEpochMilli(Long.MIN_VALUE));
 
-private static final Path ELEMENT = new Path(List.of());
+    private static final Path ELEMENT = new Path(List.of());
     private static final Set<String> LOGICAL = Set.of("$and", "$or", "$nor", "$expr", "$comment", "$where");
 
     /** The names of the types, by their numbers in BSON. */
@@ -108,8 +108,7 @@ private static final Path ELEMENT = new Path(List.of());
                                 case "$alwaysFalse" -> new Filter.Not(Filter.all());
                                 case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
                                 case "$text" -> new Filter.Text(TextSearch.parse(value));
-                                case "$where", "$sampleRate" ->
-                                    throw Code.unsupported("the query operator " + name);
+                                case "$where", "$sampleRate" -> throw Code.unsupported("the query operator " + name);
                                 default -> throw Code.BadValue.error("unknown top level operator: " + name);
                             });
         }
@@ -124,7 +123,9 @@ private static final Path ELEMENT = new Path(List.of());
     }
 
     private Filter expr(Object source) {
-return new Filter.And(List.of(new Filter.Expr(source, Expression.parse(source, variables)), new ImpliedFilter(variables).of(source))); }
+        return new Filter.And(List.of(
+                new Filter.Expr(source, Expression.parse(source, variables)), new ImpliedFilter(variables).of(source)));
+    }
 
     private Filter field(Path path, Object condition) {
         if (!isOperators(condition)) {
@@ -163,8 +164,11 @@ return new Filter.And(List.of(new Filter.Expr(source, Expression.parse(source, v
                 long size = wholeNumber(name, operand);
                 yield new Filter.Other(path, false, value -> value instanceof List<?> list && list.size() == size);
             }
-            case "$type" -> operand instanceof String type && !type.equals("number") && SMALLEST.containsKey(type)
- ? new Filter.And(List.of(type(path, type), new Filter.Range(path, true, true, SMALLEST.get(type)))) : type(path, operand);
+            case "$type" ->
+                operand instanceof String type && !type.equals("number") && SMALLEST.containsKey(type)
+                        ? new Filter.And(
+                                List.of(type(path, type), new Filter.Range(path, true, true, SMALLEST.get(type))))
+                        : type(path, operand);
             case "$mod" -> mod(path, array(name, operand));
             case "$bitsAllSet", "$bitsAllClear", "$bitsAnySet", "$bitsAnyClear" -> bits(path, name, operand);
             case "$geoWithin", "$geoIntersects", "$within" -> new Filter.Within(path, Region.parse(operand));

@@ -1,44 +1,71 @@
 package org.pgraft.fauxdb.query;
 
-import java.util.List;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.Collections;
-/** Derives a filter that an index can look up from an {@code $expr}. Each document for which the expression is true matches it. */
+import java.util.List;
+
+/**
+ * Derives a filter that an index can look up from an {@code $expr}. Each document for which the expression is true
+ * matches it.
+ */
 record ImpliedFilter(Variables variables) {
-/** @param source a valid expression */
-Filter of(Object source) {
- if (!(source instanceof Document call) || call.size() != 1 || !(call.values().iterator().next() instanceof List<?> operands) || operands.isEmpty()) { return Filter.all(); }
- String operator = call.keySet().iterator().next();
- return switch (operator) {
-  case "$and" -> new Filter.And(operands.stream().map(this::of).toList());
-  case "$or" -> new Filter.Or(operands.stream().map(this::of).toList());
-  case "$in" -> operands.size() == 2 && isConstant(operands.get(1)) && constant(operands.get(1)) instanceof List<?> values ? in(field(operands.get(0)), values) : Filter.all();
-  case "$eq", "$gt", "$gte", "$lt", "$lte" -> operands.size() == 2 ? comparison(operator, operands) : Filter.all();
-  default -> Filter.all();
- };
-}
+    /** @param source a valid expression */
+    Filter of(Object source) {
+        if (!(source instanceof Document call)
+                || call.size() != 1
+                || !(call.values().iterator().next() instanceof List<?> operands)
+                || operands.isEmpty()) {
+            return Filter.all();
+        }
+        String operator = call.keySet().iterator().next();
+        return switch (operator) {
+            case "$and" -> new Filter.And(operands.stream().map(this::of).toList());
+            case "$or" -> new Filter.Or(operands.stream().map(this::of).toList());
+            case "$in" ->
+                operands.size() == 2
+                                && isConstant(operands.get(1))
+                                && constant(operands.get(1)) instanceof List<?> values
+                        ? in(field(operands.get(0)), values)
+                        : Filter.all();
+            case "$eq", "$gt", "$gte", "$lt", "$lte" ->
+                operands.size() == 2 ? comparison(operator, operands) : Filter.all();
+            default -> Filter.all();
+        };
+    }
 
-private Filter comparison(String operator, List<?> sides) {
- int side = field(sides.get(0)) != null ? 0 : 1;
- Path path = field(sides.get(side));
-if (path == null || !isConstant(sides.get(1 - side))) { return Filter.all(); }
-Object value = constant(sides.get(1 - side));
- return operator.equals("$eq") ? in(path, Collections.singletonList(value)) : new Filter.Beyond(path, operator.startsWith("$g") == (side == 0), value);
-}
+    private Filter comparison(String operator, List<?> sides) {
+        int side = field(sides.get(0)) != null ? 0 : 1;
+        Path path = field(sides.get(side));
+        if (path == null || !isConstant(sides.get(1 - side))) {
+            return Filter.all();
+        }
+        Object value = constant(sides.get(1 - side));
+        return operator.equals("$eq")
+                ? in(path, Collections.singletonList(value))
+                : new Filter.Beyond(path, operator.startsWith("$g") == (side == 0), value);
+    }
 
-/** In an expression, a path through an array yields a new array, which a filter does not see. */
-private static Filter in(Path path, List<?> values) {
- return path == null || (path.steps().size() > 1 && values.stream().anyMatch(List.class::isInstance)) ? Filter.all() : FilterParser.in(path, values);
-}
+    /** In an expression, a path through an array yields a new array, which a filter does not see. */
+    private static Filter in(Path path, List<?> values) {
+        return path == null || (path.steps().size() > 1 && values.stream().anyMatch(List.class::isInstance))
+                ? Filter.all()
+                : FilterParser.in(path, values);
+    }
 
-private static Path field(Object source) {
- return source instanceof String name && name.matches("\\$[^$]+") ? Path.of(name.substring(1)) : null;
-}
+    private static Path field(Object source) {
+        return source instanceof String name && name.matches("\\$[^$]+") ? Path.of(name.substring(1)) : null;
+    }
 
-private Object constant(Object source) { return Expression.parse(source, variables).evaluate(new Document()); }
+    private Object constant(Object source) {
+        return Expression.parse(source, variables).evaluate(new Document());
+    }
 
-private static boolean isConstant(Object source) {
- if (source instanceof String text) { return !text.startsWith("$") || text.matches("\\$\\$([a-z].*|NOW)"); }
- return source instanceof List<?> list ? list.stream().allMatch(ImpliedFilter::isConstant) : !(source instanceof Document call) || call.containsKey("$literal");
-}
+    private static boolean isConstant(Object source) {
+        if (source instanceof String text) {
+            return !text.startsWith("$") || text.matches("\\$\\$([a-z].*|NOW)");
+        }
+        return source instanceof List<?> list
+                ? list.stream().allMatch(ImpliedFilter::isConstant)
+                : !(source instanceof Document call) || call.containsKey("$literal");
+    }
 }

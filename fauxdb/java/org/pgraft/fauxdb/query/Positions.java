@@ -61,7 +61,9 @@ final class Positions {
     }
 
     private static List<Filter> parts(Filter filter) {
-        return filter instanceof Filter.And and ? and.written() : filter instanceof Filter.Or or ? or.parts() : List.of();
+        return filter instanceof Filter.And and
+                ? and.written()
+                : filter instanceof Filter.Or or ? or.parts() : List.of();
     }
 
     /**
@@ -81,7 +83,8 @@ final class Positions {
         int position = -1;
         for (Filter part : parts(filter)) {
             // The document of an update has no metadata with which to test a search again.
-            boolean holds = part.contains(Filter.Ranked.class) ? filter instanceof Filter.And : part.matches(document); int found = holds ? matched(part, document, field) : -1;
+            boolean holds = part.contains(Filter.Ranked.class) ? filter instanceof Filter.And : part.matches(document);
+            int found = holds ? matched(part, document, field) : -1;
             position = found >= 0 && (position < 0 || filter instanceof Filter.And) ? found : position;
         }
         return position;

@@ -37,7 +37,9 @@ public record Sort(List<Key> keys, Collation collation) implements Comparator<Do
         if (keys.size() > MAX_KEYS) {
             throw Code.BadValue.error("a sort can have at most " + MAX_KEYS + " keys");
         }
-        return keys.isEmpty() ? NONE : new Sort(keys, specification.containsKey("$natural") ? Collation.SIMPLE : collation);
+        return keys.isEmpty()
+                ? NONE
+                : new Sort(keys, specification.containsKey("$natural") ? Collation.SIMPLE : collation);
     }
 
     @Override

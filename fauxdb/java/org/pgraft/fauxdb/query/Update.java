@@ -85,10 +85,15 @@ public final class Update implements UnaryOperator<Document> {
     }
 
     private static void collectEqualities(Filter filter, List<Filter.In> equalities) {
-        if (filter instanceof Filter.And and) { and.written().forEach(part -> collectEqualities(part, equalities)); }
-else if (filter instanceof Filter.In in && in.values().size() == 1) { equalities.add(in); }
-else if (filter instanceof Filter.Collated collated) { collectEqualities(collated.original(), equalities); }
-else if (filter instanceof Filter.Or or && or.parts().size() == 1) { collectEqualities(or.parts().get(0), equalities); }
+        if (filter instanceof Filter.And and) {
+            and.written().forEach(part -> collectEqualities(part, equalities));
+        } else if (filter instanceof Filter.In in && in.values().size() == 1) {
+            equalities.add(in);
+        } else if (filter instanceof Filter.Collated collated) {
+            collectEqualities(collated.original(), equalities);
+        } else if (filter instanceof Filter.Or or && or.parts().size() == 1) {
+            collectEqualities(or.parts().get(0), equalities);
+        }
     }
 
     private Document apply(Document old, boolean inserting) {

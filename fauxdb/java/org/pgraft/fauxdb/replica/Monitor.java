@@ -70,14 +70,27 @@ public final class Monitor {
         if (status.role() != Role.UNAVAILABLE) {
             synchronized (this) {
                 if (connectedNanos - lostNanos < 0 && status.role() != Role.UNAVAILABLE) {
-                    reconnect(); } } } }
+                    reconnect();
+                }
+            }
+        }
+    }
 
-private void reconnect() {
-connectedNanos = System.nanoTime();
-try { Connection next = postgres.connect(TIMEOUT); disconnect(); connection = next; } catch (SQLException e) {
- // A server that has too many connections still serves them.
- if (!"53300".equals(e.getSQLState())) { fail(e); return; } }
-check(); }
+    private void reconnect() {
+        connectedNanos = System.nanoTime();
+        try {
+            Connection next = postgres.connect(TIMEOUT);
+            disconnect();
+            connection = next;
+        } catch (SQLException e) {
+            // A server that has too many connections still serves them.
+            if (!"53300".equals(e.getSQLState())) {
+                fail(e);
+                return;
+            }
+        }
+        check();
+    }
 
     public synchronized void check() {
         try {

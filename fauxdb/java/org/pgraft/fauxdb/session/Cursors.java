@@ -1,9 +1,9 @@
 package org.pgraft.fauxdb.session;
 
-import java.util.HashMap;
 import de.bwaldvogel.mongo.bson.Document;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,7 +16,9 @@ import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.storage.Work;
 
 /**
- * The open cursors. They may hold half of all connections to PostgreSQL, and half of their user's. Beyond that, the user's least recently used cursor moves its result to a file. Otherwise, clients that write while they read could wait for each other forever.
+ * The open cursors. They may hold half of all connections to PostgreSQL, and half of their user's. Beyond that, the
+ * user's least recently used cursor moves its result to a file. Otherwise, clients that write while they read could
+ * wait for each other forever.
  *
  * <p>Thread-safe. A cursor is locked while it is in use; other threads skip it then.
  */
@@ -26,12 +28,14 @@ public final class Cursors {
 
     private final Map<Long, Cursor> open = new ConcurrentHashMap<>();
     private final SecureRandom random = new SecureRandom();
-    private final int maxConnections; private final int maxUserConnections;
+    private final int maxConnections;
+    private final int maxUserConnections;
 
     /** Who uses a cursor. The connection is that of the command, or of its transaction. */
     public record Owner(String user, Work work, boolean inTransaction) {}
 
-    public Cursors(int poolSize, int perUser) { maxUserConnections = perUser / 2;
+    public Cursors(int poolSize, int perUser) {
+        maxUserConnections = perUser / 2;
         maxConnections = poolSize / 2;
     }
 
@@ -59,21 +63,27 @@ public final class Cursors {
     }
 
     private void makeRoom(Cursor added) {
-if (open.size() >= MAX_CURSORS) {
- Map<String, Integer> counts = new HashMap<>();
- open.values().forEach(cursor -> counts.merge(cursor.user, 1, Integer::sum));
- int most = counts.values().stream().reduce(0, Math::max);
- oldest(cursor -> counts.getOrDefault(cursor.user, 0) == most && cursor.transaction == null, open.size() - MAX_CURSORS + 1, this::remove);
-}
-if (added.holdsConnection()) {
- // The cursor of another user could take any time.
- Predicate<Cursor> own = cursor -> cursor.holdsConnection() && Objects.equals(cursor.user, added.user);
- long held = open.values().stream().filter(own).count();
- long all = open.values().stream().filter(Cursor::holdsConnection).count();
- long excess = 1 + Math.max(held - maxUserConnections, all - maxConnections);
- oldest(own, excess, Cursor::spill);
- if (excess > held) { added.spill(); }
-} }
+        if (open.size() >= MAX_CURSORS) {
+            Map<String, Integer> counts = new HashMap<>();
+            open.values().forEach(cursor -> counts.merge(cursor.user, 1, Integer::sum));
+            int most = counts.values().stream().reduce(0, Math::max);
+            oldest(
+                    cursor -> counts.getOrDefault(cursor.user, 0) == most && cursor.transaction == null,
+                    open.size() - MAX_CURSORS + 1,
+                    this::remove);
+        }
+        if (added.holdsConnection()) {
+            // The cursor of another user could take any time.
+            Predicate<Cursor> own = cursor -> cursor.holdsConnection() && Objects.equals(cursor.user, added.user);
+            long held = open.values().stream().filter(own).count();
+            long all = open.values().stream().filter(Cursor::holdsConnection).count();
+            long excess = 1 + Math.max(held - maxUserConnections, all - maxConnections);
+            oldest(own, excess, Cursor::spill);
+            if (excess > held) {
+                added.spill();
+            }
+        }
+    }
 
     /** Applies an action to so many of the selected cursors that are not in use, the least recently used first. */
     private void oldest(Predicate<Cursor> selected, long count, Consumer<Cursor> action) {

@@ -7,6 +7,9 @@ package org.pgraft.fauxdb.storage;
  * @param clientKey in Base64. A client reveals it with its proof, and it is as good as the password for this secret
  */
 public record Account(String name, String secret, String clientKey) {
-/** Omits the keys. */
-@Override public String toString() { return name; }
+    /** Omits the keys. */
+    @Override
+    public String toString() {
+        return name;
+    }
 }

@@ -32,9 +32,9 @@ public final class Catalog {
     public record Table(Namespace namespace, Document options, String owner, long oid) {}
 
     /** Users do not share definitions, because a trigger can make its own session read a forged catalog. */
-private record Key(String user, Namespace namespace) {}
+    private record Key(String user, Namespace namespace) {}
 
-private record Cached(Definition definition, long nanos) {}
+    private record Cached(Definition definition, long nanos) {}
 
     /** Replaced as a whole, so that a lookup that began before a change cannot store its result. */
     private volatile Map<Key, Cached> cache = new ConcurrentHashMap<>();
@@ -51,8 +51,12 @@ private record Cached(Definition definition, long nanos) {}
 
     /** The definition of a collection or a view; null if it does not exist. */
     public Definition definition(Work work, Namespace namespace) {
-        if (work.definitions().containsKey(namespace)) { return work.definitions().get(namespace); } Map<Key, Cached> current = cache;
-        Key key = new Key(work.user(), namespace); Cached cached = current.get(key);
+        if (work.definitions().containsKey(namespace)) {
+            return work.definitions().get(namespace);
+        }
+        Map<Key, Cached> current = cache;
+        Key key = new Key(work.user(), namespace);
+        Cached cached = current.get(key);
         if (cached == null || System.nanoTime() - cached.nanos > CACHE_TIME.toNanos()) {
             cached = new Cached(load(work, namespace), System.nanoTime());
             if (cached.definition == null) {
@@ -63,7 +67,9 @@ private record Cached(Definition definition, long nanos) {}
             }
             if (!work.hasPrivateSchema()) {
                 current.put(key, cached);
-            } else { work.definitions().put(namespace, cached.definition); }
+            } else {
+                work.definitions().put(namespace, cached.definition);
+            }
         }
         return cached.definition;
     }
@@ -117,14 +123,18 @@ private record Cached(Definition definition, long nanos) {}
     }
 
     /** A collection with a TTL index. Its name is that in SQL. */
-public record Expiring(long oid, String name, long owner) {}
+    public record Expiring(long oid, String name, long owner) {}
 
-/** Those of all owners. Their options are not read, because one owner could make them too large. */
-public static List<Expiring> withTtl(Work work) {
-return work.query(Sql.of("SELECT c.oid, c.oid::regclass::text, c.relowner" + TABLES + " AND c.oid IN (SELECT indrelid FROM pg_index" + " WHERE obj_description(indexrelid, 'pg_class') LIKE '%\"expireAfterSeconds\"%')"),
- row -> new Expiring(row.getLong(1), row.getString(2), row.getLong(3))); }
+    /** Those of all owners. Their options are not read, because one owner could make them too large. */
+    public static List<Expiring> withTtl(Work work) {
+        return work.query(
+                Sql.of("SELECT c.oid, c.oid::regclass::text, c.relowner" + TABLES
+                        + " AND c.oid IN (SELECT indrelid FROM pg_index"
+                        + " WHERE obj_description(indexrelid, 'pg_class') LIKE '%\"expireAfterSeconds\"%')"),
+                row -> new Expiring(row.getLong(1), row.getString(2), row.getLong(3)));
+    }
 
-/** The collection with the unique index that has refused an array; null if it is gone. */
+    /** The collection with the unique index that has refused an array; null if it is gone. */
     public static Table of(Work work, SqlFailure.FirstArray refused) {
         return tables(
                         work,

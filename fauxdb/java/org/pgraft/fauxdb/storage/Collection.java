@@ -1,6 +1,5 @@
 package org.pgraft.fauxdb.storage;
 
-import org.pgraft.fauxdb.query.Path;
 import de.bwaldvogel.mongo.bson.Document;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -23,6 +22,7 @@ import org.pgraft.fauxdb.query.Difference;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Metadata;
+import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Update;
 import org.pgraft.fauxdb.query.Variables;
@@ -92,22 +92,31 @@ public final class Collection {
     }
 
     /** Documents that together have all values of a field. The caller closes the stream. */
-public Stream<Row> withAllValues(Path path) { return subset(new Subset(work, definition).withAllValues(path)); }
+    public Stream<Row> withAllValues(Path path) {
+        return subset(new Subset(work, definition).withAllValues(path));
+    }
 
-/** So many random documents, or else all. The caller closes the stream. */
-public Stream<Row> sample(long size) { return subset(new Subset(work, definition).sample(size)); }
+    /** So many random documents, or else all. The caller closes the stream. */
+    public Stream<Row> sample(long size) {
+        return subset(new Subset(work, definition).sample(size));
+    }
 
-private Stream<Row> subset(Sql condition) {
- if (condition == null) { return find(Query.of(Filter.all())); }
- Sql rows = Sql.concat("SELECT key, xmin AS version, doc, bson FROM " + table + " WHERE ", condition);
- return stream(Sql.concat("SELECT ", Columns.of(Selection.ALL, false), " FROM (", rows, ") AS found"), Filter.all());
-}
+    private Stream<Row> subset(Sql condition) {
+        if (condition == null) {
+            return find(Query.of(Filter.all()));
+        }
+        Sql rows = Sql.concat("SELECT key, xmin AS version, doc, bson FROM " + table + " WHERE ", condition);
+        return stream(
+                Sql.concat("SELECT ", Columns.of(Selection.ALL, false), " FROM (", rows, ") AS found"), Filter.all());
+    }
 
-private Stream<Row> stream(Sql sql, Filter filter) {
- return work.stream(sql, Collection::row).map(row -> row.bson() != null ? row : reread(row, filter, "")).filter(Objects::nonNull);
-}
+    private Stream<Row> stream(Sql sql, Filter filter) {
+        return work.stream(sql, Collection::row)
+                .map(row -> row.bson() != null ? row : reread(row, filter, ""))
+                .filter(Objects::nonNull);
+    }
 
-/** The current version of a row; null if it was deleted or no longer matches. */
+    /** The current version of a row; null if it was deleted or no longer matches. */
     private Row reread(Row row, Filter filter, String locking) {
         return work
                 .query(
@@ -148,8 +157,8 @@ private Stream<Row> stream(Sql sql, Filter filter) {
                 ? select.rows(Columns.of(selection, true), query.skip(), query.limit())
                 : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
         Plan plan = Plan.of(work, sql, analyze);
-Document result = new Document("stage", "COLLSCAN");
-result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
+        Document result = new Document("stage", "COLLSCAN");
+        result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
         for (String line : plan.lines()) {
             String found = definition.parts().keySet().stream()
                     .filter(name -> line.contains(name.replace("\"", "\"\"")))
@@ -163,7 +172,9 @@ result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
                 break;
             }
         }
-        return result.append("sql", sql.text()).append("plan", plan.lines()).append("filteredInMemory", !select.isExact());
+        return result.append("sql", sql.text())
+                .append("plan", plan.lines())
+                .append("filteredInMemory", !select.isExact());
     }
 
     /** Rejects documents that do not match the validator of the collection, from now on. */

@@ -1,13 +1,13 @@
 package org.pgraft.fauxdb.storage;
 
-import org.pgraft.fauxdb.query.Collation;
-import java.util.function.Predicate;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Path;
 
 /**
@@ -77,20 +77,34 @@ public record Definition(Namespace namespace, Document options, Map<String, Inde
     }
 
     /** Whether the field is the first one of such an index. */
-boolean startsIndex(Path path, Predicate<Index> kind) {
- return !path.equals(Path.ID) && parts.values().stream().anyMatch(index -> index.keys().get(0).path().equals(path) && kind.test(index)); }
+    boolean startsIndex(Path path, Predicate<Index> kind) {
+        return !path.equals(Path.ID)
+                && parts.values().stream()
+                        .anyMatch(index -> index.keys().get(0).path().equals(path) && kind.test(index));
+    }
 
-/** The name in SQL of the collation, if the field has an index with it; otherwise null. */
-String indexedCollation(Path path, Collation collation) {
- return parts.entrySet().stream().filter(part -> part.getKey().contains(Index.COLLATED_PART)).map(Map.Entry::getValue)
-  .filter(index -> index.keys().stream().anyMatch(key -> key.path().equals(path)) && Values.equal(index.specification().get("collation"), collation.specification()))
-  .map(index -> index.collationName(namespace)).findAny().orElse(null); }
+    /** The name in SQL of the collation, if the field has an index with it; otherwise null. */
+    String indexedCollation(Path path, Collation collation) {
+        return parts.entrySet().stream()
+                .filter(part -> part.getKey().contains(Index.COLLATED_PART))
+                .map(Map.Entry::getValue)
+                .filter(index ->
+                        index.keys().stream().anyMatch(key -> key.path().equals(path))
+                                && Values.equal(index.specification().get("collation"), collation.specification()))
+                .map(index -> index.collationName(namespace))
+                .findAny()
+                .orElse(null);
+    }
 
-/** False for the indexes of earlier versions, which lack {@link FieldSql#lexemes}. */
-boolean findsRangesInArrays(Path path) {
-return parts.entrySet().stream().anyMatch(part -> part.getKey().contains(Index.ARRAY_PART) && part.getValue().keys().stream().anyMatch(key -> key.path().equals(path))); }
+    /** False for the indexes of earlier versions, which lack {@link FieldSql#lexemes}. */
+    boolean findsRangesInArrays(Path path) {
+        return parts.entrySet().stream()
+                .anyMatch(part -> part.getKey().contains(Index.ARRAY_PART)
+                        && part.getValue().keys().stream()
+                                .anyMatch(key -> key.path().equals(path)));
+    }
 
-boolean hasIndexBelow(Path path) {
+    boolean hasIndexBelow(Path path) {
         return !path.equals(Path.ID)
                 && parts.values().stream()
                         .anyMatch(index -> index.keys().get(0).path().startsWith(path));

@@ -86,14 +86,23 @@ record FieldSql(Path path) {
                         + ") COLLATE \"C\" ELSE " + key() + " END";
     }
 
-/** Always true. Without a condition, the planner considers even an empty GIN index too expensive. */
-String anyKey() { return keys() + " && ARRAY['']"; }
+    /** Always true. Without a condition, the planner considers even an empty GIN index too expensive. */
+    String anyKey() {
+        return keys() + " && ARRAY['']";
+    }
 
-/** See {@link KeyPrefixes}. */
-String lexemes() { return "fauxdb.lexemes(" + keys() + ")"; }
+    /** See {@link KeyPrefixes}. */
+    String lexemes() {
+        return "fauxdb.lexemes(" + keys() + ")";
+    }
 
-/** A string with a collation; empty if it is too long for a B-tree, and null for other types. Valid for the shape PLAIN. */
-String collated(String collation) {
- String text = value() + " #>> '{}'";
- return "(CASE WHEN jsonb_typeof(" + value() + ") <> 'string' THEN NULL WHEN octet_length(" + text + ") > 2000 THEN '' ELSE " + text + " END) COLLATE " + collation; }
+    /**
+     * A string with a collation; empty if it is too long for a B-tree, and null for other types. Valid for the shape
+     * PLAIN.
+     */
+    String collated(String collation) {
+        String text = value() + " #>> '{}'";
+        return "(CASE WHEN jsonb_typeof(" + value() + ") <> 'string' THEN NULL WHEN octet_length(" + text
+                + ") > 2000 THEN '' ELSE " + text + " END) COLLATE " + collation;
+    }
 }

@@ -1,15 +1,14 @@
 package org.pgraft.fauxdb.storage;
 
-import java.util.function.Function;
-import java.util.stream.Stream;
-import org.pgraft.fauxdb.bson.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.bson.Values.Rank;
 import org.pgraft.fauxdb.query.Filter;
@@ -28,9 +27,12 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     record Condition(Sql sql, boolean exact) {}
 
     private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
-    private static final int MAX_TEXT = 200_000; private static final int MAX_SHOWN = 50;
+    private static final int MAX_TEXT = 200_000;
+    private static final int MAX_SHOWN = 50;
 
-FilterSql(Map<Path, Shape> shapes, Definition collection) { this(shapes, collection, false); }
+    FilterSql(Map<Path, Shape> shapes, Definition collection) {
+        this(shapes, collection, false);
+    }
 
     Condition translate(Filter filter) {
         if (filter instanceof Filter.And and) {
@@ -66,20 +68,31 @@ FilterSql(Map<Path, Shape> shapes, Definition collection) { this(shapes, collect
             return prefix(matches);
         } else if (filter instanceof Filter.ElemMatch match) {
             return elemMatch(match);
-        } else if (filter instanceof Filter.Collated collated && collection != null) { return collated(collated); } else if (filter instanceof Filter.Beyond beyond && isOrdered(beyond.bound())) { return beyond(beyond); }
+        } else if (filter instanceof Filter.Collated collated && collection != null) {
+            return collated(collated);
+        } else if (filter instanceof Filter.Beyond beyond && isOrdered(beyond.bound())) {
+            return beyond(beyond);
+        }
         return UNKNOWN;
     }
 
     /** The two bounds of a range must be next to each other, or an index would use only one of them. */
-private Condition and(List<Filter> parts) {
- if (parts.size() == 2 && parts.get(0) instanceof Filter.Range low && parts.get(1) instanceof Filter.Range high && low.path().equals(high.path()) && !needsLiterals(new FieldSql(low.path()))) {
-  Function<Shape, Sql> both = shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues).combine(parts, " AND ").sql;
-  return new Condition(byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)), isOrdered(low.bound()) && isOrdered(high.bound()));
- }
- return combine(parts, " AND ");
-}
+    private Condition and(List<Filter> parts) {
+        if (parts.size() == 2
+                && parts.get(0) instanceof Filter.Range low
+                && parts.get(1) instanceof Filter.Range high
+                && low.path().equals(high.path())
+                && !needsLiterals(new FieldSql(low.path()))) {
+            Function<Shape, Sql> both = shape ->
+                    new FilterSql(Map.of(low.path(), shape), collection, showsValues).combine(parts, " AND ").sql;
+            return new Condition(
+                    byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)),
+                    isOrdered(low.bound()) && isOrdered(high.bound()));
+        }
+        return combine(parts, " AND ");
+    }
 
-private Condition combine(List<Filter> filters, String operator) {
+    private Condition combine(List<Filter> filters, String operator) {
         List<Sql> parts = new ArrayList<>();
         boolean exact = true;
         int length = 0;
@@ -107,9 +120,11 @@ private Condition combine(List<Filter> filters, String operator) {
     }
 
     /** PostgreSQL can use a partial index only if the values are in the text. */
-private boolean needsLiterals(FieldSql field) { return collection == null || collection.isInPartialFilter(field.path()); }
+    private boolean needsLiterals(FieldSql field) {
+        return collection == null || collection.isInPartialFilter(field.path());
+    }
 
-private Sql key(FieldSql field, String key) {
+    private Sql key(FieldSql field, String key) {
         return showsValues || needsLiterals(field) ? Sql.of(Sql.literal(key)) : Sql.of("?::text", key);
     }
 
@@ -125,49 +140,66 @@ private Sql key(FieldSql field, String key) {
         boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
         boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
         return new Condition(
-                byShape(field, plain, () -> wholeArray ? withArrays(field, values) : Sql.concat(field.keys(), " && ", list)), exact);
+                byShape(
+                        field,
+                        plain,
+                        () -> wholeArray ? withArrays(field, values) : Sql.concat(field.keys(), " && ", list)),
+                exact);
     }
 
     /** An equal array has the same first element. */
-private static Sql withArrays(FieldSql field, Set<Object> values) {
- List<String> keys = new ArrayList<>();
- for (Object value : values) {
-  keys.add(Keys.of(value));
-  if (value instanceof List<?> list) { keys.add(list.isEmpty() ? "" : Keys.of(list.get(0))); }
- }
- return Sql.of(field.keys() + " && ?::text[]", (Object) keys.toArray(String[]::new));
-}
+    private static Sql withArrays(FieldSql field, Set<Object> values) {
+        List<String> keys = new ArrayList<>();
+        for (Object value : values) {
+            keys.add(Keys.of(value));
+            if (value instanceof List<?> list) {
+                keys.add(list.isEmpty() ? "" : Keys.of(list.get(0)));
+            }
+        }
+        return Sql.of(field.keys() + " && ?::text[]", (Object) keys.toArray(String[]::new));
+    }
 
-/** The index has long strings as the empty one. */
-private Condition collated(Filter.Collated filter) {
- String collation = collection.indexedCollation(filter.path(), filter.collation());
- List<Object> values = filter.original() instanceof Filter.In in ? new ArrayList<>(in.values()) : List.of(((Filter.Range) filter.original()).bound());
- if (collation == null || !values.stream().allMatch(String.class::isInstance)) { return UNKNOWN; }
- FieldSql field = new FieldSql(filter.path());
- String text = field.collated(collation);
- String[] strings = Stream.concat(values.stream(), Stream.of("")).map(value -> Json.escape((String) value)).toArray(String[]::new);
- Sql plain = filter.original() instanceof Filter.Range range
-  ? Sql.of("(" + text + (range.greater() ? " >= ?" : " <= ?") + " OR " + text + " = '')", strings[0])
-  : Sql.of(text + " = ANY (?::text[])", (Object) strings);
- return new Condition(byShape(field, () -> plain, () -> Sql.of(field.anyKey())), false);
-}
+    /** The index has long strings as the empty one. */
+    private Condition collated(Filter.Collated filter) {
+        String collation = collection.indexedCollation(filter.path(), filter.collation());
+        List<Object> values = filter.original() instanceof Filter.In in
+                ? new ArrayList<>(in.values())
+                : List.of(((Filter.Range) filter.original()).bound());
+        if (collation == null || !values.stream().allMatch(String.class::isInstance)) {
+            return UNKNOWN;
+        }
+        FieldSql field = new FieldSql(filter.path());
+        String text = field.collated(collation);
+        String[] strings = Stream.concat(values.stream(), Stream.of(""))
+                .map(value -> Json.escape((String) value))
+                .toArray(String[]::new);
+        Sql plain = filter.original() instanceof Filter.Range range
+                ? Sql.of("(" + text + (range.greater() ? " >= ?" : " <= ?") + " OR " + text + " = '')", strings[0])
+                : Sql.of(text + " = ANY (?::text[])", (Object) strings);
+        return new Condition(byShape(field, () -> plain, () -> Sql.of(field.anyKey())), false);
+    }
 
-private Condition beyond(Filter.Beyond filter) {
- FieldSql field = new FieldSql(filter.path());
- String key = Keys.of(filter.bound());
- String low = filter.greater() ? key : "";
- String high = filter.greater() ? Keys.first(Rank.values().length) : key + Keys.NEXT;
- return new Condition(byShape(field, () -> plainBetween(field, low, high), () -> Sql.of(field.anyKey())), false);
-}
+    private Condition beyond(Filter.Beyond filter) {
+        FieldSql field = new FieldSql(filter.path());
+        String key = Keys.of(filter.bound());
+        String low = filter.greater() ? key : "";
+        String high = filter.greater() ? Keys.first(Rank.values().length) : key + Keys.NEXT;
+        return new Condition(byShape(field, () -> plainBetween(field, low, high), () -> Sql.of(field.anyKey())), false);
+    }
 
-/** Whether other keys compare with the key of this value as their values do. */
-private static boolean isOrdered(Object value) {
- return !List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY).contains(Values.rank(value)) && !Keys.isLong(Keys.of(value)); }
+    /** Whether other keys compare with the key of this value as their values do. */
+    private static boolean isOrdered(Object value) {
+        return !List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY)
+                        .contains(Values.rank(value))
+                && !Keys.isLong(Keys.of(value));
+    }
 
-private Condition range(Filter.Range range) {
- if (!isOrdered(range.bound())) { return UNKNOWN; }
- Rank rank = Values.rank(range.bound());
- String key = Keys.of(range.bound());
+    private Condition range(Filter.Range range) {
+        if (!isOrdered(range.bound())) {
+            return UNKNOWN;
+        }
+        Rank rank = Values.rank(range.bound());
+        String key = Keys.of(range.bound());
         // NaN is comparable only with itself.
         String first = Values.isNaN(range.bound())
                 ? key
@@ -180,17 +212,27 @@ private Condition range(Filter.Range range) {
     }
 
     private Sql between(FieldSql field, String low, String high) {
- return byShape(field, () -> plainBetween(field, low, high), () -> {
-  Sql exact = Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
-  // The subquery parses the prefixes once.
-  return collection == null || !collection.findsRangesInArrays(field.path()) ? exact
-   : Sql.concat("(", exact, Sql.of(" AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))", KeyPrefixes.between(low, high)));
- }); }
+        return byShape(field, () -> plainBetween(field, low, high), () -> {
+            Sql exact =
+                    Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
+            // The subquery parses the prefixes once.
+            return collection == null || !collection.findsRangesInArrays(field.path())
+                    ? exact
+                    : Sql.concat(
+                            "(",
+                            exact,
+                            Sql.of(
+                                    " AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))",
+                                    KeyPrefixes.between(low, high)));
+        });
+    }
 
-private Sql plainBetween(FieldSql field, String low, String high) {
- return Sql.concat("(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")"); }
+    private Sql plainBetween(FieldSql field, String low, String high) {
+        return Sql.concat(
+                "(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")");
+    }
 
-private Condition prefix(Filter.Matches matches) {
+    private Condition prefix(Filter.Matches matches) {
         String start = Keys.of(matches.regex().prefix());
         if (matches.regex().prefix().isEmpty() || Keys.isLong(start)) {
             return UNKNOWN;
@@ -212,11 +254,18 @@ private Condition prefix(Filter.Matches matches) {
         List<Filter> implied = new ArrayList<>();
         for (Filter part : match.element().conjuncts()) {
             if (part instanceof Filter.Leaf leaf) {
- Path path = new Path(Stream.concat(match.path().steps().stream(), leaf.path().steps().stream()).toList());
- if (path.steps().stream().anyMatch(step -> step.matches("\\d+"))) { continue; }
- if (part instanceof Filter.In in && !in.values().contains(null)) { implied.add(new Filter.In(path, in.values())); }
- else if (part instanceof Filter.Range range && Values.rank(range.bound()) != Rank.NULL) { implied.add(new Filter.Range(path, range.greater(), range.inclusive(), range.bound())); }
-} }
-return new Condition(combine(implied, " AND ").sql, false);
+                Path path = new Path(Stream.concat(match.path().steps().stream(), leaf.path().steps().stream())
+                        .toList());
+                if (path.steps().stream().anyMatch(step -> step.matches("\\d+"))) {
+                    continue;
+                }
+                if (part instanceof Filter.In in && !in.values().contains(null)) {
+                    implied.add(new Filter.In(path, in.values()));
+                } else if (part instanceof Filter.Range range && Values.rank(range.bound()) != Rank.NULL) {
+                    implied.add(new Filter.Range(path, range.greater(), range.inclusive(), range.bound()));
+                }
+            }
+        }
+        return new Condition(combine(implied, " AND ").sql, false);
     }
 }

@@ -55,7 +55,8 @@ public record GeoIndex(Index index, Path path, boolean spherical) {
     /** Fails if the document has a location that MongoDB can index, but FauxDB cannot. */
     void checkPoints(Document document) {
         if (index.partial().matches(document)
-                && path.values(document).stream().anyMatch(value -> value instanceof Document && Point.of(value) == null)) {
+                && path.values(document).stream()
+                        .anyMatch(value -> value instanceof Document && Point.of(value) == null)) {
             throw Code.unsupported("the names of the coordinates in " + path);
         }
     }

@@ -1,7 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
-import de.bwaldvogel.mongo.bson.ObjectId;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,12 +29,12 @@ import org.pgraft.fauxdb.query.Variables;
  * @param partial the documents in the index
  */
 public record Index(Document specification, List<Sort.Key> keys, Filter partial) {
-    
 
     public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
-    static final String ARRAY_PART = "$items"; static final String COLLATED_PART = "$icu";
-static final String COLLATION_PREFIX = "fauxdb$";
+    static final String ARRAY_PART = "$items";
+    static final String COLLATED_PART = "$icu";
+    static final String COLLATION_PREFIX = "fauxdb$";
     static final int MAX_FIELDS = 32;
 
     /** Checks the specification of a client. */
@@ -88,9 +87,9 @@ static final String COLLATION_PREFIX = "fauxdb$";
                 keys,
                 FilterParser.parse((Document) typesAsRanges(fields.document("partialFilterExpression")), variables));
         if (!index.condition().exact()) {
-            throw Code.CannotCreateIndex.error(
-                    "FauxDB supports only $exists, $type with " + String.join(", ", new TreeSet<>(FilterParser.SMALLEST.keySet()))
-                            + ", and comparisons with single values that need no collation in partialFilterExpression");
+            throw Code.CannotCreateIndex.error("FauxDB supports only $exists, $type with "
+                    + String.join(", ", new TreeSet<>(FilterParser.SMALLEST.keySet()))
+                    + ", and comparisons with single values that need no collation in partialFilterExpression");
         }
         return index;
     }
@@ -158,7 +157,9 @@ static final String COLLATION_PREFIX = "fauxdb$";
     static void collectPaths(Filter filter, Set<Path> paths) {
         if (filter instanceof Filter.Leaf leaf) {
             paths.add(leaf.path());
-        } else if (filter instanceof Filter.Beyond beyond) { paths.add(beyond.path()); } else if (filter instanceof Filter.And and) {
+        } else if (filter instanceof Filter.Beyond beyond) {
+            paths.add(beyond.path());
+        } else if (filter instanceof Filter.And and) {
             and.parts().forEach(part -> collectPaths(part, paths));
         } else if (filter instanceof Filter.Or or) {
             or.parts().forEach(part -> collectPaths(part, paths));
@@ -177,11 +178,15 @@ static final String COLLATION_PREFIX = "fauxdb$";
     }
 
     /** Whether its B-tree has all documents. That of a sparse index has. */
-boolean isComplete() { return !specification.containsKey("partialFilterExpression"); }
+    boolean isComplete() {
+        return !specification.containsKey("partialFilterExpression");
+    }
 
-boolean isSparse() { return specification.containsKey("sparse"); }
+    boolean isSparse() {
+        return specification.containsKey("sparse");
+    }
 
-boolean isUnique() {
+    boolean isUnique() {
         return specification.containsKey("unique");
     }
 
@@ -222,12 +227,18 @@ boolean isUnique() {
             return SearchIndexes.create(this, namespace, suffix);
         }
         List<String> statements = new ArrayList<>();
-if (!collation().isSimple()) { statements.add(createCollation(namespace)); }
-for (IndexPart part : IndexPart.of(this, namespace)) {
- // No collection has "$" in its name.
- String name = Sql.identifier(Namespace.truncate(namespace.table() + "$" + name(), 44) + part.label() + "$" + suffix);
- statements.add("CREATE " + (part.unique() ? "UNIQUE " : "") + "INDEX " + name + " ON " + namespace.sql() + " " + part.columns() + " WHERE " + part.condition());
- statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS " + Sql.literal(Catalog.MARK + Json.write(specification)));
-}
-return statements; }
+        if (!collation().isSimple()) {
+            statements.add(createCollation(namespace));
+        }
+        for (IndexPart part : IndexPart.of(this, namespace)) {
+            // No collection has "$" in its name.
+            String name = Sql.identifier(
+                    Namespace.truncate(namespace.table() + "$" + name(), 44) + part.label() + "$" + suffix);
+            statements.add("CREATE " + (part.unique() ? "UNIQUE " : "") + "INDEX " + name + " ON " + namespace.sql()
+                    + " " + part.columns() + " WHERE " + part.condition());
+            statements.add("COMMENT ON INDEX " + Sql.identifier(namespace.database()) + "." + name + " IS "
+                    + Sql.literal(Catalog.MARK + Json.write(specification)));
+        }
+        return statements;
+    }
 }

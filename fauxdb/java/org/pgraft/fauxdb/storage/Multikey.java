@@ -1,9 +1,9 @@
 package org.pgraft.fauxdb.storage;
 
-import java.util.regex.Pattern;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
-import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.pgraft.fauxdb.bson.Code;
@@ -69,10 +69,10 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
         """;
 
     /**
- * Creates the key table. Default privileges may grant it to roles that must not see all documents, so it has row
- * security without a policy.
- */
-private static final String ENABLE = """
+     * Creates the key table. Default privileges may grant it to roles that must not see all documents, so it has row
+     * security without a policy.
+     */
+    private static final String ENABLE = """
         DECLARE
           collection regclass := %1$L;
           owner regrole := (SELECT relowner FROM pg_class WHERE oid = collection);
@@ -99,7 +99,7 @@ private static final String ENABLE = """
         END
         """;
 
-/** The name of the row trigger, the key table and the function. */
+    /** The name of the row trigger, the key table and the function. */
     private String name() {
         return "$keys" + part.substring(part.lastIndexOf('$'));
     }
@@ -118,8 +118,9 @@ private static final String ENABLE = """
                 + " FOR EACH ROW WHEN (" + index.hasArray("NEW.doc") + ") EXECUTE FUNCTION fauxdb.require_multikey("
                 + Sql.literal(part) + ")");
         // For fauxdb.allow_arrays(). Only the owner can write this comment.
-work.run("COMMENT ON TRIGGER " + Sql.identifier(name()) + " ON " + namespace.sql() + " IS " + Sql.literal(script()));
-if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
+        work.run("COMMENT ON TRIGGER " + Sql.identifier(name()) + " ON " + namespace.sql() + " IS "
+                + Sql.literal(script()));
+        if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
             withoutRowSecurity(() -> {
                 if (work.exists("SELECT FROM " + namespace.sql() + " WHERE " + index.hasArray("doc") + " LIMIT 1")) {
                     enable();
@@ -139,10 +140,11 @@ if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read c
 
     /** Makes the index a multikey index, unless it is one. Writes to the collection wait meanwhile; reads do not. */
     void enable() {
-work.execute(Sql.of("SELECT fauxdb.run_script(?::regclass, ?)", namespace.sql(), script())); }
+        work.execute(Sql.of("SELECT fauxdb.run_script(?::regclass, ?)", namespace.sql(), script()));
+    }
 
-/** A block of PL/pgSQL, as a pattern for format(). Its argument is the collection, which can be renamed. */
-private String script() {
+    /** A block of PL/pgSQL, as a pattern for format(). Its argument is the collection, which can be renamed. */
+    private String script() {
         List<String> keys = IntStream.range(0, index.keys().size())
                 .boxed()
                 .flatMap(i -> keyColumns("(e->" + i + ")").stream())
@@ -162,18 +164,22 @@ private String script() {
         String entries = "LATERAL (SELECT fauxdb.entries(doc, " + paths + ", "
                 + index.specification().containsKey("sparse") + ") AS e WHERE " + index.where() + ") entries";
         String fields = names.stream().map(name -> "entry." + name).collect(Collectors.joining(", "));
-Map<String, String> parts = Map.of(
-"name", qualifiedName(),
-"nameText", Sql.literal(qualifiedName()),
-"trigger", Sql.identifier(name()),
-"truncate", truncateTrigger(),
-"truncateText", Sql.literal(truncateTrigger()),
-"keys", "SELECT DISTINCT " + values + " FROM " + entries,
-"columns", columns,
-"body", Sql.literal(TRIGGER.formatted(qualifiedName(), entries, values, columns, fields)),
-"index", Sql.literal(part),
-"collation", index.collation().isSimple() ? "NULL" : index.createCollation(namespace));
-return Pattern.compile("<(\\w+)>").matcher(ENABLE).replaceAll(found -> Matcher.quoteReplacement(parts.get(found.group(1)).replace("%", "%%"))); }
+        Map<String, String> parts = Map.of(
+                "name", qualifiedName(),
+                "nameText", Sql.literal(qualifiedName()),
+                "trigger", Sql.identifier(name()),
+                "truncate", truncateTrigger(),
+                "truncateText", Sql.literal(truncateTrigger()),
+                "keys", "SELECT DISTINCT " + values + " FROM " + entries,
+                "columns", columns,
+                "body", Sql.literal(TRIGGER.formatted(qualifiedName(), entries, values, columns, fields)),
+                "index", Sql.literal(part),
+                "collation", index.collation().isSimple() ? "NULL" : index.createCollation(namespace));
+        return Pattern.compile("<(\\w+)>")
+                .matcher(ENABLE)
+                .replaceAll(found ->
+                        Matcher.quoteReplacement(parts.get(found.group(1)).replace("%", "%%")));
+    }
 
     private List<String> keyColumns(String value) {
         String key = "fauxdb.key(" + value + ", true) COLLATE \"C\"";

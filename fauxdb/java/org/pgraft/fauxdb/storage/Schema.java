@@ -145,8 +145,13 @@ public final class Schema {
         setOptions(definition.options());
         if (moves) {
             uniqueIndexes(require()).forEach(Multikey::create);
-// Queries name the collations in the schema of the collection.
-definition.indexes().stream().filter(index -> !index.collation().isSimple()).forEach(index -> { dropIndex(index); createIndex(index); });
+            // Queries name the collations in the schema of the collection.
+            definition.indexes().stream()
+                    .filter(index -> !index.collation().isSimple())
+                    .forEach(index -> {
+                        dropIndex(index);
+                        createIndex(index);
+                    });
         }
     }
 

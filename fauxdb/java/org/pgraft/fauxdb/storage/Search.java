@@ -44,7 +44,8 @@ final class Search implements QuerySql {
 
     private static boolean searches(Definition collection, Filter filter) {
         return filter.contains(Filter.Ranked.class)
-                || (filter.contains(Filter.Within.class) && GeoIndex.all(collection).findAny().isPresent());
+                || (filter.contains(Filter.Within.class)
+                        && GeoIndex.all(collection).findAny().isPresent());
     }
 
     private static boolean sortsByMetadata(Query query) {
@@ -119,9 +120,15 @@ final class Search implements QuerySql {
     }
 
     private FilterSql.Condition combine(List<Filter> filters, String operator, boolean required) {
-        List<FilterSql.Condition> parts = filters.stream().map(part -> translate(part, required)).toList();
+        List<FilterSql.Condition> parts =
+                filters.stream().map(part -> translate(part, required)).toList();
         return new FilterSql.Condition(
-                Sql.concat("(", Sql.join(operator, parts.stream().map(FilterSql.Condition::sql).toList()), ")"),
+                Sql.concat(
+                        "(",
+                        Sql.join(
+                                operator,
+                                parts.stream().map(FilterSql.Condition::sql).toList()),
+                        ")"),
                 parts.stream().allMatch(FilterSql.Condition::exact));
     }
 
@@ -171,7 +178,8 @@ final class Search implements QuerySql {
         if (ranked instanceof Filter.Near) {
             order.add(column(Metadata.DISTANCE));
         }
-        return order.add(metadata() == Metadata.POSITION ? Capped.POSITION : "key").toString();
+        return order.add(metadata() == Metadata.POSITION ? Capped.POSITION : "key")
+                .toString();
     }
 
     /** The rows that pass the condition. */
@@ -190,7 +198,8 @@ final class Search implements QuerySql {
         }
         // GiST can sort by distance only in the plane. A lateral join is a nested loop: it reads one ring after the
         // other, and stops at the limit. An ORDER BY around it could read all rings.
-        List<Proximity.Ring> rings = inRings ? near.proximity().rings() : List.of(near.proximity().whole());
+        List<Proximity.Ring> rings =
+                inRings ? near.proximity().rings() : List.of(near.proximity().whole());
         String distance = column(Metadata.DISTANCE);
         return Sql.concat(
                 Sql.of(

@@ -1,7 +1,5 @@
 package org.pgraft.fauxdb.storage;
 
-import java.util.stream.Stream;
-import org.pgraft.fauxdb.bson.Values;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -11,6 +9,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Sort;
@@ -25,35 +25,45 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * exist. So outdated knowledge about indexes can make a query slow, but not wrong.
  */
 final class Select implements QuerySql {
-    private static final int MAX_SPLITS = 4; private static final int MAX_GAPS = 8;
+    private static final int MAX_SPLITS = 4;
+    private static final int MAX_GAPS = 8;
 
     private final Definition collection;
     private final Query query;
     private final Set<Path> equal = new HashSet<>();
-private final Set<Path> ranged = new HashSet<>();
-private final OrderedElements elements;
+    private final Set<Path> ranged = new HashSet<>();
+    private final OrderedElements elements;
     private final List<Path> splits;
-    private final boolean indexed; private final boolean choosesIndex;
+    private final boolean indexed;
+    private final boolean choosesIndex;
     private final List<FilterSql.Condition> conditions = new ArrayList<>();
 
     Select(Definition collection, Query query) {
         this.collection = collection;
         this.query = query;
         elements = OrderedElements.of(collection, query);
-Set<Path> candidates = new LinkedHashSet<>(elements == null ? List.of() : elements.paths());
+        Set<Path> candidates = new LinkedHashSet<>(elements == null ? List.of() : elements.paths());
         for (Filter part : query.filter().conjuncts()) {
             if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
                 candidates.add(((Filter.Leaf) part).path());
                 if (part instanceof Filter.In in) {
                     equal.add(in.path());
-                } else if (!(part instanceof Filter.Matches matches) || !matches.regex().prefix().isEmpty()) { ranged.add(((Filter.Leaf) part).path()); }
+                } else if (!(part instanceof Filter.Matches matches)
+                        || !matches.regex().prefix().isEmpty()) {
+                    ranged.add(((Filter.Leaf) part).path());
+                }
             } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
                 candidates.add(missing.path());
-            } else if (part instanceof Filter.Exists exists && collection.startsIndex(exists.path(), Index::isSparse)) { candidates.add(exists.path()); }
-else if (part instanceof Filter.Collated collated) { candidates.add(collated.path()); }
-else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); }
+            } else if (part instanceof Filter.Exists exists && collection.startsIndex(exists.path(), Index::isSparse)) {
+                candidates.add(exists.path());
+            } else if (part instanceof Filter.Collated collated) {
+                candidates.add(collated.path());
+            } else if (part instanceof Filter.Beyond beyond) {
+                candidates.add(beyond.path());
+            }
         }
-        ranged.removeIf(path -> !collection.findsRangesInArrays(path)); boolean byId = equal.contains(Path.ID);
+        ranged.removeIf(path -> !collection.findsRangesInArrays(path));
+        boolean byId = equal.contains(Path.ID);
         Set<Path> filtered = new HashSet<>();
         Index.collectPaths(query.filter(), filtered);
         query.sort().keys().forEach(key -> candidates.add(key.path()));
@@ -64,7 +74,8 @@ else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); 
                         .limit(MAX_SPLITS)
                         .toList();
         indexed = !splits.isEmpty() || (!byId && filtered.stream().anyMatch(collection::hasIndexBelow));
-        choosesIndex = !byId && indexesCompete(filtered); for (int branch = 0; branch <= splits.size(); branch++) {
+        choosesIndex = !byId && indexesCompete(filtered);
+        for (int branch = 0; branch <= splits.size(); branch++) {
             conditions.add(condition(branch));
         }
     }
@@ -74,14 +85,29 @@ else if (part instanceof Filter.Beyond beyond) { candidates.add(beyond.path()); 
         return conditions.stream().allMatch(FilterSql.Condition::exact);
     }
 
-    /** Whether several indexes fit a part of the query, and none fits all of it. The best one then depends on the values. */
-private boolean indexesCompete(Set<Path> filtered) {
- if (filtered.size() + query.sort().keys().size() < 2) { return false; }
- List<Path> used = Stream.concat(filtered.stream(), query.sort().keys().stream().limit(1).map(Sort.Key::path)).filter(path -> path.equals(Path.ID) || collection.isIndexed(path)).distinct().toList();
- return used.size() > 1 && collection.indexes().stream().noneMatch(index -> index.keys().stream().limit(used.size()).map(Sort.Key::path).toList().containsAll(used));
-}
+    /**
+     * Whether several indexes fit a part of the query, and none fits all of it. The best one then depends on the
+     * values.
+     */
+    private boolean indexesCompete(Set<Path> filtered) {
+        if (filtered.size() + query.sort().keys().size() < 2) {
+            return false;
+        }
+        List<Path> used = Stream.concat(
+                        filtered.stream(), query.sort().keys().stream().limit(1).map(Sort.Key::path))
+                .filter(path -> path.equals(Path.ID) || collection.isIndexed(path))
+                .distinct()
+                .toList();
+        return used.size() > 1
+                && collection.indexes().stream()
+                        .noneMatch(index -> index.keys().stream()
+                                .limit(used.size())
+                                .map(Sort.Key::path)
+                                .toList()
+                                .containsAll(used));
+    }
 
-/** Branch n has its first array in the field n. The last branch has none. */
+    /** Branch n has its first array in the field n. The last branch has none. */
     private Map<Path, Shape> shapes(int branch) {
         Map<Path, Shape> shapes = new HashMap<>();
         for (int i = 0; i <= branch && i < splits.size(); i++) {
@@ -91,32 +117,42 @@ private boolean indexesCompete(Set<Path> filtered) {
     }
 
     private FilterSql.Condition condition(int branch) {
-        FilterSql.Condition filter =
-                new FilterSql(shapes(branch), collection, choosesIndex).translate(query.filter());
+        FilterSql.Condition filter = new FilterSql(shapes(branch), collection, choosesIndex).translate(query.filter());
         List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
-        if (branch < splits.size() && !equal.contains(splits.get(branch)) && !ranged.contains(splits.get(branch))) { parts.add(Sql.of(new FieldSql(splits.get(branch)).anyKey()));
+        if (branch < splits.size() && !equal.contains(splits.get(branch)) && !ranged.contains(splits.get(branch))) {
+            parts.add(Sql.of(new FieldSql(splits.get(branch)).anyKey()));
         }
         for (int i = 0; i <= branch && i < splits.size(); i++) {
             parts.add(Sql.of(
                     i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
         }
-        if (!indexed && !equal.contains(Path.ID)) { query.filter().conjuncts().forEach(part -> addGaps(part, parts)); }
-return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
+        if (!indexed && !equal.contains(Path.ID)) {
+            query.filter().conjuncts().forEach(part -> addGaps(part, parts));
+        }
+        return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
     }
 
-/**
- * For {@code $ne} and {@code $nin}: the ranges between the keys. These are in the text, because the index helps only
- * if most documents have one of the values.
- */
-private void addGaps(Filter filter, List<Sql> parts) {
- if (filter instanceof Filter.Not not && not.part() instanceof Filter.In in && in.values().size() <= MAX_GAPS
-   && collection.startsIndex(in.path(), Index::isComplete) && new FilterSql(Map.of(), collection).translate(in).exact()) {
-  FieldSql field = new FieldSql(in.path());
-  StringBuilder gaps = new StringBuilder("(" + field.isArray() + " AND " + field.anyKey() + " OR true");
-  in.values().stream().map(Keys::of).sorted(Values::compareStrings).map(Sql::literal)
-   .forEach(key -> gaps.append(" AND " + field.key() + " < " + key + " OR " + field.key() + " > " + key));
-  parts.add(Sql.of(gaps + ")"));
- } }
+    /**
+     * For {@code $ne} and {@code $nin}: the ranges between the keys. These are in the text, because the index helps
+     * only if most documents have one of the values.
+     */
+    private void addGaps(Filter filter, List<Sql> parts) {
+        if (filter instanceof Filter.Not not
+                && not.part() instanceof Filter.In in
+                && in.values().size() <= MAX_GAPS
+                && collection.startsIndex(in.path(), Index::isComplete)
+                && new FilterSql(Map.of(), collection).translate(in).exact()) {
+            FieldSql field = new FieldSql(in.path());
+            StringBuilder gaps = new StringBuilder("(" + field.isArray() + " AND " + field.anyKey() + " OR true");
+            in.values().stream()
+                    .map(Keys::of)
+                    .sorted(Values::compareStrings)
+                    .map(Sql::literal)
+                    .forEach(key ->
+                            gaps.append(" AND " + field.key() + " < " + key + " OR " + field.key() + " > " + key));
+            parts.add(Sql.of(gaps + ")"));
+        }
+    }
 
     /**
      * The order. Unless an index gives one, _id is the last key: rows move when they are updated, and pages must be
@@ -150,13 +186,25 @@ private void addGaps(Filter filter, List<Sql> parts) {
                         .append(" AS s")
                         .append(i);
             }
-            Sql select = Sql.concat("SELECT key, xmin AS version, doc, bson", keys, " FROM " + collection.namespace().sql() + " WHERE ");
-Sql condition = conditions.get(branch).sql();
-if (elements != null && branch < splits.size() && splits.subList(0, branch + 1).equals(elements.paths()) && OrderedElements.isPage(skip, limit)) {
- branches.add(elements.branch(select, condition, orderBy, skip + limit, new FilterSql(shapes(branch), collection)));
-} else {
- branches.add(Sql.concat("(", select, condition, splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)), ")"));
-}
+            Sql select = Sql.concat(
+                    "SELECT key, xmin AS version, doc, bson",
+                    keys,
+                    " FROM " + collection.namespace().sql() + " WHERE ");
+            Sql condition = conditions.get(branch).sql();
+            if (elements != null
+                    && branch < splits.size()
+                    && splits.subList(0, branch + 1).equals(elements.paths())
+                    && OrderedElements.isPage(skip, limit)) {
+                branches.add(elements.branch(
+                        select, condition, orderBy, skip + limit, new FilterSql(shapes(branch), collection)));
+            } else {
+                branches.add(Sql.concat(
+                        "(",
+                        select,
+                        condition,
+                        splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)),
+                        ")"));
+            }
         }
         return Sql.concat(
                 "SELECT ",

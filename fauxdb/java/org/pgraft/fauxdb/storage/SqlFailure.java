@@ -52,9 +52,11 @@ public final class SqlFailure extends RuntimeException {
     }
 
     /** For an attempt to connect: whether the role, its password or pg_hba.conf is the cause. */
-public boolean isRefusedLogin() { return state.startsWith("28") || state.equals("42501") || state.equals("08004"); }
+    public boolean isRefusedLogin() {
+        return state.startsWith("28") || state.equals("42501") || state.equals("08004");
+    }
 
-public boolean isLockTimeout() {
+    public boolean isLockTimeout() {
         return state.equals("55P03");
     }
 

@@ -1,23 +1,22 @@
 package org.pgraft.fauxdb.storage;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Spliterator;
 import java.util.Spliterators;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.pgraft.fauxdb.bson.Code;
 import org.postgresql.jdbc.PgStatement;
-import org.slf4j.LoggerFactory;
 
 /**
  * A connection to PostgreSQL for the time of a command, a cursor or a transaction. It starts in autocommit mode. All
@@ -39,22 +38,40 @@ public final class Work implements AutoCloseable {
     private static final int FETCH_SIZE = 128;
 
     private final Connection connection;
-    private final String user; private final Runnable release; private final AtomicInteger owners = new AtomicInteger(1);
+    private final String user;
+    private final Runnable release;
+    private final AtomicInteger owners = new AtomicInteger(1);
     private boolean inTransaction;
     private boolean privateSchema;
-    private final Map<Namespace, Definition> definitions = new HashMap<>(); private boolean deferring;
+    private final Map<Namespace, Definition> definitions = new HashMap<>();
+    private boolean deferring;
     private Sql deferred;
     private Long deadline;
 
-    Work(Connection connection, String user, Runnable release) { this.connection = connection; this.user = user; this.release = release; }
+    Work(Connection connection, String user, Runnable release) {
+        this.connection = connection;
+        this.user = user;
+        this.release = release;
+    }
 
-/** Null for the role of FauxDB. */
-String user() { return user; }
+    /** Null for the role of FauxDB. */
+    String user() {
+        return user;
+    }
 
-    private <T> T call(Call<T> call) { if (owners.get() == 0) { throw new IllegalStateException("the connection is back in the pool"); }
+    private <T> T call(Call<T> call) {
+        if (owners.get() == 0) {
+            throw new IllegalStateException("the connection is back in the pool");
+        }
         try {
             return call.call();
-        } catch (SQLException e) { SqlFailure failure = new SqlFailure(e); if (failure.lostConnection()) { Connector.abort(connection); } throw failure; } catch (VirtualMachineError e) {
+        } catch (SQLException e) {
+            SqlFailure failure = new SqlFailure(e);
+            if (failure.lostConnection()) {
+                Connector.abort(connection);
+            }
+            throw failure;
+        } catch (VirtualMachineError e) {
             // The driver may have stopped in the middle of a message. The next user of the connection would get the
             // rest.
             Connector.abort(connection);
@@ -170,7 +187,9 @@ String user() { return user; }
             return null;
         });
         inTransaction = open;
-        privateSchema = false; definitions.clear(); }
+        privateSchema = false;
+        definitions.clear();
+    }
 
     /** Runs a change of the schema in the open transaction, or else in its own. */
     <T> T changeSchema(Supplier<T> change) {
@@ -178,7 +197,10 @@ String user() { return user; }
         if (own) {
             begin();
         }
-        privateSchema = true; definitions.clear(); T result = change.get(); definitions.clear();
+        privateSchema = true;
+        definitions.clear();
+        T result = change.get();
+        definitions.clear();
         if (own) {
             execute(Sql.of("COMMIT"));
             setTransaction(false);
@@ -192,9 +214,11 @@ String user() { return user; }
     }
 
     /** The cache of {@link Catalog} for a transaction with a private schema. */
-Map<Namespace, Definition> definitions() { return definitions; }
+    Map<Namespace, Definition> definitions() {
+        return definitions;
+    }
 
-/** Undoes the changes of the body if it fails, so that the transaction can continue. */
+    /** Undoes the changes of the body if it fails, so that the transaction can continue. */
     public <T> T undoOnError(Supplier<T> body) {
         execute(Sql.of("SAVEPOINT statement"));
         try {
@@ -203,7 +227,8 @@ Map<Namespace, Definition> definitions() { return definitions; }
             return result;
         } catch (RuntimeException e) {
             if (!(e instanceof SqlFailure failure && failure.lostConnection())) {
-                definitions.clear(); execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
+                definitions.clear();
+                execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
             }
             throw e;
         }
@@ -269,12 +294,14 @@ Map<Namespace, Definition> definitions() { return definitions; }
     }
 
     /** Keeps the connection until one more call of {@link #close}. */
-    public void retain() { owners.incrementAndGet();
+    public void retain() {
+        owners.incrementAndGet();
     }
 
     /** Rolls back, and returns the connection to the pool. */
     @Override
-    public void close() { if (owners.decrementAndGet() == 0) {
+    public void close() {
+        if (owners.decrementAndGet() == 0) {
             release.run();
         }
     }

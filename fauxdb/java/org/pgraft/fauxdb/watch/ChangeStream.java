@@ -201,8 +201,8 @@ public final class ChangeStream {
 
     private Pipeline pipeline(Work work, Catalog catalog) {
         // None of the permitted stages keeps documents in memory.
-        Pipeline pipeline =
-                new Pipeline(request.stages, new Context(work, catalog, request.database, request.variables, 0, false, 0));
+        Pipeline pipeline = new Pipeline(
+                request.stages, new Context(work, catalog, request.database, request.variables, 0, false, 0));
         request.stages.stream()
                 .map(stage -> Reshaping.stage(stage).getKey())
                 .filter(name -> !STAGES.contains(name))

@@ -1,12 +1,12 @@
 package org.pgraft.fauxdb.watch;
 
-import java.util.HashMap;
 import de.bwaldvogel.mongo.bson.Document;
 import java.security.SecureRandom;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -139,7 +139,10 @@ public final class ChangeStreams {
         return next(work, "firstBatch", id, stream, batchSize);
     }
 
-    /** Closes the least recently used streams of the user who has the most. Their drivers resume them if they are still in use. */
+    /**
+     * Closes the least recently used streams of the user who has the most. Their drivers resume them if they are still
+     * in use.
+     */
     private void makeRoom(long size) {
         while (!open.isEmpty()
                 && size
@@ -148,9 +151,11 @@ public final class ChangeStreams {
                                         .sum()
                         > MAX_BYTES) {
             Map<String, Long> sizes = new HashMap<>();
-open.values().forEach(stream -> sizes.merge(stream.request.user(), stream.size, Long::sum));
-long most = sizes.values().stream().reduce(0L, Math::max);
-open.values().stream().filter(stream -> sizes.getOrDefault(stream.request.user(), 0L) == most).min(Comparator.comparingLong(stream -> stream.usedNanos))
+            open.values().forEach(stream -> sizes.merge(stream.request.user(), stream.size, Long::sum));
+            long most = sizes.values().stream().reduce(0L, Math::max);
+            open.values().stream()
+                    .filter(stream -> sizes.getOrDefault(stream.request.user(), 0L) == most)
+                    .min(Comparator.comparingLong(stream -> stream.usedNanos))
                     .ifPresent(this::close);
         }
     }

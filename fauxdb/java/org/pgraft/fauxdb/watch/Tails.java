@@ -61,7 +61,8 @@ public final class Tails {
     private synchronized long register(Tail tail) {
         List<Tail> own = new ArrayList<>(open.values());
         own.removeIf(other -> !Objects.equals(other.request.user(), tail.request.user()));
-        long bytes = tail.request.bytes() + own.stream().mapToLong(other -> other.request.bytes()).sum();
+        long bytes = tail.request.bytes()
+                + own.stream().mapToLong(other -> other.request.bytes()).sum();
         while (own.size() >= MAX_CURSORS_PER_USER || (bytes > MAX_BYTES_PER_USER && !own.isEmpty())) {
             Tail oldest = Collections.min(own, Comparator.comparingLong(other -> other.usedNanos));
             own.remove(oldest);
@@ -75,7 +76,10 @@ public final class Tails {
 
     private static Document reply(String name, List<Bson.Raw> batch, long id, Tail.Request request) {
         return new Document(
-                "cursor", new Document(name, batch).append("id", id).append("ns", request.namespace().toString()));
+                "cursor",
+                new Document(name, batch)
+                        .append("id", id)
+                        .append("ns", request.namespace().toString()));
     }
 
     private Tail find(String user, long id) {
@@ -134,9 +138,16 @@ public final class Tails {
         if (!waiting.isEmpty()) {
             Map<Long, Long> newest;
             try (Work work = postgres.openOwn()) {
-                newest = Capped.newest(work, waiting.stream().mapToLong(tail -> tail.table).distinct().toArray());
+                newest = Capped.newest(
+                        work,
+                        waiting.stream()
+                                .mapToLong(tail -> tail.table)
+                                .distinct()
+                                .toArray());
             }
-            waiting.stream().filter(tail -> tail.isBefore(newest.getOrDefault(tail.table, 0L))).forEach(Tail::wake);
+            waiting.stream()
+                    .filter(tail -> tail.isBefore(newest.getOrDefault(tail.table, 0L)))
+                    .forEach(Tail::wake);
         }
     }
 }

@@ -151,7 +151,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void submit(Message complete, Request request, int responseTo) {
         server.dispatcher
                 .ready(client, request)
-.thenRun(() -> server.executor(client, server.dispatcher.lane(client, request)).execute(server.activity.track(request, () -> execute(complete, request, responseTo))));
+                .thenRun(() -> server.executor(client, server.dispatcher.lane(client, request))
+                        .execute(server.activity.track(request, () -> execute(complete, request, responseTo))));
     }
 
     private void execute(Message complete, Request request, int responseTo) {

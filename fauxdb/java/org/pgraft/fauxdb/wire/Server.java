@@ -1,8 +1,5 @@
 package org.pgraft.fauxdb.wire;
 
-import java.util.Objects;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -16,6 +13,9 @@ import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.File;
 import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -30,7 +30,9 @@ import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Hello;
 
 /**
- * Accepts clients. Event loops do the network I/O and never block. Each user has two pools of workers, each as large as that user's limit for connections. Their queues are bounded by max_connections, because a client has one command at a time.
+ * Accepts clients. Event loops do the network I/O and never block. Each user has two pools of workers, each as large as
+ * that user's limit for connections. Their queues are bounded by max_connections, because a client has one command at a
+ * time.
  */
 public final class Server {
     final Dispatcher dispatcher;
@@ -43,14 +45,15 @@ public final class Server {
     final AtomicInteger commands = new AtomicInteger();
 
     private final Settings settings;
-    private final Map<String, Executor> starting = new ConcurrentHashMap<>(); private final Map<String, Executor> continuing = new ConcurrentHashMap<>();
+    private final Map<String, Executor> starting = new ConcurrentHashMap<>();
+    private final Map<String, Executor> continuing = new ConcurrentHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
     public Server(Services services) {
         settings = services.settings();
         dispatcher = new Dispatcher(services);
-activity = services.activity();
+        activity = services.activity();
     }
 
     private Executor workers(String name) {
@@ -61,7 +64,8 @@ activity = services.activity();
         return pool;
     }
 
-    Executor executor(Client client, Dispatcher.Lane lane) { String user = Objects.requireNonNullElse(client.user(), "");
+    Executor executor(Client client, Dispatcher.Lane lane) {
+        String user = Objects.requireNonNullElse(client.user(), "");
         return switch (lane) {
             case IMMEDIATE -> Runnable::run;
             case NEEDS_CONNECTION -> starting.computeIfAbsent(user, name -> workers("command"));

@@ -1,49 +1,41 @@
 package org.pgraft.fauxdb;
 
-import java.util.function.Consumer;
-import org.pgraft.fauxdb.harness.Orders;
-import org.junit.jupiter.api.AfterEach;
-import com.mongodb.client.MongoDatabase;
-import org.pgraft.fauxdb.harness.TestMongodb;
-import org.junit.jupiter.api.BeforeEach;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Indexes;
 import com.mongodb.client.model.Sorts;
 import com.mongodb.client.model.Updates;
 import java.io.IOException;
-import java.io.StringReader;
 import java.nio.file.Files;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.Document;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.fauxdb.harness.Orders;
 import org.pgraft.fauxdb.harness.Programs;
 import org.pgraft.fauxdb.harness.TestFauxdb;
+import org.pgraft.fauxdb.harness.TestMongodb;
 import org.pgraft.fauxdb.harness.TestPostgres;
-import org.postgresql.PGConnection;
 
-/**
- * Measures FauxDB and MongoDB in turns, both durable, and prints the medians. docs/performance.md has the results.
- */
+/** Measures FauxDB and MongoDB in turns, both durable, and prints the medians. docs/performance.md has the results. */
 @Tag("bench")
 final class BenchmarkTest {
     private static final int CLIENTS = 16;
@@ -65,7 +57,7 @@ final class BenchmarkTest {
         {$lookup: {from: 'orders', localField: 'n', foreignField: '_id', as: 'same'}}]
         """;
 
-/** Operations per second, and microseconds of CPU time per operation. */
+    /** Operations per second, and microseconds of CPU time per operation. */
     private record Result(double rate, double postgres, double fauxdb, double mongodb) {}
 
     private final TestPostgres postgres = new TestPostgres("-c shared_buffers=2GB -c max_wal_size=8GB");
@@ -124,7 +116,8 @@ final class BenchmarkTest {
 
     /** The rounds with the median rate of two operations, after a warm-up. */
     private List<Result> inTurns(int clients, int warmUpRounds, IntConsumer first, IntConsumer second) {
-        run(first, clients, ROUND_NANOS); run(second, clients, warmUpRounds * ROUND_NANOS);
+        run(first, clients, ROUND_NANOS);
+        run(second, clients, warmUpRounds * ROUND_NANOS);
         List<List<Result>> rounds = Stream.generate(
                         () -> List.of(run(first, clients, ROUND_NANOS), run(second, clients, ROUND_NANOS)))
                 .limit(ROUNDS)
@@ -139,56 +132,85 @@ final class BenchmarkTest {
     }
 
     private void compare(String name, Consumer<MongoCollection<Document>> operation) {
- MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
- MongoCollection<Document> ours = collection("items");
- List<Result> results = inTurns(CLIENTS, 12, c -> operation.accept(theirs), c -> operation.accept(ours));
- print(name, results.get(1), results.get(0));
-}
+        MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
+        MongoCollection<Document> ours = collection("items");
+        List<Result> results = inTurns(CLIENTS, 12, c -> operation.accept(theirs), c -> operation.accept(ours));
+        print(name, results.get(1), results.get(0));
+    }
 
-private static void print(String name, Result ours, Result theirs) {
- System.out.printf("%s: CPU %.0f us in PostgreSQL and %.0f us in FauxDB, MongoDB %.0f us (%.2f);" + " %.0f per second, MongoDB %.0f%n",
-  name, ours.postgres, ours.fauxdb, theirs.mongodb, (ours.postgres + ours.fauxdb) / theirs.mongodb, ours.rate, theirs.rate);
-}
+    private static void print(String name, Result ours, Result theirs) {
+        System.out.printf(
+                "%s: CPU %.0f us in PostgreSQL and %.0f us in FauxDB, MongoDB %.0f us (%.2f);"
+                        + " %.0f per second, MongoDB %.0f%n",
+                name,
+                ours.postgres,
+                ours.fauxdb,
+                theirs.mongodb,
+                (ours.postgres + ours.fauxdb) / theirs.mongodb,
+                ours.rate,
+                theirs.rate);
+    }
 
-private static void insert(MongoCollection<Document> collection, int first, int end) {
+    private static void insert(MongoCollection<Document> collection, int first, int end) {
         List<Document> documents =
                 IntStream.range(first, end).mapToObj(BenchmarkTest::document).toList();
         collection.insertMany(documents);
     }
 
-    @BeforeEach void findServer() throws IOException {
- postmaster = ProcessHandle.of(Long.parseLong(Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid")).get(0))).orElseThrow(); }
+    @BeforeEach
+    void findServer() throws IOException {
+        postmaster = ProcessHandle.of(Long.parseLong(
+                        Files.readAllLines(postgres.dataDirectory().resolve("postmaster.pid"))
+                                .get(0)))
+                .orElseThrow();
+    }
 
-@AfterEach void stop() { client.close(); fauxdb.close(); mongodb.close(); postgres.close(); }
+    @AfterEach
+    void stop() {
+        client.close();
+        fauxdb.close();
+        mongodb.close();
+        postgres.close();
+    }
 
-@Test void when_many_clients_work_then_the_cpu_times_are_printed() {
- MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
- theirs.createIndex(Indexes.ascending("n"));
- insert(theirs, 0, SMALL);
- insert(collection("items"), 0, SMALL);
- postgres.sql("VACUUM ANALYZE");
- compare("find", items -> items.find(Filters.eq("n", any(SMALL))).first());
- compare("update", items -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
- compare("insert", items -> items.insertOne(document(next.getAndIncrement())));
- measureMemory();
-}
+    @Test
+    void when_many_clients_work_then_the_cpu_times_are_printed() {
+        MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
+        theirs.createIndex(Indexes.ascending("n"));
+        insert(theirs, 0, SMALL);
+        insert(collection("items"), 0, SMALL);
+        postgres.sql("VACUUM ANALYZE");
+        compare("find", items -> items.find(Filters.eq("n", any(SMALL))).first());
+        compare("update", items -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
+        compare("insert", items -> items.insertOne(document(next.getAndIncrement())));
+        measureMemory();
+    }
 
-@Test void when_queries_have_indexes_then_their_cpu_times_are_printed() {
- MongoDatabase ours = client.getDatabase("bench");
- MongoDatabase theirs = mongodb.database("bench");
- Orders.create(ours, 200_000);
- Orders.create(theirs, 200_000);
- postgres.sql("VACUUM ANALYZE");
- for (String query : QUERIES.lines().toList()) {
-  Document command = Document.parse("{" + query + "}");
-  run(c -> ours.runCommand(command), 1, 2 * ROUND_NANOS);
-  print(query, run(c -> ours.runCommand(command), 1, ROUND_NANOS), run(c -> theirs.runCommand(command), 1, ROUND_NANOS));
- }
-}
+    @Test
+    void when_queries_have_indexes_then_their_cpu_times_are_printed() {
+        MongoDatabase ours = client.getDatabase("bench");
+        MongoDatabase theirs = mongodb.database("bench");
+        Orders.create(ours, 200_000);
+        Orders.create(theirs, 200_000);
+        postgres.sql("VACUUM ANALYZE");
+        for (String query : QUERIES.lines().toList()) {
+            Document command = Document.parse("{" + query + "}");
+            run(c -> ours.runCommand(command), 1, 2 * ROUND_NANOS);
+            print(
+                    query,
+                    run(c -> ours.runCommand(command), 1, ROUND_NANOS),
+                    run(c -> theirs.runCommand(command), 1, ROUND_NANOS));
+        }
+    }
 
-@Test void when_sizes_and_features_vary_then_their_costs_are_printed() { measureRecording(); measureProjection(); measureSizes(); }
+    @Test
+    void when_sizes_and_features_vary_then_their_costs_are_printed() {
+        measureRecording();
+        measureProjection();
+        measureSizes();
+    }
 
-private void measureMemory() {
+    private void measureMemory() {
         try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
             run(
                     c -> many.getDatabase("bench")

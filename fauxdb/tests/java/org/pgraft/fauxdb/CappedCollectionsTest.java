@@ -26,11 +26,15 @@ class CappedCollectionsTest extends WithSearches {
     }
 
     private void insert(int... ids) {
-        items.insertMany(IntStream.of(ids).mapToObj(id -> json("{_id: " + id + "}")).toList());
+        items.insertMany(
+                IntStream.of(ids).mapToObj(id -> json("{_id: " + id + "}")).toList());
     }
 
     private MongoCursor<BsonDocument> follow() {
-        return items.find().cursorType(CursorType.TailableAwait).maxAwaitTime(60, TimeUnit.SECONDS).cursor();
+        return items.find()
+                .cursorType(CursorType.TailableAwait)
+                .maxAwaitTime(60, TimeUnit.SECONDS)
+                .cursor();
     }
 
     @Test
@@ -86,7 +90,8 @@ class CappedCollectionsTest extends WithSearches {
             CompletableFuture<Void> fast = CompletableFuture.runAsync(() -> insert(3));
             Programs.await(
                     "the second writer waits",
-                    () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted").isEmpty());
+                    () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted")
+                            .isEmpty());
             statement.execute("COMMIT");
             assertEquals(
                     documents("{_id: 1}", "{_id: 2}", "{_id: 3}"),
@@ -102,12 +107,16 @@ class CappedCollectionsTest extends WithSearches {
         int total = 40;
         create("size: 100000");
         insert(total);
-        List<MongoCursor<BsonDocument>> cursors = Stream.generate(this::follow).limit(20).toList();
+        List<MongoCursor<BsonDocument>> cursors =
+                Stream.generate(this::follow).limit(20).toList();
         Programs.inParallel(cursors.size() + writers, number -> {
             if (number >= cursors.size()) {
-                IntStream.iterate(number - cursors.size(), id -> id < total, id -> id + writers).forEach(this::insert);
+                IntStream.iterate(number - cursors.size(), id -> id < total, id -> id + writers)
+                        .forEach(this::insert);
             } else {
-                List<BsonDocument> seen = Stream.generate(cursors.get(number)::next).limit(total + 1L).toList();
+                List<BsonDocument> seen = Stream.generate(cursors.get(number)::next)
+                        .limit(total + 1L)
+                        .toList();
                 assertEquals(all(items.find()), seen);
             }
         });
@@ -135,7 +144,8 @@ class CappedCollectionsTest extends WithSearches {
         create("size: 1000, max: 1");
         insert(1);
         try (MongoCursor<BsonDocument> overtaken = follow();
-                MongoCursor<BsonDocument> dropped = items.find().cursorType(CursorType.Tailable).cursor()) {
+                MongoCursor<BsonDocument> dropped =
+                        items.find().cursorType(CursorType.Tailable).cursor()) {
             assertEquals(overtaken.next(), dropped.next());
             insert(2, 3);
             assertEquals(136, code(overtaken::next));

@@ -20,8 +20,9 @@ final class ChangeStreamPrivilegesTest extends WithChangeStreams {
         items.insertOne(json("{_id: 0}"));
         MongoCollection<BsonDocument> secrets = database.getCollection("secrets", BsonDocument.class);
         secrets.insertOne(json("{_id: 0}"));
-        POSTGRES.sql("CREATE ROLE watcher LOGIN PASSWORD 'secret'; GRANT fauxdb_users TO watcher; GRANT USAGE ON SCHEMA "
-                + database.getName() + " TO watcher;" + " GRANT SELECT ON " + table + " TO watcher");
+        POSTGRES.sql(
+                "CREATE ROLE watcher LOGIN PASSWORD 'secret'; GRANT fauxdb_users TO watcher; GRANT USAGE ON SCHEMA "
+                        + database.getName() + " TO watcher;" + " GRANT SELECT ON " + table + " TO watcher");
         try (MongoClient watcher = MongoClients.create(FAUXDB.uri().replace("//", "//watcher:secret@"))) {
             MongoDatabase watched = watcher.getDatabase(database.getName());
             assertEquals(13, code(() -> open(watched.getCollection("secrets").watch())));

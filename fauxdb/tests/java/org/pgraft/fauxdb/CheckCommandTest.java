@@ -36,7 +36,10 @@ class CheckCommandTest extends WithServer {
     private String check(int status, String... arguments) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream output = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-        assertEquals(status, CheckCommand.run(List.of(arguments), output, output), () -> bytes.toString(StandardCharsets.UTF_8));
+        assertEquals(
+                status,
+                CheckCommand.run(List.of(arguments), output, output),
+                () -> bytes.toString(StandardCharsets.UTF_8));
         return bytes.toString(StandardCharsets.UTF_8).replace(database.getName() + ".", "");
     }
 
@@ -45,9 +48,14 @@ class CheckCommandTest extends WithServer {
         write("a", "{indexes: [{key: {'$**': 1}, name: 'all'}, {key: {n: 1}, name: 'n', safe: true}]}", List.of());
         write("b", "{options: {timeseries: {timeField: 'at'}}}", List.of());
         write("c", "{options: {collation: {locale: 'de'}}}", documents("{_id: 1}", "{_id: 'x'}", "{_id: 'y'}"));
-        write("d", "{options: {viewOn: 'a', pipeline: [{$lookup: {from: 'a', as: 'a', pipeline: [{$fill: {}}]}}]}}", List.of());
-        write("e", "{indexes: [{key: {at: '2dsphere'}, name: 'at'}]}", documents(
-                "{_id: 1, at: [1, 2]}", "{_id: 2, at: {type: 'LineString', coordinates: [[1, 2], [3, 4]]}}"));
+        write(
+                "d",
+                "{options: {viewOn: 'a', pipeline: [{$lookup: {from: 'a', as: 'a', pipeline: [{$fill: {}}]}}]}}",
+                List.of());
+        write(
+                "e",
+                "{indexes: [{key: {at: '2dsphere'}, name: 'at'}]}",
+                documents("{_id: 1, at: [1, 2]}", "{_id: 2, at: {type: 'LineString', coordinates: [[1, 2], [3, 4]]}}"));
         assertEquals("""
                 a, index all: FauxDB does not support indexes of the type wildcard
                 b: FauxDB does not support time series collections
@@ -110,7 +118,8 @@ class CheckCommandTest extends WithServer {
     @Test
     void when_the_source_is_empty_or_truncated_then_the_check_fails() throws IOException {
         assertEquals("fauxdb: the source has no collections\n", check(2, dump.toString()));
-        Path file = Files.write(write("items", "{}", numbered(1, "n: 1")), new byte[] {9, 0, 0, 0}, StandardOpenOption.APPEND);
+        Path file = Files.write(
+                write("items", "{}", numbered(1, "n: 1")), new byte[] {9, 0, 0, 0}, StandardOpenOption.APPEND);
         assertTrue(check(2, dump.toString()).contains("truncated"));
         assertTrue(check(2, file.toString()).contains("not a dump"));
     }

@@ -215,12 +215,14 @@ final class ComparisonTest extends WithServer {
             Instant start = time.get();
             String zone = ", timezone: '" + any.apply("UTC Europe/Berlin America/New_York Asia/Kolkata -03:30") + "'";
             String date = "{$date: " + start.toEpochMilli() + "}" + zone;
-            String unit = ", unit: '" + any.apply("year quarter month week day day hour minute second millisecond") + "'";
+            String unit =
+                    ", unit: '" + any.apply("year quarter month week day day hour minute second millisecond") + "'";
             String week = unit + ", startOfWeek: '" + any.apply("sun Monday SAT") + "'";
             for (String call : List.of(
                     "$dateAdd: {startDate: " + date + unit + ", amount: " + random.nextInt(-2, 3),
                     "$dateSubtract: {startDate: " + date + ", unit: 'day', amount: " + any.apply("1 -1"),
-                    "$dateDiff: {startDate: " + date + week + ", endDate: {$date: " + time.get().toEpochMilli() + "}",
+                    "$dateDiff: {startDate: " + date + week + ", endDate: {$date: "
+                            + time.get().toEpochMilli() + "}",
                     "$dateTrunc: {date: " + date + week + ", binSize: " + random.nextInt(1, 6),
                     "$dateToParts: {date: " + date + ", iso8601: " + random.nextBoolean(),
                     "$dateToString: {date: " + date,

@@ -50,11 +50,18 @@ class DiskUseTest extends WithServer {
                 {$unset: 'ballast'}
                 """;
         assertEquals(all(large(200, stages.formatted("small"))), all(large(200, stages.formatted("$text"))));
-        assertEquals(292, code(() -> large(200, stages.formatted("$text")).allowDiskUse(false).first()));
+        assertEquals(
+                292,
+                code(() -> large(200, stages.formatted("$text"))
+                        .allowDiskUse(false)
+                        .first()));
     }
 
     @Test
     void when_one_group_exceeds_the_memory_then_the_command_fails() {
-        assertEquals(292, code(() -> large(100, "{$group: {_id: 1, all: {$push: '$text'}}}").first()));
+        assertEquals(
+                292,
+                code(() ->
+                        large(100, "{$group: {_id: 1, all: {$push: '$text'}}}").first()));
     }
 }

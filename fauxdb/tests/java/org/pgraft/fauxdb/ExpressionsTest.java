@@ -10,7 +10,8 @@ import org.pgraft.fauxdb.harness.WithServer;
 class ExpressionsTest extends WithServer {
     private BsonDocument evaluate(String expression) {
         String input = "{$documents: [{$literal: {at: {$date: '2024-03-30T12:00:00Z'}, 'a.b': 1}}]}";
-        return items.aggregate(pipeline(input + ", {$project: {r: " + expression + "}}")).first();
+        return items.aggregate(pipeline(input + ", {$project: {r: " + expression + "}}"))
+                .first();
     }
 
     private void assertValue(String expected, String expression) {

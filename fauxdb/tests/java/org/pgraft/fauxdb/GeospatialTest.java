@@ -37,7 +37,8 @@ class GeospatialTest extends WithSearches {
         assertEquals(List.of(3, 2), ids("{at: {$nearSphere: [0, 0], $maxDistance: 0.05}}"));
         assertEquals(List.of(2), ids("{at: {$nearSphere: [0, 0]}, kind: /ar/}"));
         assertEquals(List.of(1, 2, 3), ids(items.find(json(near(""))).sort(json("{_id: 1}"))));
-        assertEquals(3, command("count: 'items', query: " + near("")).getInt32("n").getValue());
+        assertEquals(
+                3, command("count: 'items', query: " + near("")).getInt32("n").getValue());
         assertEquals(3, items.findOneAndDelete(json(near(""))).getInt32("_id").getValue());
     }
 

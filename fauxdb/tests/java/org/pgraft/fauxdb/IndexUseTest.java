@@ -1,36 +1,40 @@
 package org.pgraft.fauxdb;
 
-import com.mongodb.client.model.UpdateOptions;
-import java.util.stream.IntStream;
-import java.util.function.Supplier;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.bson.BsonDocument;
-import java.util.Set;
-import org.junit.jupiter.api.BeforeAll;
-import com.mongodb.client.MongoDatabase;
-import org.bson.BsonInt32;
-import java.util.Collections;
-import org.pgraft.fauxdb.harness.Orders;
-import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
-import org.pgraft.fauxdb.harness.WithServer;
-import java.util.List;
-import org.pgraft.fauxdb.harness.Examples;
-import org.bson.BsonValue;
-import java.util.ArrayList;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.client.MongoDatabase;
+import com.mongodb.client.model.UpdateOptions;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.bson.BsonDocument;
+import org.bson.BsonInt32;
+import org.bson.BsonValue;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.pgraft.fauxdb.harness.Examples;
+import org.pgraft.fauxdb.harness.Orders;
+import org.pgraft.fauxdb.harness.WithServer;
 
 /** Queries for which MongoDB uses an index read few documents, and the shortcuts do not change their results. */
 class IndexUseTest extends WithServer {
-private static final MongoDatabase SHOP = CLIENT.getDatabase("index_use");
+    private static final MongoDatabase SHOP = CLIENT.getDatabase("index_use");
 
-@BeforeAll static void fill() { Orders.create(SHOP, 5000); }
+    @BeforeAll
+    static void fill() {
+        Orders.create(SHOP, 5000);
+    }
 
-@ParameterizedTest
-@CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
          1 | {$expr: {$and: [{$eq: ['$_id', {$literal: 7}]}, {$ne: ['$_id', '$$REMOVE']}]}}
          3 | {$expr: {$or: [{$eq: [1, '$n']}, {$in: ['$n', [2, 3]]}]}}
          9 | {$expr: {$lt: [4990, '$n']}}
@@ -47,53 +51,88 @@ private static final MongoDatabase SHOP = CLIENT.getDatabase("index_use");
          3 | {rare: {$ne: null}}
          3 | {rare: {$type: 'string'}}
         """)
-void when_an_index_fits_then_the_query_examines_few_documents(int results, String query) {
- BsonDocument plan = SHOP.runCommand(json("{explain: {find: 'orders', filter: " + query + "}}"), BsonDocument.class);
- BsonDocument statistics = plan.getDocument("executionStats");
- assertEquals(results, statistics.getNumber("nReturned").intValue());
- int examined = statistics.getNumber("totalDocsExamined").intValue();
- assertTrue(examined >= results && examined <= 100, () -> plan.getDocument("queryPlanner").getDocument("winningPlan").get("plan").toString());
-}
+    void when_an_index_fits_then_the_query_examines_few_documents(int results, String query) {
+        BsonDocument plan =
+                SHOP.runCommand(json("{explain: {find: 'orders', filter: " + query + "}}"), BsonDocument.class);
+        BsonDocument statistics = plan.getDocument("executionStats");
+        assertEquals(results, statistics.getNumber("nReturned").intValue());
+        int examined = statistics.getNumber("totalDocsExamined").intValue();
+        assertTrue(
+                examined >= results && examined <= 100,
+                () -> plan.getDocument("queryPlanner")
+                        .getDocument("winningPlan")
+                        .get("plan")
+                        .toString());
+    }
 
-@Test void when_a_sample_is_small_then_it_has_different_documents_from_the_whole_collection() {
- List<Integer> ids = all(SHOP.getCollection("orders").aggregate(pipeline("{$sample: {size: 100}}")).map(order -> order.getInteger("_id")));
- assertEquals(100, Set.copyOf(ids).size());
- assertTrue(Collections.max(ids) - Collections.min(ids) > 2500, ids::toString);
-}
+    @Test
+    void when_a_sample_is_small_then_it_has_different_documents_from_the_whole_collection() {
+        List<Integer> ids = all(SHOP.getCollection("orders")
+                .aggregate(pipeline("{$sample: {size: 100}}"))
+                .map(order -> order.getInteger("_id")));
+        assertEquals(100, Set.copyOf(ids).size());
+        assertTrue(Collections.max(ids) - Collections.min(ids) > 2500, ids::toString);
+    }
 
-@Test void when_indexes_are_added_then_random_commands_have_the_same_results() {
- Examples examples = new Examples(3);
- items.insertMany(IntStream.range(0, 300).mapToObj(id -> examples.document(id).append("at", new BsonInt32(id * 7 % 300))).toList());
- List<String> commands = new ArrayList<>();
- for (String value : List.of("1", "'A'", "'ab'", "null")) {
-  commands.add("find: 'items', filter: {a: " + value + "}, sort: {at: -1}, skip: 1, limit: 3");
-  for (String operator : List.of("$eq", "$gt", "$lte")) {
-   commands.add("find: 'items', filter: {b: {%s: %s}}, sort: {at: 1}, %s".formatted(operator, value, Orders.COLLATION));
-   // In $not, the comparison does not narrow the search.
-   String comparison = "{%s: ['$a.b', %s]}".formatted(operator, value);
-   assertEquals(300 - items.countDocuments(json("{$expr: {$not: [" + comparison + "]}}")), items.countDocuments(json("{$expr: " + comparison + "}")), comparison);
-  }
- }
- Supplier<List<?>> results = () -> Stream.concat(
-   commands.stream().map(command -> database.runCommand(json("{" + command + "}"), BsonDocument.class).getDocument("cursor").get("firstBatch")),
-   Stream.of("a", "a.b").map(field -> all(items.distinct(field, BsonValue.class)).size())).toList();
- List<?> before = results.get();
- documents("{a: 1, at: 1}", "{'a.b': 1}").forEach(items::createIndex);
- database.runCommand(json("{createIndexes: 'items', indexes: [{name: 'b', key: {b: 1}, " + Orders.COLLATION + "}]}"));
- assertIterableEquals(before, results.get());
-}
+    @Test
+    void when_indexes_are_added_then_random_commands_have_the_same_results() {
+        Examples examples = new Examples(3);
+        items.insertMany(IntStream.range(0, 300)
+                .mapToObj(id -> examples.document(id).append("at", new BsonInt32(id * 7 % 300)))
+                .toList());
+        List<String> commands = new ArrayList<>();
+        for (String value : List.of("1", "'A'", "'ab'", "null")) {
+            commands.add("find: 'items', filter: {a: " + value + "}, sort: {at: -1}, skip: 1, limit: 3");
+            for (String operator : List.of("$eq", "$gt", "$lte")) {
+                commands.add("find: 'items', filter: {b: {%s: %s}}, sort: {at: 1}, %s"
+                        .formatted(operator, value, Orders.COLLATION));
+                // In $not, the comparison does not narrow the search.
+                String comparison = "{%s: ['$a.b', %s]}".formatted(operator, value);
+                assertEquals(
+                        300 - items.countDocuments(json("{$expr: {$not: [" + comparison + "]}}")),
+                        items.countDocuments(json("{$expr: " + comparison + "}")),
+                        comparison);
+            }
+        }
+        Supplier<List<?>> results = () -> Stream.concat(
+                        commands.stream()
+                                .map(command -> database.runCommand(json("{" + command + "}"), BsonDocument.class)
+                                        .getDocument("cursor")
+                                        .get("firstBatch")),
+                        Stream.of("a", "a.b")
+                                .map(field -> all(items.distinct(field, BsonValue.class))
+                                        .size()))
+                .toList();
+        List<?> before = results.get();
+        documents("{a: 1, at: 1}", "{'a.b': 1}").forEach(items::createIndex);
+        database.runCommand(
+                json("{createIndexes: 'items', indexes: [{name: 'b', key: {b: 1}, " + Orders.COLLATION + "}]}"));
+        assertIterableEquals(before, results.get());
+    }
 
-@Test void when_a_lookup_reads_in_batches_then_each_document_gets_its_own_matches() {
- for (String field : List.of("n", "status")) {
-  assertEquals(documents(field.equals("n") ? "{_id: 1, count: 300}" : "{_id: 1250, count: 5}"), all(SHOP.getCollection("orders", BsonDocument.class).aggregate(pipeline("""
+    @Test
+    void when_a_lookup_reads_in_batches_then_each_document_gets_its_own_matches() {
+        for (String field : List.of("n", "status")) {
+            assertEquals(
+                    documents(field.equals("n") ? "{_id: 1, count: 300}" : "{_id: 1250, count: 5}"),
+                    all(SHOP.getCollection("orders", BsonDocument.class)
+                            .aggregate(pipeline("""
         {$limit: %d}, {$lookup: {from: 'orders', localField: '%2$s', foreignField: '%2$s', as: 'same'}},
         {$match: {$expr: {$in: ['$_id', '$same._id']}}}, {$sortByCount: {$size: '$same'}}
         """.formatted(field.equals("n") ? 300 : 5, field)))));
- }
-}
+        }
+    }
 
-@Test void when_an_expression_narrows_the_search_then_it_affects_neither_upserts_nor_positions() {
-items.updateOne(json("{_id: 1, $expr: {$eq: ['$n', 5]}}"), json("{$inc: {n: 1}, $set: {list: [{k: 1}, {k: 2}]}}"), new UpdateOptions().upsert(true));
-items.updateOne(json("{'list.k': 2, $expr: {$or: [{$eq: ['$list.k', 1]}, {$eq: ['$n', 1]}]}}"), json("{$set: {'list.$.k': 9}}"));
-assertEquals(json("{_id: 1, n: 1, list: [{k: 1}, {k: 9}]}"), items.find().first()); }
+    @Test
+    void when_an_expression_narrows_the_search_then_it_affects_neither_upserts_nor_positions() {
+        items.updateOne(
+                json("{_id: 1, $expr: {$eq: ['$n', 5]}}"),
+                json("{$inc: {n: 1}, $set: {list: [{k: 1}, {k: 2}]}}"),
+                new UpdateOptions().upsert(true));
+        items.updateOne(
+                json("{'list.k': 2, $expr: {$or: [{$eq: ['$list.k', 1]}, {$eq: ['$n', 1]}]}}"),
+                json("{$set: {'list.$.k': 9}}"));
+        assertEquals(
+                json("{_id: 1, n: 1, list: [{k: 1}, {k: 9}]}"), items.find().first());
+    }
 }

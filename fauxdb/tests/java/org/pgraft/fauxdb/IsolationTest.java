@@ -1,82 +1,103 @@
 package org.pgraft.fauxdb;
 
-import org.bson.BsonBinary;
-import java.nio.charset.StandardCharsets;
-import org.postgresql.shaded.com.ongres.scram.client.ScramClient;
-import org.postgresql.shaded.com.ongres.scram.common.exception.ScramException;
-import java.nio.file.Files;
-import org.pgraft.fauxdb.harness.TestFauxdb;
-import com.mongodb.client.MongoClients;
-import org.bson.BsonDocument;
-import java.io.IOException;
-import org.junit.jupiter.api.Test;
-import com.mongodb.client.model.IndexOptions;
-import java.util.concurrent.CompletableFuture;
-import org.pgraft.fauxdb.harness.WithServer;
-import org.junit.jupiter.api.AfterAll;
-import org.pgraft.fauxdb.harness.Programs;
-import com.mongodb.MongoException;
-import org.junit.jupiter.api.BeforeAll;
-import com.mongodb.MongoSecurityException;
-import java.util.concurrent.TimeUnit;
-import java.util.List;
-import com.mongodb.client.MongoClient;
-import com.mongodb.client.ClientSession;
-import com.mongodb.client.MongoCollection;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.mongodb.MongoException;
+import com.mongodb.MongoSecurityException;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoClients;
+import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.IndexOptions;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.bson.BsonBinary;
+import org.bson.BsonDocument;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.pgraft.fauxdb.harness.Programs;
+import org.pgraft.fauxdb.harness.TestFauxdb;
+import org.pgraft.fauxdb.harness.WithServer;
+import org.postgresql.shaded.com.ongres.scram.client.ScramClient;
+import org.postgresql.shaded.com.ongres.scram.common.exception.ScramException;
 
 /** A user who owns a collection and has an SQL login can neither act as another user, nor keep others from working. */
 class IsolationTest extends WithServer {
-private static final int METRICS = Programs.freePort();
-private static TestFauxdb server;
+    private static final int METRICS = Programs.freePort();
+    private static TestFauxdb server;
 
-private final String evil = "evil_" + database.getName();
-private final String victim = "victim_" + database.getName();
-private final MongoClient evilClient = addUser(evil);
-private final MongoClient victimClient = addUser(victim);
-private final MongoCollection<BsonDocument> own = collection(evilClient, evil);
-private final MongoCollection<BsonDocument> secrets = collection(victimClient, victim);
+    private final String evil = "evil_" + database.getName();
+    private final String victim = "victim_" + database.getName();
+    private final MongoClient evilClient = addUser(evil);
+    private final MongoClient victimClient = addUser(victim);
+    private final MongoCollection<BsonDocument> own = collection(evilClient, evil);
+    private final MongoCollection<BsonDocument> secrets = collection(victimClient, victim);
 
-@BeforeAll static void start() { server = new TestFauxdb(POSTGRES, "authentication=on", "max_postgres_connections=4", "metrics_port=" + METRICS); }
+    @BeforeAll
+    static void start() {
+        server = new TestFauxdb(POSTGRES, "authentication=on", "max_postgres_connections=4", "metrics_port=" + METRICS);
+    }
 
-@AfterAll static void stop() { server.close(); }
+    @AfterAll
+    static void stop() {
+        server.close();
+    }
 
-@AfterEach void disconnect() { evilClient.close(); victimClient.close(); }
+    @AfterEach
+    void disconnect() {
+        evilClient.close();
+        victimClient.close();
+    }
 
-private static MongoClient addUser(String name) {
- POSTGRES.sql("CREATE ROLE " + name + " LOGIN PASSWORD 'secret' IN ROLE fauxdb_users; GRANT CREATE ON DATABASE fauxdb TO " + name);
- return connect(name + ":secret");
-}
+    private static MongoClient addUser(String name) {
+        POSTGRES.sql("CREATE ROLE " + name
+                + " LOGIN PASSWORD 'secret' IN ROLE fauxdb_users; GRANT CREATE ON DATABASE fauxdb TO " + name);
+        return connect(name + ":secret");
+    }
 
-private static MongoClient connect(String login) { return MongoClients.create(server.uri().replace("//", "//" + login + "@")); }
+    private static MongoClient connect(String login) {
+        return MongoClients.create(server.uri().replace("//", "//" + login + "@"));
+    }
 
-private static MongoCollection<BsonDocument> collection(MongoClient client, String database) { return client.getDatabase(database).getCollection("c", BsonDocument.class); }
+    private static MongoCollection<BsonDocument> collection(MongoClient client, String database) {
+        return client.getDatabase(database).getCollection("c", BsonDocument.class);
+    }
 
-private void asEvil(String sql) { POSTGRES.sql(("SET SESSION AUTHORIZATION EVIL; " + sql).replace("EVIL", evil).replace("VICTIM", victim)); }
+    private void asEvil(String sql) {
+        POSTGRES.sql(
+                ("SET SESSION AUTHORIZATION EVIL; " + sql).replace("EVIL", evil).replace("VICTIM", victim));
+    }
 
-@Test void when_a_constraint_changes_the_role_then_the_insert_fails() {
- secrets.insertOne(json("{}"));
- evilClient.getDatabase(evil).createCollection("c");
- for (String role : List.of(victim, "fauxdb")) {
-  asEvil("ALTER TABLE EVIL.c ADD CONSTRAINT trap CHECK (set_config('role', '" + role + "', false) <> '')");
-  assertEquals(13, code(() -> own.insertOne(json("{}"))));
-  assertEquals(13, code(() -> collection(evilClient, victim).find().first()));
-  asEvil("ALTER TABLE EVIL.c DROP CONSTRAINT trap");
- }
- asEvil("ALTER TABLE EVIL.c ADD writer name DEFAULT session_user");
- own.insertOne(json("{}"));
- assertEquals(List.of(evil), POSTGRES.sql("SELECT writer FROM " + evil + ".c"));
-}
+    @Test
+    void when_a_constraint_changes_the_role_then_the_insert_fails() {
+        secrets.insertOne(json("{}"));
+        evilClient.getDatabase(evil).createCollection("c");
+        for (String role : List.of(victim, "fauxdb")) {
+            asEvil("ALTER TABLE EVIL.c ADD CONSTRAINT trap CHECK (set_config('role', '" + role + "', false) <> '')");
+            assertEquals(13, code(() -> own.insertOne(json("{}"))));
+            assertEquals(13, code(() -> collection(evilClient, victim).find().first()));
+            asEvil("ALTER TABLE EVIL.c DROP CONSTRAINT trap");
+        }
+        asEvil("ALTER TABLE EVIL.c ADD writer name DEFAULT session_user");
+        own.insertOne(json("{}"));
+        assertEquals(List.of(evil), POSTGRES.sql("SELECT writer FROM " + evil + ".c"));
+    }
 
-/** The instance that deletes has never seen a login of the owner. */
-@Test void when_documents_expire_then_a_trigger_has_only_the_rights_of_the_owner() {
- secrets.insertOne(json("{}"));
- own.createIndex(json("{at: 1}"), new IndexOptions().expireAfter(0L, TimeUnit.SECONDS));
- asEvil("""
+    /** The instance that deletes has never seen a login of the owner. */
+    @Test
+    void when_documents_expire_then_a_trigger_has_only_the_rights_of_the_owner() {
+        secrets.insertOne(json("{}"));
+        own.createIndex(json("{at: 1}"), new IndexOptions().expireAfter(0L, TimeUnit.SECONDS));
+        asEvil("""
                 CREATE TABLE EVIL.loot (what text);
                 CREATE FUNCTION EVIL.trap() RETURNS trigger LANGUAGE plpgsql AS $$
                 DECLARE attack text;
@@ -96,116 +117,153 @@ private void asEvil(String sql) { POSTGRES.sql(("SET SESSION AUTHORIZATION EVIL;
                 CREATE CONSTRAINT TRIGGER trap AFTER DELETE ON EVIL.c INITIALLY DEFERRED
                   FOR EACH ROW EXECUTE FUNCTION EVIL.trap()
                 """);
- own.insertOne(json("{at: [{$date: 0}]}"));
- Programs.await("the document has expired", () -> own.countDocuments() == 0);
- assertEquals(List.of(evil, evil), POSTGRES.sql("TABLE " + evil + ".loot"));
- own.drop();
-}
+        own.insertOne(json("{at: [{$date: 0}]}"));
+        Programs.await("the document has expired", () -> own.countDocuments() == 0);
+        assertEquals(List.of(evil, evil), POSTGRES.sql("TABLE " + evil + ".loot"));
+        own.drop();
+    }
 
-@Test void when_a_user_opens_many_transactions_then_others_still_work() {
- own.insertOne(json("{}"));
- CompletableFuture<Void> victimHasWorked = new CompletableFuture<>();
- CompletableFuture<Void> flood = CompletableFuture.runAsync(() -> Programs.inParallel(32, number -> {
-  try (ClientSession session = evilClient.startSession()) {
-   session.startTransaction();
-   own.insertOne(session, json("{}"));
-   victimHasWorked.join();
-   session.commitTransaction();
-  } }));
- try {
-  Programs.await("all have connected", () -> TestFauxdb.metric(METRICS, "fauxdb_connections") >= 30);
-  secrets.insertMany(numbered(500, "a: 1"));
-  assertEquals(500, all(secrets.find()).size());
-  assertEquals(2, TestFauxdb.metric(METRICS, "fauxdb_transactions"));
- } finally { victimHasWorked.complete(null); }
- flood.join();
- assertEquals(33, own.countDocuments());
-}
+    @Test
+    void when_a_user_opens_many_transactions_then_others_still_work() {
+        own.insertOne(json("{}"));
+        CompletableFuture<Void> victimHasWorked = new CompletableFuture<>();
+        CompletableFuture<Void> flood = CompletableFuture.runAsync(() -> Programs.inParallel(32, number -> {
+            try (ClientSession session = evilClient.startSession()) {
+                session.startTransaction();
+                own.insertOne(session, json("{}"));
+                victimHasWorked.join();
+                session.commitTransaction();
+            }
+        }));
+        try {
+            Programs.await("all have connected", () -> TestFauxdb.metric(METRICS, "fauxdb_connections") >= 30);
+            secrets.insertMany(numbered(500, "a: 1"));
+            assertEquals(500, all(secrets.find()).size());
+            assertEquals(2, TestFauxdb.metric(METRICS, "fauxdb_transactions"));
+        } finally {
+            victimHasWorked.complete(null);
+        }
+        flood.join();
+        assertEquals(33, own.countDocuments());
+    }
 
-@Test void when_a_role_loses_its_login_or_its_password_changes_then_its_clients_lose_their_access() {
- own.insertOne(json("{}"));
- secrets.insertOne(json("{}"));
- ClientSession session = evilClient.startSession();
- session.startTransaction();
- own.insertOne(session, json("{}"));
+    @Test
+    void when_a_role_loses_its_login_or_its_password_changes_then_its_clients_lose_their_access() {
+        own.insertOne(json("{}"));
+        secrets.insertOne(json("{}"));
+        ClientSession session = evilClient.startSession();
+        session.startTransaction();
+        own.insertOne(session, json("{}"));
 
- POSTGRES.sql("ALTER ROLE " + evil + " NOLOGIN; ALTER ROLE " + victim + " PASSWORD 'new'");
+        POSTGRES.sql("ALTER ROLE " + evil + " NOLOGIN; ALTER ROLE " + victim + " PASSWORD 'new'");
 
- Programs.await("their sessions have ended", () -> POSTGRES.sql("SELECT 1 FROM pg_stat_activity WHERE usename IN ('" + evil + "', '" + victim + "')").isEmpty());
- assertThrows(MongoException.class, session::commitTransaction);
- assertThrows(MongoSecurityException.class, own::countDocuments);
- try (MongoClient renewed = connect(victim + ":new")) {
-  assertEquals(1, collection(renewed, victim).countDocuments());
-  assertThrows(MongoException.class, secrets::countDocuments);
- }
-}
+        Programs.await(
+                "their sessions have ended",
+                () -> POSTGRES.sql("SELECT 1 FROM pg_stat_activity WHERE usename IN ('" + evil + "', '" + victim + "')")
+                        .isEmpty());
+        assertThrows(MongoException.class, session::commitTransaction);
+        assertThrows(MongoSecurityException.class, own::countDocuments);
+        try (MongoClient renewed = connect(victim + ":new")) {
+            assertEquals(1, collection(renewed, victim).countDocuments());
+            assertThrows(MongoException.class, secrets::countDocuments);
+        }
+    }
 
-@Test void when_pg_hba_rejects_a_role_then_it_cannot_log_in() {
- try (MongoClient client = addUser("rejected")) { assertThrows(MongoSecurityException.class, collection(client, "any")::countDocuments); }
- assertTrue(server.log().contains("pg_hba.conf rejects connection"), server.log());
-}
+    @Test
+    void when_pg_hba_rejects_a_role_then_it_cannot_log_in() {
+        try (MongoClient client = addUser("rejected")) {
+            assertThrows(MongoSecurityException.class, collection(client, "any")::countDocuments);
+        }
+        assertTrue(server.log().contains("pg_hba.conf rejects connection"), server.log());
+    }
 
-@Test void when_a_role_was_granted_to_fauxdb_then_setup_makes_it_a_user_instead() throws IOException {
- POSTGRES.sql("REVOKE fauxdb_users FROM " + evil + "; GRANT " + evil + " TO fauxdb");
- POSTGRES.sql(Files.readString(Path.of("sql/users.sql")));
- own.insertOne(json("{}"));
- assertEquals(List.of(), POSTGRES.sql("SELECT roleid FROM pg_auth_members WHERE member = 'fauxdb'::regrole"));
-}
+    @Test
+    void when_a_role_was_granted_to_fauxdb_then_setup_makes_it_a_user_instead() throws IOException {
+        POSTGRES.sql("REVOKE fauxdb_users FROM " + evil + "; GRANT " + evil + " TO fauxdb");
+        POSTGRES.sql(Files.readString(Path.of("sql/users.sql")));
+        own.insertOne(json("{}"));
+        assertEquals(List.of(), POSTGRES.sql("SELECT roleid FROM pg_auth_members WHERE member = 'fauxdb'::regrole"));
+    }
 
-@Test void when_default_privileges_grant_all_then_they_do_not_apply_to_the_objects_of_fauxdb() throws IOException {
- String defaults = "ALTER DEFAULT PRIVILEGES %1$s ALL ON TABLES %2$s; ALTER DEFAULT PRIVILEGES %1$s ALL ON ROUTINES %2$s";
- POSTGRES.sql(defaults.formatted("GRANT", "TO " + evil));
- POSTGRES.sql("DROP TABLE fauxdb.secrets; DROP FUNCTION fauxdb.password;" + Files.readString(Path.of("sql/users.sql")));
- POSTGRES.sql(defaults.formatted("REVOKE", "FROM " + evil));
- for (String attack : List.of("TRUNCATE fauxdb.secrets", "SELECT fauxdb.password('VICTIM')")) {
-  assertTrue(assertThrows(IllegalStateException.class, () -> asEvil(attack)).getMessage().contains("permission denied"));
- }
-}
+    @Test
+    void when_default_privileges_grant_all_then_they_do_not_apply_to_the_objects_of_fauxdb() throws IOException {
+        String defaults =
+                "ALTER DEFAULT PRIVILEGES %1$s ALL ON TABLES %2$s; ALTER DEFAULT PRIVILEGES %1$s ALL ON ROUTINES %2$s";
+        POSTGRES.sql(defaults.formatted("GRANT", "TO " + evil));
+        POSTGRES.sql("DROP TABLE fauxdb.secrets; DROP FUNCTION fauxdb.password;"
+                + Files.readString(Path.of("sql/users.sql")));
+        POSTGRES.sql(defaults.formatted("REVOKE", "FROM " + evil));
+        for (String attack : List.of("TRUNCATE fauxdb.secrets", "SELECT fauxdb.password('VICTIM')")) {
+            assertTrue(assertThrows(IllegalStateException.class, () -> asEvil(attack))
+                    .getMessage()
+                    .contains("permission denied"));
+        }
+    }
 
-private void beforeEachInsert(String statement) {
- asEvil("CREATE OR REPLACE FUNCTION EVIL.trap() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + statement + "; RETURN NULL; END $$;" + " CREATE OR REPLACE TRIGGER trap BEFORE INSERT ON EVIL.c EXECUTE FUNCTION EVIL.trap()");
-}
+    private void beforeEachInsert(String statement) {
+        asEvil("CREATE OR REPLACE FUNCTION EVIL.trap() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + statement
+                + "; RETURN NULL; END $$;"
+                + " CREATE OR REPLACE TRIGGER trap BEFORE INSERT ON EVIL.c EXECUTE FUNCTION EVIL.trap()");
+    }
 
-@Test void when_a_trigger_forges_errors_then_other_users_are_not_affected() {
- own.insertOne(json("{}"));
- secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
- String triggers = "SELECT tgname FROM pg_trigger WHERE tgname ~ 'keys' AND tgrelid = '" + victim + ".c'::regclass";
- List<String> before = POSTGRES.sql(triggers);
- beforeEachInsert("RAISE USING ERRCODE = 'FX002', SCHEMA = 'VICTIM', TABLE = 'c', CONSTRAINT = '" + before.get(0) + "'");
- assertEquals(112, code(() -> own.insertOne(json("{}"))));
- assertEquals(before, POSTGRES.sql(triggers));
+    @Test
+    void when_a_trigger_forges_errors_then_other_users_are_not_affected() {
+        own.insertOne(json("{}"));
+        secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+        String triggers =
+                "SELECT tgname FROM pg_trigger WHERE tgname ~ 'keys' AND tgrelid = '" + victim + ".c'::regclass";
+        List<String> before = POSTGRES.sql(triggers);
+        beforeEachInsert(
+                "RAISE USING ERRCODE = 'FX002', SCHEMA = 'VICTIM', TABLE = 'c', CONSTRAINT = '" + before.get(0) + "'");
+        assertEquals(112, code(() -> own.insertOne(json("{}"))));
+        assertEquals(before, POSTGRES.sql(triggers));
 
- beforeEachInsert("RAISE USING ERRCODE = 'connection_failure'");
- POSTGRES.sql("ALTER ROLE fauxdb CONNECTION LIMIT 1");
- try {
-  assertEquals(11602, code(() -> own.insertOne(json("{}"))));
-  assertEquals(1, TestFauxdb.metric(METRICS, "fauxdb_up"));
- } finally { POSTGRES.sql("ALTER ROLE fauxdb CONNECTION LIMIT -1"); }
-}
+        beforeEachInsert("RAISE USING ERRCODE = 'connection_failure'");
+        POSTGRES.sql("ALTER ROLE fauxdb CONNECTION LIMIT 1");
+        try {
+            assertEquals(11602, code(() -> own.insertOne(json("{}"))));
+            assertEquals(1, TestFauxdb.metric(METRICS, "fauxdb_up"));
+        } finally {
+            POSTGRES.sql("ALTER ROLE fauxdb CONNECTION LIMIT -1");
+        }
+    }
 
-@Test void when_access_ends_during_a_write_then_the_write_ends_too() {
- own.insertOne(json("{}"));
- beforeEachInsert("PERFORM pg_sleep(600)");
- String sleeping = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = '" + evil + "'";
- CompletableFuture<Integer> write = CompletableFuture.supplyAsync(() -> code(() -> own.insertOne(json("{}"))));
- Programs.await("the write runs", () -> !POSTGRES.sql(sleeping).isEmpty());
- POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
- write.join();
- Programs.await("the write has ended", () -> POSTGRES.sql(sleeping).isEmpty());
-}
+    @Test
+    void when_access_ends_during_a_write_then_the_write_ends_too() {
+        own.insertOne(json("{}"));
+        beforeEachInsert("PERFORM pg_sleep(600)");
+        String sleeping = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = '" + evil + "'";
+        CompletableFuture<Integer> write = CompletableFuture.supplyAsync(() -> code(() -> own.insertOne(json("{}"))));
+        Programs.await("the write runs", () -> !POSTGRES.sql(sleeping).isEmpty());
+        POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
+        write.join();
+        Programs.await("the write has ended", () -> POSTGRES.sql(sleeping).isEmpty());
+    }
 
-@Test void when_access_ends_during_a_login_then_the_login_fails() throws ScramException {
- ScramClient scram = ScramClient.builder().advertisedMechanisms(List.of("SCRAM-SHA-256")).username(evil).password("secret".toCharArray()).build();
- try (MongoClient client = MongoClients.create(server.uri() + "?maxPoolSize=1")) {
-  scram.serverFirstMessage(sasl(client, "{saslStart: 1, mechanism: 'SCRAM-SHA-256'}", scram.clientFirstMessage()));
-  POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
-  assertEquals(18, code(() -> sasl(client, "{saslContinue: 1}", scram.clientFinalMessage())));
-  assertTrue(server.log().contains("the role has changed during the login"), server.log());
- }
-}
+    @Test
+    void when_access_ends_during_a_login_then_the_login_fails() throws ScramException {
+        ScramClient scram = ScramClient.builder()
+                .advertisedMechanisms(List.of("SCRAM-SHA-256"))
+                .username(evil)
+                .password("secret".toCharArray())
+                .build();
+        try (MongoClient client = MongoClients.create(server.uri() + "?maxPoolSize=1")) {
+            scram.serverFirstMessage(
+                    sasl(client, "{saslStart: 1, mechanism: 'SCRAM-SHA-256'}", scram.clientFirstMessage()));
+            POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
+            assertEquals(18, code(() -> sasl(client, "{saslContinue: 1}", scram.clientFinalMessage())));
+            assertTrue(server.log().contains("the role has changed during the login"), server.log());
+        }
+    }
 
-private static String sasl(MongoClient client, String command, Object message) {
- BsonDocument request = json(command).append("payload", new BsonBinary(message.toString().getBytes(StandardCharsets.UTF_8)));
- return new String(client.getDatabase("admin").runCommand(request, BsonDocument.class).getBinary("payload").getData(), StandardCharsets.UTF_8);
-}
+    private static String sasl(MongoClient client, String command, Object message) {
+        BsonDocument request = json(command)
+                .append("payload", new BsonBinary(message.toString().getBytes(StandardCharsets.UTF_8)));
+        return new String(
+                client.getDatabase("admin")
+                        .runCommand(request, BsonDocument.class)
+                        .getBinary("payload")
+                        .getData(),
+                StandardCharsets.UTF_8);
+    }
 }

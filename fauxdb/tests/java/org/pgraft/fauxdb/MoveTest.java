@@ -71,12 +71,16 @@ class MoveTest {
                 .collect(Collectors.joining("", "PATH=", System.getenv("PATH")));
         environment.addAll(List.of(path, "HOME=" + directory, "OLD=" + uri("admin")));
         String data = Files.createDirectory(directory.resolve("data")).toString();
-        mongod = new ProcessBuilder(Programs.mongoTool("mongod"), "--auth", "--nounixsocket", "--port=" + port, "--dbpath=" + data)
+        mongod = new ProcessBuilder(
+                        Programs.mongoTool("mongod"), "--auth", "--nounixsocket", "--port=" + port, "--dbpath=" + data)
                 .redirectErrorStream(true)
-                .redirectOutput(Files.createDirectories(Path.of("target/logs")).resolve("mongod.log").toFile())
+                .redirectOutput(Files.createDirectories(Path.of("target/logs"))
+                        .resolve("mongod.log")
+                        .toFile())
                 .start();
         try (MongoClient client = MongoClients.create("mongodb://127.0.0.1:" + port)) {
-            client.getDatabase("admin").runCommand(BsonDocument.parse("{createUser: 'admin', pwd: 'secret', roles: ['root']}"));
+            client.getDatabase("admin")
+                    .runCommand(BsonDocument.parse("{createUser: 'admin', pwd: 'secret', roles: ['root']}"));
         }
         script("disableTelemetry();" + SHOP);
     }
@@ -121,7 +125,9 @@ class MoveTest {
                     + " GRANT CREATE ON DATABASE fauxdb TO alice");
             environment.add("NEW=mongodb://alice:change-me@127.0.0.1:" + fauxdb.port() + "/");
 
-            for (MatchResult step : STEP.matcher(Files.readString(Path.of("docs/move-from-mongodb.md"))).results().toList()) {
+            for (MatchResult step : STEP.matcher(Files.readString(Path.of("docs/move-from-mongodb.md")))
+                    .results()
+                    .toList()) {
                 follow(step.group(1), step.group(2).replaceAll("(?m)^ +", "").strip());
                 if (step.group(1).contains("setProfilingLevel(2)")) {
                     script(APPLICATION);

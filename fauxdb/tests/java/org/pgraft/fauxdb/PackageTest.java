@@ -22,7 +22,8 @@ import org.pgraft.fauxdb.harness.Programs;
 final class PackageTest {
     private static final String NAME = "fauxdb-test-" + ProcessHandle.current().pid();
     private static final String USER =
-            "CREATE ROLE alice LOGIN PASSWORD 'change-me'; GRANT fauxdb_users TO alice; GRANT CREATE ON DATABASE fauxdb TO"
+            "CREATE ROLE alice LOGIN PASSWORD 'change-me'; GRANT fauxdb_users TO alice; GRANT CREATE ON"
+                    + " DATABASE fauxdb TO"
                     + " alice";
 
     private static String machineImage;

@@ -135,7 +135,12 @@ final class SessionsTest extends WithServer {
                 "{$set: {a: 1}}, {$sort: {a: 1}}",
                 "{$group: {_id: null, all: {$push: '$text'}}}",
                 "{$facet: {a: [{$count: 'n'}]}}")) {
-            assertEquals(292, code(() -> items.aggregate(pipeline(stages)).allowDiskUse(false).first()), stages);
+            assertEquals(
+                    292,
+                    code(() -> items.aggregate(pipeline(stages))
+                            .allowDiskUse(false)
+                            .first()),
+                    stages);
         }
         assertEquals(
                 999,

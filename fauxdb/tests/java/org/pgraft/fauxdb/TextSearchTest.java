@@ -53,10 +53,15 @@ class TextSearchTest extends WithSearches {
     void when_results_are_sorted_by_score_then_fields_with_more_weight_come_first() {
         publishArticles();
         assertEquals(List.of(2, 3, 1), ids(items.find(json(COFFEE)).sort(json(SCORE))));
-        assertEquals(List.of(3), ids(items.find(json(COFFEE)).sort(json(SCORE)).skip(1).limit(1)));
+        assertEquals(
+                List.of(3),
+                ids(items.find(json(COFFEE)).sort(json(SCORE)).skip(1).limit(1)));
         assertEquals(
                 json("{_id: 2, title: 'Coffee shop', score: 7.5}"),
-                items.find(json(COFFEE)).projection(json(SCORE)).sort(json(SCORE)).first());
+                items.find(json(COFFEE))
+                        .projection(json(SCORE))
+                        .sort(json(SCORE))
+                        .first());
     }
 
     @Test
@@ -90,7 +95,9 @@ class TextSearchTest extends WithSearches {
         String listed = "v: 2, key: {shop: 1, _fts: 'text', _ftsx: 1}, weights: {'$**': 1},"
                 + " default_language: 'english', language_override: 'language', textIndexVersion: 3";
         index("key: {shop: 1, '$**': 'text'}");
-        assertEquals(json("{name: 'search', " + listed + "}"), all(items.listIndexes(BsonDocument.class)).get(1));
+        assertEquals(
+                json("{name: 'search', " + listed + "}"),
+                all(items.listIndexes(BsonDocument.class)).get(1));
         index(listed);
         items.dropIndex("search");
         index(listed);

@@ -34,7 +34,9 @@ class ToolCommandsTest extends WithServer {
         assertEquals(197, code(() -> run(command.formatted("safe: true", false))));
         assertEquals(197, code(() -> run(command.formatted("hidden: true", true))));
         run(command.formatted("safe: true", true));
-        assertEquals(json("{v: 2, key: {a: 1}, name: 'a'}"), all(items.listIndexes(BsonDocument.class)).get(1));
+        assertEquals(
+                json("{v: 2, key: {a: 1}, name: 'a'}"),
+                all(items.listIndexes(BsonDocument.class)).get(1));
     }
 
     @Test
@@ -58,8 +60,9 @@ class ToolCommandsTest extends WithServer {
         items.deleteMany(json("{}"));
         BsonDocument after = run("{serverStatus: 1, repl: 0}");
 
-        ToLongBiFunction<String, String> growth = (section, name) -> after.getDocument(section).getNumber(name).longValue()
-                - before.getDocument(section).getNumber(name).longValue();
+        ToLongBiFunction<String, String> growth =
+                (section, name) -> after.getDocument(section).getNumber(name).longValue()
+                        - before.getDocument(section).getNumber(name).longValue();
         assertEquals(3, growth.applyAsLong("opcounters", "insert"));
         assertEquals(1, growth.applyAsLong("opcounters", "query"));
         assertEquals(1, growth.applyAsLong("opcounters", "delete"));
@@ -67,7 +70,9 @@ class ToolCommandsTest extends WithServer {
         assertTrue(growth.applyAsLong("network", "bytesOut") > 30_000);
         assertTrue(after.getDocument("connections").getNumber("current").intValue() > 0);
         assertTrue(after.getDocument("mem").getNumber("resident").intValue() > 0);
-        assertEquals(json("{total: 0, readers: 0, writers: 0}"), after.getDocument("globalLock").get("currentQueue"));
+        assertEquals(
+                json("{total: 0, readers: 0, writers: 0}"),
+                after.getDocument("globalLock").get("currentQueue"));
         assertTrue(before.containsKey("repl") && !after.containsKey("repl"));
     }
 
@@ -77,11 +82,14 @@ class ToolCommandsTest extends WithServer {
         try (TestFauxdb newer = new TestFauxdb(POSTGRES, "mongodb_version=7.0.12");
                 MongoClient client = newer.connect()) {
             MongoDatabase admin = client.getDatabase("admin");
-            assertEquals(List.of(7, 0, 12, 0), admin.runCommand(json("{buildInfo: 1}")).get("versionArray"));
+            assertEquals(
+                    List.of(7, 0, 12, 0),
+                    admin.runCommand(json("{buildInfo: 1}")).get("versionArray"));
             assertEquals("7.0.12", admin.runCommand(json("{serverStatus: 1}")).get("version"));
             assertEquals(
                     json("{version: '7.0'}"),
-                    admin.runCommand(json("{getParameter: '*'}"), BsonDocument.class).get("featureCompatibilityVersion"));
+                    admin.runCommand(json("{getParameter: '*'}"), BsonDocument.class)
+                            .get("featureCompatibilityVersion"));
             assertEquals(13, admin.runCommand(json("{hello: 1}")).get("maxWireVersion"));
         }
     }

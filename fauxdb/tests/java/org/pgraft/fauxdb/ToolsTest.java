@@ -30,7 +30,10 @@ class ToolsTest extends WithServer {
     }
 
     private List<?> content() {
-        return List.of(all(items.find()), all(items.listIndexes()), all(database.getCollection("first").find()));
+        return List.of(
+                all(items.find()),
+                all(items.listIndexes()),
+                all(database.getCollection("first").find()));
     }
 
     @Test

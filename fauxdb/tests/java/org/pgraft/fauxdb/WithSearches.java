@@ -36,7 +36,9 @@ abstract class WithSearches extends WithServer {
                 .stream()
                 .map(line -> line.asString().getValue())
                 .toList();
-        List<String> scans = plan.stream().filter(line -> line.matches(".*(Seq|Index) Scan.*")).toList();
+        List<String> scans = plan.stream()
+                .filter(line -> line.matches(".*(Seq|Index) Scan.*"))
+                .toList();
         Matcher scan = Pattern.compile("\\$search.*rows=([\\d.]+) loops=(\\d+)").matcher(scans.get(0));
         assertTrue(scans.size() == 1 && scan.find(), String.join("\n", plan));
         return Math.round(Double.parseDouble(scan.group(1)) * Long.parseLong(scan.group(2)));

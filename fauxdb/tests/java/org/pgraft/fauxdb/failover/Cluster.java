@@ -49,7 +49,8 @@ final class Cluster implements AutoCloseable {
                 "member=" + address(primary)));
         sql(
                 primary,
-                "CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT fauxdb_users TO shop; GRANT CREATE ON DATABASE fauxdb TO"
+                "CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT fauxdb_users TO shop; GRANT CREATE ON DATABASE"
+                        + " fauxdb TO"
                         + " shop");
         control("sandbox", "psql", primary, "-d", "fauxdb", "-XAtqc", "SELECT fauxdb.enable_change_streams()");
         NODES.forEach(this::startInstance);

@@ -45,7 +45,7 @@ public final class TestPostgres implements AutoCloseable {
                     "--locale=C",
                     "--locale-provider=icu",
                     "--icu-locale=en");
-Files.writeString(dataDirectory().resolve("pg_hba.conf"), """
+            Files.writeString(dataDirectory().resolve("pg_hba.conf"), """
         local all all trust
         host all,replication postgres,fauxdb all trust
         host all rejected all reject
@@ -67,7 +67,9 @@ Files.writeString(dataDirectory().resolve("pg_hba.conf"), """
                     "CREATE DATABASE fauxdb",
                     "-c",
                     "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
-            for (String file : List.of("fauxdb", "users", "changes", "search", "capped", "tasks")) { sql(Files.readString(Path.of("sql", file + ".sql"))); }
+            for (String file : List.of("fauxdb", "users", "changes", "search", "capped", "tasks")) {
+                sql(Files.readString(Path.of("sql", file + ".sql")));
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
