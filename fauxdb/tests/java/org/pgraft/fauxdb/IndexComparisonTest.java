@@ -141,7 +141,7 @@ class IndexComparisonTest extends WithServer {
             System.out.println(
                     compared + " queries compared, " + worse.size() + " worse:\n" + String.join("\n", worse));
             assertTrue(compared > 200);
-            // docs/compatibility.md lists the known cases.
+            // docs/performance.md lists the known cases.
             assertTrue(worse.size() <= compared * 3 / 100);
         }
     }
