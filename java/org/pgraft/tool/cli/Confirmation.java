@@ -38,7 +38,8 @@ public final class Confirmation {
             throw ToolException.usage("this command needs a confirmation", "With --json, use --yes or --dry-run.");
         }
         if (!Terminal.confirm(question, "--yes")) {
-            throw ToolException.failed("canceled; the changes above were not made", "To confirm, answer y or use --yes.");
+            throw ToolException.failed(
+                    "canceled; the changes above were not made", "To confirm, answer y or use --yes.");
         }
         return true;
     }
