@@ -436,7 +436,6 @@ bool
 pgraft_server_round(void)
 {
 	static int64 slots_due = 0;
-	static int64 slots_peers = 0;
 	bool pending;
 	bool planned;
 	PgraftFailover *failover = pgraft_failover();
@@ -466,11 +465,10 @@ pgraft_server_round(void)
 	else if (action == PGRAFT_FAILOVER_INSPECT && failover->promotable && failover->kept_promise >= promised)
 		pgraft_user_data_assume();
 	/* Until the slots of new members exist, these cannot stream. */
-	if (slots_peers != PGRAFT_READ(failover->peers_count))
+	if (pgraft_slots_peers_changed())
 		slots_due = 0;
 	if (failover->promotable && pgraft_boottime() > slots_due)
 	{
-		slots_peers = PGRAFT_READ(failover->peers_count);
 		(void) attempt(pgraft_slots_maintain, action == PGRAFT_FAILOVER_FOLLOW);
 		(void) attempt(pgraft_unused_slots_check, 0);
 		if (!standby)

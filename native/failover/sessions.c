@@ -98,6 +98,14 @@ is_operator(const char *name)
 	return OidIsValid(role) && has_privs_of_role(role, ROLE_PG_READ_ALL_STATS);
 }
 
+/* The agent of a pooler waits in its session until the fence opens.  It would otherwise log in ten times per second. */
+static bool
+is_pooler_agent(const Port *port)
+{
+	return port->application_name != NULL && strcmp(port->application_name, "pgraft_pooler") == 0 &&
+		   strncmp(port->user_name, "pgraft_pooler_", strlen("pgraft_pooler_")) == 0;
+}
+
 /* Whether another member connects.  For other purposes than replication, its name contains a space. */
 static bool
 is_member(const Port *port)
@@ -140,6 +148,8 @@ client_authentication(Port *port, int status)
 		}
 	}
 	if (status == STATUS_EOF || !pgraft_is_client() || (status != STATUS_OK && !standby))
+		return;
+	if (standby && status == STATUS_OK && is_pooler_agent(port))
 		return;
 	if (standby ? pgraft_fence_is_open() : pgraft_fence_wait())
 		return;

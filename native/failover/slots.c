@@ -176,6 +176,25 @@ is_peer(const char *name, const PgraftPeerServer *peers, int count)
 	return false;
 }
 
+/* Whether a member has joined, left or begun to respond since the last call. */
+bool
+pgraft_slots_peers_changed(void)
+{
+	static int last_count = 0;
+	static int last_responding = 0;
+	PgraftPeerServer peers[PGRAFT_STANDBYS_MAX];
+	int count = read_peers(peers);
+	int responding = 0;
+	bool changed;
+
+	for (int i = 0; i < count; i++)
+		responding += peers[i].wal_end != 0;
+	changed = count != last_count || responding > last_responding;
+	last_count = count;
+	last_responding = responding;
+	return changed;
+}
+
 /* Finds a slot of pgraft that no member uses. */
 static bool
 find_unused(const PgraftPeerServer *peers, int count, NameData *name)

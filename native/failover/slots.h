@@ -10,6 +10,7 @@
 
 extern void pgraft_slots_install(void);
 extern void pgraft_slots_maintain(int64 following);
+extern bool pgraft_slots_peers_changed(void);
 extern int pgraft_slots_report(PgraftStandby *standbys);
 extern bool pgraft_slots_is_connected(int64 node_id);
 extern void pgraft_slots_check_sender(void);

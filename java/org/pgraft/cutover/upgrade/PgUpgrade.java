@@ -73,6 +73,15 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
         wait $!
         """;
 
+    /** pg_upgrade analyzes the catalog of the empty server, which initdb has just done. It must still freeze it. */
+    private static final String VACUUMDB = """
+        #!/bin/sh
+        for word; do [ "$word" != --analyze ] || exit 0; done
+        exec "$0.real" "$@"
+        """;
+
+    private static final Map<String, String> SCRIPTS = Map.of("pg_ctl", PG_CTL, "vacuumdb", VACUUMDB);
+
     private static final int SEGMENTS_MAX = 8;
     private static final int JOBS_MAX = 8;
 
@@ -129,17 +138,20 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
         }
     }
 
-    /** Returns a directory with links to the programs of a release, and with {@link #PG_CTL}. */
+    /** Returns a directory with links to the programs of a release, and with the {@link #SCRIPTS}. */
     private Path programs(Release release) throws IOException {
         final Path directory = job.folders().scratch();
         for (Path program : DurableFile.list(release.programs())) {
-            Files.createSymbolicLink(
-                    directory.resolve(program.getFileName() + (program.endsWith("pg_ctl") ? ".real" : "")), program);
+            final String name = program.getFileName().toString();
+            Files.createSymbolicLink(directory.resolve(SCRIPTS.containsKey(name) ? name + ".real" : name), program);
+            if (SCRIPTS.containsKey(name)) {
+                Files.setPosixFilePermissions(
+                        Files.writeString(directory.resolve(name), SCRIPTS.get(name)),
+                        PosixFilePermissions.fromString("rwx------"));
+            }
         }
-        final Path script = Files.writeString(directory.resolve("pg_ctl"), PG_CTL);
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         // The file system can forbid programs.
-        return Files.isExecutable(script) ? directory : release.programs();
+        return Files.isExecutable(directory.resolve("pg_ctl")) ? directory : release.programs();
     }
 
     /** The output only names the files that have the reason. They are copied, because the folder is deleted. */

@@ -46,6 +46,9 @@ enum Pace {
             boolean leads,
             boolean ledElsewhere,
             long nowNanos) {
+        if (awaitsFiles(own, state)) {
+            return STEADY;
+        }
         if (!seen.served() || state.lossMax() != FailoverSettings.NO_LOSS) {
             return FAST;
         }
@@ -60,6 +63,15 @@ enum Pace {
             return STEADY;
         }
         return desired.action() == Desired.Action.FOLLOW && own.upstream().receiving() ? IDLE : FAST;
+    }
+
+    /** In the pause of a cutover, frequent rounds would only take CPU time from the work for which clients wait. */
+    private static boolean awaitsFiles(ServerReport own, FailoverState state) {
+        return state.primary() == 0
+                && own.ready()
+                && own.promised() == state.epoch()
+                && (state.orders().cutover().phase().isFrozen()
+                        || state.origin().supersedes(own));
     }
 
     private static Pace ofPrimary(ServerReport own, FailoverState state, long nowNanos) {
