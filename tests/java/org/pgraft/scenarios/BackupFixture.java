@@ -6,7 +6,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
@@ -29,18 +28,10 @@ abstract class BackupFixture extends ClusterTest {
         closeAfterTest(cluster.cluster());
         for (TestNode node : cluster.nodes()) {
             node.set("unix_socket_directories", node.host().directory());
-            node.set(
-                    "pgraft.tablespace_mapping",
-                    cluster.cluster().others(node).stream()
-                            .map(other -> disk(other) + "=" + disk(node))
-                            .collect(Collectors.joining(", ")));
         }
+        Disks.mapTablespaces(cluster);
         cluster.form();
         startArchive();
-    }
-
-    static String disk(TestNode node) {
-        return node.host().directory() + "/disk";
     }
 
     void startArchive() throws Exception {
@@ -122,8 +113,8 @@ abstract class BackupFixture extends ClusterTest {
     }
 
     void createTablespace(String name) throws Exception {
-        cluster.nodes().forEach(node -> shell("mkdir -p " + disk(node) + "/" + name));
-        sql("CREATE TABLESPACE " + name + " LOCATION '" + disk(cluster.primary()) + "/" + name + "'");
+        cluster.nodes().forEach(node -> shell("mkdir -p " + Disks.of(node) + "/" + name));
+        sql("CREATE TABLESPACE " + name + " LOCATION '" + Disks.of(cluster.primary()) + "/" + name + "'");
     }
 
     /** How often the servers have begun to fill themselves from a backup, minus how often they gave up. */

@@ -53,7 +53,7 @@ final class RestoreCasesTest extends BackupFixture {
         start();
         createTablespace("early");
         sql("ALTER TABLE orders SET TABLESPACE early");
-        final String early = disk(cluster.primary()) + "/early";
+        final String early = Disks.of(cluster.primary()) + "/early";
         backUp("monday", "-T", early + "=" + backups + "/early");
         createTablespace("late");
         sql("DROP TABLESPACE late");
@@ -65,7 +65,7 @@ final class RestoreCasesTest extends BackupFixture {
                 "DROP TABLESPACE early",
                 "VACUUM FREEZE stock",
                 "CHECKPOINT");
-        final String checksum = "md5sum " + disk(cluster.primary()) + "/late/PG_*/*/*";
+        final String checksum = "md5sum " + Disks.of(cluster.primary()) + "/late/PG_*/*/*";
         final String before = shell(checksum);
         final String mapping = "--tablespace-mapping=" + backups + "/early=" + early;
 

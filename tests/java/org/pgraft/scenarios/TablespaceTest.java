@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -17,37 +16,31 @@ import org.pgraft.harness.WaitingCommit;
 
 /** The members have the same tablespaces, in different directories. */
 final class TablespaceTest extends ClusterTest {
-    private static String disk(TestNode node) {
-        return node.host().directory() + "/disk";
-    }
 
     private FailoverCluster start() throws Exception {
         FailoverCluster cluster =
                 FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.standby_timeout", "5s"));
-        for (TestNode node : cluster.nodes()) {
-            node.set(
-                    "pgraft.tablespace_mapping",
-                    cluster.cluster().others(node).stream()
-                            .map(other -> disk(other) + "=" + disk(node))
-                            .collect(Collectors.joining(", ")));
-        }
+        Disks.mapTablespaces(cluster);
         closeAfterTest(cluster.cluster());
         cluster.form();
         return cluster;
     }
 
     private static void createDirectory(TestNode node) {
-        node.host().run("mkdir", "-p", disk(node) + "/fast").orFail("mkdir");
+        node.host().run("mkdir", "-p", Disks.of(node) + "/fast").orFail("mkdir");
     }
 
     /** Fails if a directory has anything but the files of the present server. */
     private static void assertNoRemains(TestNode node) throws InterruptedException {
         Await.value(
                 "only the present files are left on " + node,
-                () -> node.host().run("ls", "-A", disk(node) + "/fast").text().strip(),
+                () -> node.host()
+                        .run("ls", "-A", Disks.of(node) + "/fast")
+                        .text()
+                        .strip(),
                 found -> found.matches("PG_\\d+_\\d+"));
         assertEquals(
-                disk(node) + "/fast",
+                Disks.of(node) + "/fast",
                 node.host()
                         .run("sh", "-c", "readlink " + node.data() + "/pg_tblspc/*")
                         .text()
@@ -71,7 +64,7 @@ final class TablespaceTest extends ClusterTest {
                 "its configuration has an error",
                 () -> standbyState(primary, last),
                 state -> state.contains("would not start again"));
-        String create = "CREATE TABLESPACE fast LOCATION '" + disk(primary) + "/fast'";
+        String create = "CREATE TABLESPACE fast LOCATION '" + Disks.of(primary) + "/fast'";
         try (Session session = primary.connect()) {
             String missing =
                     assertThrows(SQLException.class, () -> session.run(create)).getMessage();
@@ -120,7 +113,7 @@ final class TablespaceTest extends ClusterTest {
         cluster.awaitRecordedQuorum();
         TestNode primary = cluster.primary();
         TestNode other = cluster.cluster().others(primary, standby).get(0);
-        standby.host().run("mv", disk(standby), disk(standby) + ".away").orFail("mv");
+        standby.host().run("mv", Disks.of(standby), Disks.of(standby) + ".away").orFail("mv");
         Await.value(
                 "the standby does not count",
                 () -> standbyState(primary, standby),
@@ -128,7 +121,7 @@ final class TablespaceTest extends ClusterTest {
         cluster.awaitQuorumOf(primary, other);
         cluster.kill(primary);
         assertEquals(other, cluster.primary());
-        standby.host().run("mv", disk(standby) + ".away", disk(standby)).orFail("mv");
+        standby.host().run("mv", Disks.of(standby) + ".away", Disks.of(standby)).orFail("mv");
         cluster.start(primary);
         cluster.awaitRecordedQuorum();
     }

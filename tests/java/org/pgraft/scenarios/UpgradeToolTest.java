@@ -10,8 +10,10 @@ import static org.pgraft.scenarios.MachinesFixture.assertContains;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,8 @@ import org.pgraft.harness.Tool;
 /** {@code pgraft upgrade}, with the commands of its guide. */
 class UpgradeToolTest extends ClusterTest {
     private static final String UPGRADES = "SELECT count(*) FROM pgraft.failover_history WHERE reason = 'upgraded'";
+
+    private final List<Process> commands = new ArrayList<>();
 
     @TempDir
     Path directory;
@@ -83,23 +87,48 @@ class UpgradeToolTest extends ClusterTest {
         database.assertSameData();
     }
 
-    /** If the servers have passed the phase before the command starts, it must succeed. */
+    /** After a power failure of its machine, the sessions of the command stay open and silent. */
+    @Test
+    @Tag("long")
+    @Tag("processes")
+    void when_the_command_loses_power_in_each_phase_then_another_one_completes_the_upgrade() throws Exception {
+        start("off");
+        for (String line : List.of("checking", "rehearsing", "checkpoint", "converting", "committed", "waiting for")) {
+            Process process = runUntil(line, next.upgrade("--yes"));
+            int status = new ProcessBuilder("kill", "-STOP", Long.toString(process.pid()))
+                    .start()
+                    .waitFor();
+            assertTrue(status == 0 || process.waitFor() == 0);
+        }
+        assertEquals("[]", tool.json(".pending", next.upgrade("--yes")));
+        assertEquals(1, database.primary().number(UPGRADES));
+        database.assertSameData();
+    }
+
     private void killAt(String text, String... arguments) throws Exception {
-        Path log = directory.resolve("output");
+        runUntil(text, arguments).destroyForcibly().waitFor();
+    }
+
+    /** If the servers have passed the phase before the command starts, it must succeed. */
+    private Process runUntil(String text, String... arguments) throws Exception {
+        Path log = Files.createTempFile(directory, "output", "");
         Process process = new ProcessBuilder(tool.command(arguments))
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-        try {
-            Await.value(
-                    text,
-                    Await.SLOW_DEADLINE,
-                    () -> Files.readString(log),
-                    output -> output.contains(text) || !process.isAlive());
-            assertTrue(process.isAlive() || process.exitValue() == 0, Files.readString(log));
-        } finally {
-            process.destroyForcibly().waitFor();
-        }
+        commands.add(process);
+        Await.value(
+                text,
+                Await.SLOW_DEADLINE,
+                () -> Files.readString(log),
+                output -> output.contains(text) || !process.isAlive());
+        assertTrue(process.isAlive() || process.exitValue() == 0, Files.readString(log));
+        return process;
+    }
+
+    @AfterEach
+    void killCommands() {
+        commands.forEach(Process::destroyForcibly);
     }
 
     @Test

@@ -3,6 +3,7 @@ package org.pgraft.scenarios;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Certificates;
 import org.pgraft.harness.HostileRole;
+import org.pgraft.harness.NextRelease;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.UnusualDefaults;
@@ -152,6 +154,32 @@ final class UpgradeVariantsTest extends UpgradeFixture {
         assertEquals(inodes, inodes(cluster.nodes()));
         assertIntact(cluster.nodes());
         awaitCleaned();
+    }
+
+    @Test
+    void when_a_tablespace_has_another_directory_on_each_member_then_its_files_stay_there() throws Exception {
+        assumeTrue(NextRelease.differs(), "pg_upgrade refuses tablespaces within one release; set NEXT_PG_CONFIG");
+        create(3, Map.of());
+        Disks.mapTablespaces(cluster);
+        start(2);
+        cluster.nodes()
+                .forEach(node ->
+                        node.host().run("mkdir", "-p", Disks.of(node) + "/fast").orFail("mkdir"));
+        cluster.primary().rows("CREATE TABLESPACE fast LOCATION '" + Disks.of(cluster.primary()) + "/fast'");
+        cluster.primary().rows("ALTER TABLE item SET TABLESPACE fast");
+        cluster.awaitReplay();
+        List<String> inodes = inodes(cluster.nodes());
+
+        underLoad(load -> upgrades.run());
+
+        upgrades.awaitAllExcept();
+        assertEquals(inodes, inodes(cluster.nodes()));
+        assertIntact(cluster.nodes());
+        for (TestNode node : cluster.nodes()) {
+            assertEquals(
+                    Disks.of(node) + "/fast",
+                    node.text("SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE spcname = 'fast'"));
+        }
     }
 
     @Test
