@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Counts the connections, bytes and commands of an instance for {@code serverStatus}. Thread-safe. */
@@ -57,7 +58,7 @@ public final class Activity {
     }
 
     /** Counts a request. It is queued until the returned task starts, so the caller must run that task. */
-    public Runnable track(Request request, Runnable execution) {
+    public <T> Consumer<T> track(Request request, Consumer<T> execution) {
         count(request);
         Load load = switch (request.name()) {
             case "find", "getMore", "aggregate", "count", "distinct" -> readers;
@@ -65,11 +66,11 @@ public final class Activity {
             default -> others;
         };
         load.queued.incrementAndGet();
-        return () -> {
+        return argument -> {
             load.queued.decrementAndGet();
             load.active.incrementAndGet();
             try {
-                execution.run();
+                execution.accept(argument);
             } finally {
                 load.active.decrementAndGet();
             }

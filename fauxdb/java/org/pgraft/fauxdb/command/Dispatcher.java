@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
@@ -81,23 +82,41 @@ public final class Dispatcher {
                 && services.transactions().isIdle(new WriteId(WriteId.session(client.user, session.get("id")), number));
     }
 
+    /** When a command began, and the version of the server's status at that time. */
+    record Start(long nanos, Instant time, long version) {}
+
+    Start start() {
+        return new Start(
+                System.nanoTime(), Instant.now(), services.monitor().status().version());
+    }
+
+    boolean hasLostAccess(Client client) {
+        return client.isLoggedIn() && !services.postgres().accounts().isValid(client.account);
+    }
+
     public Result execute(Client client, Request request) {
-        if (client.isLoggedIn() && !services.postgres().accounts().isValid(client.account)) {
+        if (hasLostAccess(client)) {
             // The driver connects again, and then reports the failed login.
             return new Result(null, null);
         }
-        long start = System.nanoTime();
-        long version = services.monitor().status().version();
+        return complete(
+                client,
+                request,
+                start(),
+                () -> services.failPoints()
+                        .around(
+                                client,
+                                request,
+                                () -> runWithArrays(client, request).append("ok", 1.0)));
+    }
+
+    /** Turns the reply or the error of a command into its result. */
+    Result complete(Client client, Request request, Start start, Supplier<Document> command) {
         String label = Commands.names().contains(request.name()) ? request.name() : "other";
-        Instant now = Instant.now();
         boolean watching = Watches.continues(services, client, request);
         Document reply;
         try {
-            reply = services.failPoints()
-                    .around(
-                            client,
-                            request,
-                            () -> runWithArrays(client, request).append("ok", 1.0));
+            reply = command.get();
         } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
             ERRORS.labels(label).inc();
             reply = watching ? Replies.streamFailure(e) : Replies.failure(e);
@@ -111,7 +130,7 @@ public final class Dispatcher {
                         services.hello().topologyVersion(services.monitor().status()));
             }
         }
-        DURATION.labels(label).observe((System.nanoTime() - start) / 1e9);
+        DURATION.labels(label).observe((System.nanoTime() - start.nanos) / 1e9);
         if (reply != null && BATCH_WRITES.contains(label)) {
             client.lastWrite = LastWrite.of(label, reply);
         }
@@ -122,8 +141,8 @@ public final class Dispatcher {
                 && (request.name().equals("commitTransaction")
                         || (!request.inTransaction() && writes(Commands.of(request), request)));
         return new Result(
-                reply == null ? null : Replies.complete(request, reply, now),
-                waits ? Concerns.awaitWriteConcern(services, request, version, start) : null);
+                reply == null ? null : Replies.complete(request, reply, start.time),
+                waits ? Concerns.awaitWriteConcern(services, request, start.version, start.nanos) : null);
     }
 
     private static boolean writes(Command command, Request request) {
@@ -149,8 +168,11 @@ public final class Dispatcher {
         }
     }
 
-    private Document run(Client client, Request request) {
-        Command command = Commands.of(request);
+    /**
+     * Fails unless the client may run the command here. Returns the error of a write concern that cannot be met, or
+     * null.
+     */
+    Document admit(Client client, Request request, Command command) {
         if (command.kind() != Kind.OPEN && services.settings().authentication() && !client.isLoggedIn()) {
             throw Code.Unauthorized.error("command " + request.name() + " requires authentication");
         }
@@ -161,8 +183,13 @@ public final class Dispatcher {
                     writes || request.inTransaction(),
                     services.monitor().status().role());
         }
-        Document unsatisfied = Concerns.checkWriteConcern(
+        return Concerns.checkWriteConcern(
                 request, Math.max(1, services.settings().members().size()));
+    }
+
+    private Document run(Client client, Request request) {
+        Command command = Commands.of(request);
+        Document unsatisfied = admit(client, request, command);
         Document reply;
         try {
             if (request.inTransaction() && !request.name().endsWith("Transaction")) {
@@ -170,7 +197,7 @@ public final class Dispatcher {
             } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL) {
                 reply = command.run().apply(new Call(services, client, request, null, false));
             } else {
-                reply = withConnection(client, request, command, writes);
+                reply = withConnection(client, request, command, writes(command, request));
             }
         } finally {
             if (command.kind() == Kind.SCHEMA) {

@@ -27,6 +27,7 @@ public record Settings(
         int maxPostgresConnections,
         int maxUserConnections,
         int maxConnections,
+        int groupThreshold,
         String replicaSet,
         List<String> members,
         String member,
@@ -77,6 +78,12 @@ public record Settings(
                         pool,
                         number(values, "max_user_connections", authentication ? Math.max(2, pool / 2) : pool, 2, 1000)),
                 number(values, "max_connections", 5000, 1, 100_000),
+                number(
+                        values,
+                        "group_threshold",
+                        Math.max(4, Runtime.getRuntime().availableProcessors()),
+                        0,
+                        100_000),
                 text(values, "replica_set", "pgraft"),
                 members,
                 text(values, "member", members.size() == 1 ? members.get(0) : "")

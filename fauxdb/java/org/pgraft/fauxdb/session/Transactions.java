@@ -77,6 +77,11 @@ public final class Transactions {
         return Code.NoSuchTransaction.error("Transaction with { txnNumber: " + id.number() + " } has been aborted.");
     }
 
+    /** Whether the session of a write has an open transaction. */
+    public boolean isOpenInSession(WriteId id) {
+        return open.containsKey(id.session());
+    }
+
     /** Whether the transaction has a connection and runs no command. */
     public boolean isIdle(WriteId id) {
         Transaction transaction = open.get(id.session());

@@ -62,7 +62,7 @@ public final class Collection {
         Map<String, Object> metadata = row.getMetaData().getColumnCount() < 5
                 ? Map.of()
                 : Map.of(Metadata.valueOf(row.getMetaData().getColumnLabel(5)).field(), row.getObject(5));
-        return new Row(row.getString(1), row.getString(2), Row.bson(row.getBytes(3), row.getString(4)), metadata);
+        return Row.read(row, metadata);
     }
 
     /** The documents of a query, read on demand. The caller closes the stream. */
@@ -72,6 +72,10 @@ public final class Collection {
 
     /** The same, but fields that are not selected may be missing. */
     public Stream<Row> find(Query query, Selection selection) {
+        List<Row> known = work.readAhead().result(definition.namespace(), query);
+        if (known != null) {
+            return known.stream();
+        }
         QuerySql select = QuerySql.of(definition, query);
         boolean exact = select.isExact();
         long skip = exact ? query.skip() : 0;
@@ -89,6 +93,20 @@ public final class Collection {
                 : rows.filter(row -> query.filter().matches(row.annotated()))
                         .skip(query.skip())
                         .limit(query.limit());
+    }
+
+    /**
+     * Reads a document for each value of a field, so that later queries on this connection need no statement. They do
+     * not see later changes.
+     *
+     * @return false if that would be slow
+     */
+    public boolean readAhead(Path field, List<Object> values) {
+        boolean possible = ReadAhead.isPossible(definition, field);
+        if (possible && !values.isEmpty()) {
+            work.keep(ReadAhead.read(work, definition.namespace(), field, values));
+        }
+        return possible;
     }
 
     /** Documents that together have all values of a field. The caller closes the stream. */

@@ -1,6 +1,8 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.sql.ResultSet;
+import java.sql.SQLException;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Json;
@@ -30,5 +32,10 @@ public record Row(String key, String version, byte[] bson, Map<String, Object> m
 
     public Document document() {
         return Bson.decode(bson);
+    }
+
+    /** From the {@link Columns}. */
+    static Row read(ResultSet row, Map<String, Object> metadata) throws SQLException {
+        return new Row(row.getString(1), row.getString(2), bson(row.getBytes(3), row.getString(4)), metadata);
     }
 }

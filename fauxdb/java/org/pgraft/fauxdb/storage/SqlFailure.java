@@ -36,6 +36,11 @@ public final class SqlFailure extends RuntimeException {
                 || (details != null && "FATAL".equals(details.getSeverity()) && !state.startsWith("28"));
     }
 
+    /** Whether PostgreSQL has reported the error, and the session continues. Nothing has committed then. */
+    boolean hasRolledBack() {
+        return details != null && !lostConnection();
+    }
+
     /**
      * In a switchover, pgraft refuses statements with the SQLSTATE of a conflict. Only the next primary can execute
      * them.

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import java.sql.BatchUpdateException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -8,6 +9,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -44,6 +46,7 @@ public final class Work implements AutoCloseable {
     private boolean inTransaction;
     private boolean privateSchema;
     private final Map<Namespace, Definition> definitions = new HashMap<>();
+    private ReadAhead readAhead = ReadAhead.NONE;
     private boolean deferring;
     private Sql deferred;
     private Long deadline;
@@ -96,13 +99,33 @@ public final class Work implements AutoCloseable {
     private PreparedStatement prepare(Sql sql) throws SQLException {
         long timeout = checkTime();
         PreparedStatement statement = connection.prepareStatement(sql.text());
-        for (int i = 0; i < sql.parameters().size(); i++) {
-            statement.setObject(i + 1, sql.parameters().get(i));
-        }
+        bind(statement, sql);
         if (timeout > 0) {
             statement.unwrap(PgStatement.class).setQueryTimeoutMs(timeout);
         }
         return statement;
+    }
+
+    private static void bind(PreparedStatement statement, Sql sql) throws SQLException {
+        for (int i = 0; i < sql.parameters().size(); i++) {
+            statement.setObject(i + 1, sql.parameters().get(i));
+        }
+    }
+
+    /** Sends statements with the same text at once, and returns their numbers of changed rows. */
+    int[] executeAll(List<Sql> statements) {
+        return call(() -> {
+            try (PreparedStatement batch =
+                    connection.prepareStatement(statements.get(0).text())) {
+                for (Sql sql : statements) {
+                    bind(batch, sql);
+                    batch.addBatch();
+                }
+                return batch.executeBatch();
+            } catch (BatchUpdateException e) {
+                throw Objects.requireNonNullElse(e.getNextException(), e);
+            }
+        });
     }
 
     /** Returns the number of changed rows. */
@@ -237,6 +260,23 @@ public final class Work implements AutoCloseable {
     /** Lets the next {@link #write} wait for {@link #commit}. There must be no second one. */
     public void deferWrite() {
         deferring = true;
+        deferred = null;
+    }
+
+    /** Ends {@link #deferWrite}, and returns the statement; null if there was none. */
+    Sql takeDeferred() {
+        Sql write = deferred;
+        deferred = null;
+        deferring = false;
+        return write;
+    }
+
+    ReadAhead readAhead() {
+        return readAhead;
+    }
+
+    void keep(ReadAhead rows) {
+        readAhead = rows;
     }
 
     /** Runs INSERT, UPDATE or DELETE, and returns whether it changed a row. A deferred write returns true. */
@@ -260,9 +300,7 @@ public final class Work implements AutoCloseable {
      */
     public boolean commit(Sql record) {
         deadline = null;
-        Sql write = deferred;
-        deferred = null;
-        deferring = false;
+        Sql write = takeDeferred();
         boolean written = true;
         if (write != null && record != null) {
             written = !query(

@@ -9,14 +9,17 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher.Lane;
 import org.pgraft.fauxdb.command.Dispatcher.Result;
 import org.pgraft.fauxdb.command.Replies;
 import org.pgraft.fauxdb.command.Request;
+import org.pgraft.fauxdb.command.Task;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -149,21 +152,25 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void submit(Message complete, Request request, int responseTo) {
-        server.dispatcher
-                .ready(client, request)
-                .thenRun(() -> server.executor(client, server.dispatcher.lane(client, request))
-                        .execute(server.activity.track(request, () -> execute(complete, request, responseTo))));
+        server.dispatcher.ready(client, request).thenRun(() -> {
+            Executor workers = server.executor(client, server.dispatcher.lane(client, request));
+            Task task = new Task(
+                    client,
+                    request,
+                    () -> complete.expectsReply() && !context.channel().isActive(),
+                    server.activity.track(request, command -> execute(complete, request, responseTo, command)));
+            if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, workers)) {
+                workers.execute(() -> task.run(server.dispatcher));
+            }
+        });
     }
 
-    private void execute(Message complete, Request request, int responseTo) {
+    private void execute(Message complete, Request request, int responseTo, Supplier<Result> command) {
         byte[] encoded = null;
         Request next = null;
         CompletableFuture<Document> concern = null;
         try {
-            // Skip the command if its client has disconnected. A late write could undo a newer one.
-            Result result = complete.expectsReply() && !context.channel().isActive()
-                    ? new Result(null, null)
-                    : server.dispatcher.execute(client, request);
+            Result result = command.get();
             Document reply = result.reply();
             concern = result.concern();
             encoded = reply == null ? null : Bson.encode(reply);

@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.pgraft.fauxdb.command.Activity;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher;
+import org.pgraft.fauxdb.command.GroupQueues;
 import org.pgraft.fauxdb.command.Services;
 import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Hello;
@@ -36,6 +37,7 @@ import org.pgraft.fauxdb.replica.Hello;
  */
 public final class Server {
     final Dispatcher dispatcher;
+    final GroupQueues groups;
     final Activity activity;
     final Budget requests = new Budget(Hello.MAX_MESSAGE_SIZE);
     final Budget replies = new Budget(4L * Hello.MAX_MESSAGE_SIZE);
@@ -53,6 +55,7 @@ public final class Server {
     public Server(Services services) {
         settings = services.settings();
         dispatcher = new Dispatcher(services);
+        groups = new GroupQueues(services, dispatcher);
         activity = services.activity();
     }
 

@@ -1,0 +1,20 @@
+package org.pgraft.fauxdb.command;
+
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.pgraft.fauxdb.command.Dispatcher.Result;
+
+/**
+ * A command that waits for its execution.
+ *
+ * @param abandoned whether its client has disconnected. It must not start then, because a late write could undo a newer
+ *     one
+ * @param answer computes the result and sends it. It must be called exactly once, and does not throw
+ */
+public record Task(Client client, Request request, BooleanSupplier abandoned, Consumer<Supplier<Result>> answer) {
+    /** Executes the command alone, in this thread. */
+    public void run(Dispatcher dispatcher) {
+        answer.accept(() -> abandoned.getAsBoolean() ? new Result(null, null) : dispatcher.execute(client, request));
+    }
+}
