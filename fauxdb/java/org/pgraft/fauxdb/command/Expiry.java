@@ -40,6 +40,9 @@ public final class Expiry {
                 while (!owned.isEmpty()) {
                     owned.removeIf(table -> !deleteBatch(work, table));
                 }
+            } catch (SqlFailure e) {
+                LoggerFactory.getLogger(Expiry.class)
+                        .warn("could not open a session to delete expired documents: {}", e.getMessage());
             }
         }
     }

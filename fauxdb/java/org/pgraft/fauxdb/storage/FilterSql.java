@@ -30,6 +30,12 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     private static final int MAX_TEXT = 200_000;
     private static final int MAX_SHOWN = 50;
 
+    /** A search that excludes the keys of all types except null. */
+    private static final String ONLY_NULLS = Stream.of(Rank.values())
+            .filter(rank -> rank != Rank.NULL)
+            .map(rank -> "!" + Keys.first(rank.ordinal()) + ":*")
+            .collect(Collectors.joining(" & "));
+
     FilterSql(Map<Path, Shape> shapes, Definition collection) {
         this(shapes, collection, false);
     }
@@ -38,17 +44,9 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         if (filter instanceof Filter.And and) {
             return and(and.parts());
         } else if (filter instanceof Filter.Or or) {
-            return combine(or.parts(), " OR ");
+            return combine(or.parts(), " OR ", this::alternative);
         } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
-            // An index has missing fields under the key of null.
-            FieldSql field = new FieldSql(exists.path());
-            return new Condition(
-                    byShape(
-                            field,
-                            () -> Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND "
-                                    + field.value() + " IS NULL)"),
-                            () -> Sql.of(field.countInArrays() + " = 0")),
-                    true);
+            return new Condition(missing(new FieldSql(exists.path())), true);
         } else if (filter instanceof Filter.Not not) {
             Condition part = translate(not.part());
             return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
@@ -83,21 +81,52 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 && parts.get(1) instanceof Filter.Range high
                 && low.path().equals(high.path())
                 && !needsLiterals(new FieldSql(low.path()))) {
-            Function<Shape, Sql> both = shape ->
-                    new FilterSql(Map.of(low.path(), shape), collection, showsValues).combine(parts, " AND ").sql;
+            Function<Shape, Sql> both =
+                    shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues).all(parts).sql;
             return new Condition(
                     byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)),
                     isOrdered(low.bound()) && isOrdered(high.bound()));
         }
-        return combine(parts, " AND ");
+        return all(parts);
     }
 
-    private Condition combine(List<Filter> filters, String operator) {
+    /** An OR uses indexes only if each of its parts does. */
+    private Condition alternative(Filter filter) {
+        Condition part = translate(filter);
+        return Gaps.of(filter, collection)
+                .map(gaps -> new Condition(Sql.concat("(", part.sql, " AND ", gaps, ")"), part.exact))
+                .orElse(part);
+    }
+
+    /** An index has missing fields under the key of null. With IS NULL, the planner would expect too few documents. */
+    private Sql missing(FieldSql field) {
+        return byShape(
+                field,
+                () -> Sql.of("(" + field.key() + " = " + Sql.literal(Keys.of(null)) + " AND num_nulls(" + field.value()
+                        + ") <> 0)"),
+                () -> field.path().steps().size() == 1
+                        ? Sql.of("false")
+                        : withLexemes(field, Sql.of(field.countInArrays() + " = 0"), () -> ONLY_NULLS));
+    }
+
+    /** Adds a search in the index for arrays, if there is one. The subquery parses its text once. */
+    private Sql withLexemes(FieldSql field, Sql exact, Supplier<String> search) {
+        return collection == null || !collection.findsRangesInArrays(field.path())
+                ? exact
+                : Sql.concat(
+                        "(", exact, Sql.of(" AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))", search.get()));
+    }
+
+    private Condition all(List<Filter> filters) {
+        return combine(filters, " AND ", this::translate);
+    }
+
+    private static Condition combine(List<Filter> filters, String operator, Function<Filter, Condition> translation) {
         List<Sql> parts = new ArrayList<>();
         boolean exact = true;
         int length = 0;
         for (Filter filter : filters) {
-            Condition part = translate(filter);
+            Condition part = translation.apply(filter);
             parts.add(part.sql);
             exact &= part.exact;
             length += part.sql.text().length();
@@ -215,15 +244,7 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         return byShape(field, () -> plainBetween(field, low, high), () -> {
             Sql exact =
                     Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
-            // The subquery parses the prefixes once.
-            return collection == null || !collection.findsRangesInArrays(field.path())
-                    ? exact
-                    : Sql.concat(
-                            "(",
-                            exact,
-                            Sql.of(
-                                    " AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))",
-                                    KeyPrefixes.between(low, high)));
+            return withLexemes(field, exact, () -> KeyPrefixes.between(low, high));
         });
     }
 
@@ -266,6 +287,6 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 }
             }
         }
-        return new Condition(combine(implied, " AND ").sql, false);
+        return new Condition(all(implied).sql, false);
     }
 }

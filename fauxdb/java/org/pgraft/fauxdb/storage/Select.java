@@ -10,7 +10,6 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Sort;
@@ -26,7 +25,6 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  */
 final class Select implements QuerySql {
     private static final int MAX_SPLITS = 4;
-    private static final int MAX_GAPS = 8;
 
     private final Definition collection;
     private final Query query;
@@ -127,31 +125,9 @@ final class Select implements QuerySql {
                     i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
         }
         if (!indexed && !equal.contains(Path.ID)) {
-            query.filter().conjuncts().forEach(part -> addGaps(part, parts));
+            query.filter().conjuncts().forEach(part -> Gaps.of(part, collection).ifPresent(parts::add));
         }
         return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
-    }
-
-    /**
-     * For {@code $ne} and {@code $nin}: the ranges between the keys. These are in the text, because the index helps
-     * only if most documents have one of the values.
-     */
-    private void addGaps(Filter filter, List<Sql> parts) {
-        if (filter instanceof Filter.Not not
-                && not.part() instanceof Filter.In in
-                && in.values().size() <= MAX_GAPS
-                && collection.startsIndex(in.path(), Index::isComplete)
-                && new FilterSql(Map.of(), collection).translate(in).exact()) {
-            FieldSql field = new FieldSql(in.path());
-            StringBuilder gaps = new StringBuilder("(" + field.isArray() + " AND " + field.anyKey() + " OR true");
-            in.values().stream()
-                    .map(Keys::of)
-                    .sorted(Values::compareStrings)
-                    .map(Sql::literal)
-                    .forEach(key ->
-                            gaps.append(" AND " + field.key() + " < " + key + " OR " + field.key() + " > " + key));
-            parts.add(Sql.of(gaps + ")"));
-        }
     }
 
     /**

@@ -142,7 +142,7 @@ class IndexComparisonTest extends WithServer {
                     compared + " queries compared, " + worse.size() + " worse:\n" + String.join("\n", worse));
             assertTrue(compared > 200);
             // docs/performance.md lists the known cases.
-            assertTrue(worse.size() <= compared * 3 / 100);
+            assertTrue(worse.size() <= compared / 100);
         }
     }
 }

@@ -49,6 +49,8 @@ class IndexUseTest extends WithServer {
          6 | {$or: [{n: {$gte: 2000, $lt: 2005}}, {tags: 't7'}]}
          3 | {rare: {$exists: true}}
          3 | {rare: {$ne: null}}
+            4  | {$or: [{n: 8}, {rare: {$ne: null}}]}
+            0  | {tags: {$exists: false}}
          3 | {rare: {$type: 'string'}}
         """)
     void when_an_index_fits_then_the_query_examines_few_documents(int results, String query) {
@@ -81,6 +83,8 @@ class IndexUseTest extends WithServer {
                 .mapToObj(id -> examples.document(id).append("at", new BsonInt32(id * 7 % 300)))
                 .toList());
         List<String> commands = new ArrayList<>();
+        commands.add("find: 'items', filter: {'a.b': {$exists: false}}, sort: {at: 1}, batchSize: 301");
+        commands.add("find: 'items', filter: {$or: [{a: {$ne: null}}, {'a.b': 1}]}, sort: {at: 1}, batchSize: 301");
         for (String value : List.of("1", "'A'", "'ab'", "null")) {
             commands.add("find: 'items', filter: {a: " + value + "}, sort: {at: -1}, skip: 1, limit: 3");
             for (String operator : List.of("$eq", "$gt", "$lte")) {

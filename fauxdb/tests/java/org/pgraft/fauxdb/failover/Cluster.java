@@ -106,6 +106,8 @@ final class Cluster implements AutoCloseable {
                         "jdbc:postgresql://127.0.0.1:" + postgresPorts.get(node) + "/fauxdb",
                         "postgres_password=" + password(),
                         "authentication=on",
+                        // So some commands run alone, and some in groups.
+                        "group_threshold=1",
                         "members=" + members(),
                         "member=" + address(node),
                         "metrics_port=" + (ports.get(node) + 100)));
