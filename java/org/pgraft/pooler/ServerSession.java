@@ -94,6 +94,7 @@ final class ServerSession {
                 "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
             Router.Report report = new Router.Report(false, null, null, null);
             String known = null;
+            boolean fencedSinceLogin = true;
             while (true) {
                 poll.setString(1, settings.name());
                 poll.setString(2, known);
@@ -107,7 +108,9 @@ final class ServerSession {
                     known = answer.getString(1);
                     view = new ServerView(State.of(known), answer.getLong(2), answer.getLong(3));
                 }
-                report = router.see(server, view);
+                // Such a server was not compared with the primary, so its timeline says nothing about the cluster.
+                fencedSinceLogin &= view.state() == State.UNAVAILABLE;
+                report = router.see(server, fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view);
                 log.change(known);
                 if (view.state() == State.CLOSING && !report.drained()) {
                     Thread.sleep(DRAIN_MILLIS);

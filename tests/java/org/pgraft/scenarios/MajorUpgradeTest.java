@@ -66,6 +66,7 @@ final class MajorUpgradeTest extends UpgradeFixture {
                 running.awaitMore(10);
             });
             assertEquals(List.of(), load.errors(), pooler::log);
+            assertEquals(0, pooler.logged("is fenced Detail: This standby"), "the agent waits in its sessions");
 
             assertNotEquals(old, upgrades.systemId());
             assertEquals(inodes, inodes(cluster.nodes()));
