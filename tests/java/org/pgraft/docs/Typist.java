@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.pgraft.harness.Output;
 
 /**
@@ -64,8 +65,9 @@ final class Typist implements AutoCloseable {
     }
 
     private static String environment(Document.Block block) {
-        return block.notes("at").stream()
-                .map(address -> "export PGHOST=" + address + "\n")
+        return Stream.concat(
+                        block.notes("at").stream().map(address -> "PGHOST=" + address), block.notes("with").stream())
+                .map(variable -> "export " + variable + "\n")
                 .collect(Collectors.joining());
     }
 

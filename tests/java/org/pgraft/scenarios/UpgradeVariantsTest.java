@@ -19,6 +19,7 @@ import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.NextRelease;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.harness.UnusualDefaults;
 import org.pgraft.tls.TestAuthority;
 
@@ -167,10 +168,11 @@ final class UpgradeVariantsTest extends UpgradeFixture {
                         node.host().run("mkdir", "-p", Disks.of(node) + "/fast").orFail("mkdir"));
         cluster.primary().rows("CREATE TABLESPACE fast LOCATION '" + Disks.of(cluster.primary()) + "/fast'");
         cluster.primary().rows("ALTER TABLE item SET TABLESPACE fast");
-        cluster.awaitReplay();
+        TestNode primary = cluster.primary();
         List<String> inodes = inodes(cluster.nodes());
 
-        underLoad(load -> upgrades.run());
+        underLoad(load ->
+                Tool.through(primary).text(NextRelease.of(primary.host()).upgrade("--yes")));
 
         upgrades.awaitAllExcept();
         assertEquals(inodes, inodes(cluster.nodes()));
