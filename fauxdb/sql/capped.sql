@@ -1,8 +1,8 @@
 /*
- * Capped collections. This file runs after fauxdb.sql. Capped.java creates the triggers.
+ * Capped collections. This file runs after users.sql. Capped.java creates the triggers.
  *
  * A writer locks the row of its collection in fauxdb.capped before its documents get their positions. So positions are
- * in the order of the commits, and a reader that follows them skips nothing. All code runs with the writer's rights.
+ * in the order of the commits, and a reader that follows them skips nothing. The triggers have the writer's rights.
  */
 BEGIN;
 SET LOCAL search_path = pg_catalog;
@@ -22,18 +22,32 @@ COMMENT ON COLUMN fauxdb.capped.evicted IS 'position of the last document that w
 -- These statements would wait for all users of the table, also in a repeated setup.
 DO $$
 BEGIN
-    IF NOT EXISTS (SELECT FROM pg_policy WHERE polrelid = 'fauxdb.capped'::regclass) THEN
+    IF NOT EXISTS (SELECT FROM pg_policy WHERE polrelid = 'fauxdb.capped'::regclass AND polname = 'readers') THEN
         ALTER TABLE fauxdb.capped ENABLE ROW LEVEL SECURITY;
         CREATE POLICY readers ON fauxdb.capped FOR SELECT
             USING (current_user = 'fauxdb' OR has_table_privilege(collection, 'SELECT'));
-        -- The privilege is null for a dropped table, whose row every role may delete.
-        CREATE POLICY writers ON fauxdb.capped
-            USING (has_table_privilege(collection, 'INSERT, UPDATE, DELETE, TRUNCATE') IS NOT FALSE)
-            WITH CHECK (has_table_privilege(collection, 'INSERT, UPDATE, DELETE, TRUNCATE'));
+    END IF;
+    IF NOT EXISTS (SELECT FROM pg_policy WHERE polrelid = 'fauxdb.capped'::regclass AND polname = 'deleters') THEN
+        -- A wrong size lets the next insert delete all documents. Earlier versions admitted all writers.
+        DROP POLICY IF EXISTS writers ON fauxdb.capped;
+        CREATE POLICY deleters ON fauxdb.capped USING (has_table_privilege(collection, 'DELETE, TRUNCATE'));
     END IF;
 END
 $$;
-GRANT SELECT, INSERT, UPDATE, DELETE ON fauxdb.capped TO PUBLIC;
+-- With a privilege to write to the whole table, each role could lock it.
+REVOKE ALL ON fauxdb.capped FROM PUBLIC;
+GRANT SELECT, INSERT (collection, documents, bytes, newest, evicted), UPDATE (documents, bytes, newest, evicted)
+    ON fauxdb.capped TO PUBLIC;
+
+CREATE OR REPLACE FUNCTION fauxdb.forget_capped(regclass) RETURNS void
+LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    DELETE FROM fauxdb.capped WHERE collection IN (
+        SELECT collection FROM fauxdb.capped s LEFT JOIN pg_class c ON c.oid = collection
+         WHERE c.oid IS NULL OR collection = $1 AND pg_has_role(fauxdb.caller(), c.relowner, 'USAGE')
+           FOR UPDATE OF s SKIP LOCKED)
+$$;
+COMMENT ON FUNCTION fauxdb.forget_capped(regclass) IS
+    'delete the state of a capped collection that the caller owns, and of all dropped ones';
 
 CREATE OR REPLACE FUNCTION fauxdb.document_size(doc jsonb, bson bytea) RETURNS int
 LANGUAGE sql IMMUTABLE PARALLEL SAFE
@@ -71,6 +85,11 @@ BEGIN
         UPDATE fauxdb.capped c SET (documents, bytes) = (
             SELECT c.documents - count(*), c.bytes - coalesce(sum(fauxdb.document_size(doc, bson)), 0) FROM removed)
          WHERE collection = TG_RELID;
+    END IF;
+    IF TG_OP = 'INSERT' THEN
+        -- TRUNCATE can have restarted the positions.
+        UPDATE fauxdb.capped SET newest = 0, evicted = 0
+         WHERE collection = TG_RELID AND documents = 0 AND evicted >= (SELECT min("$position") FROM added);
     END IF;
     IF TG_OP IN ('UPDATE', 'INSERT') THEN
         UPDATE fauxdb.capped c SET (documents, bytes, newest) = (

@@ -49,8 +49,8 @@ BEGIN
         EXECUTE format('REVOKE CREATE ON SCHEMA fauxdb FROM %s CASCADE', role);
         FOR relation IN SELECT oid FROM pg_class
                          WHERE relnamespace = 'fauxdb'::regnamespace AND relkind IN ('r', 'S') LOOP
-            EXECUTE format('REVOKE %s ON %s FROM %s CASCADE', CASE relation::text WHEN 'fauxdb.capped'
-                           THEN 'TRIGGER, TRUNCATE, REFERENCES' ELSE 'ALL' END, relation, role);
+            CONTINUE WHEN relation::text = 'fauxdb.capped' AND role = 'PUBLIC'; -- capped.sql sets these privileges
+            EXECUTE format('REVOKE ALL ON %s FROM %s CASCADE', relation, role);
         END LOOP;
         IF role NOT IN ('PUBLIC', 'fauxdb') THEN
             EXECUTE format('REVOKE ALL ON ALL ROUTINES IN SCHEMA fauxdb FROM %s CASCADE', role);

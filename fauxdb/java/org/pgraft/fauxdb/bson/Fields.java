@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.bson;
 
+import de.bwaldvogel.mongo.bson.Decimal128;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
@@ -65,7 +66,9 @@ public record Fields(String context, Document document) {
 
     /** A number that must not be negative. */
     public long count(String name, long otherwise) {
-        long count = has(name) ? typed(name, get(name), Number.class, "long").longValue() : otherwise;
+        Number number = has(name) ? typed(name, get(name), Number.class, "long") : Long.valueOf(otherwise);
+        // A decimal that is not finite has no long value.
+        long count = number instanceof Decimal128 && Values.decimal(number) == null ? -1 : number.longValue();
         if (has(name) && (count < 0 || Values.isNaN(get(name)))) {
             throw Code.BadValue.error("BSON field '" + name + "' value must be >= 0, actual value '" + get(name) + "'");
         }

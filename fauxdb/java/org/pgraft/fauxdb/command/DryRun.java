@@ -5,8 +5,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.pipeline.Context;
+import org.pgraft.fauxdb.pipeline.Output;
 import org.pgraft.fauxdb.pipeline.Pipeline;
 import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Expression;
@@ -19,9 +21,23 @@ import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.replica.Status;
 import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Namespace;
+import org.pgraft.fauxdb.watch.ChangeStream;
 
 /** Parses definitions and commands without a server. Each method throws the error that a client would get. */
 public final class DryRun {
+    /** For the stages that a {@link Pipeline} does not parse. */
+    private static final Map<String, Set<String>> STAGE_OPTIONS = Map.of(
+            "$collStats",
+            Statistics.STAGE_OPTIONS,
+            "$indexStats",
+            Set.of(),
+            "$changeStream",
+            ChangeStream.OPTIONS,
+            "$out",
+            Output.TARGET_OPTIONS,
+            "$merge",
+            Output.MERGE_OPTIONS);
+
     private DryRun() {}
 
     /** Returns the options of a collection or a view as FauxDB would store them. */
@@ -102,8 +118,11 @@ public final class DryRun {
             Fields operand =
                     new Fields(stage.getKey(), stage.getValue() instanceof Document given ? given : new Document());
             switch (stage.getKey()) {
-                case "$collStats", "$indexStats", "$documents", "$changeStream", "$out", "$merge" ->
+                case "$documents" -> ordinary.remove(element);
+                case "$collStats", "$indexStats", "$changeStream", "$out", "$merge" -> {
+                    operand.allow(STAGE_OPTIONS.get(stage.getKey()));
                     ordinary.remove(element);
+                }
                 case "$facet" ->
                     operand.document().keySet().forEach(name -> pipeline(operand.list(name), variables, database));
                 case "$lookup", "$unionWith" -> {

@@ -29,6 +29,8 @@ public final class GroupQueues {
         int groups;
         /** Whether a group has not taken its commands yet. */
         boolean starting;
+        /** When the last group was started. */
+        long startNanos;
 
         Queue(SmallCommand.Kind kind, Executor workers) {
             this.kind = kind;
@@ -89,8 +91,11 @@ public final class GroupQueues {
     }
 
     private void startGroup(Queue queue) {
-        if (!queue.starting && queue.waiting.size() >= (queue.groups == 0 ? 1 : GROUP_SIZE)) {
+        // A group that hangs must not hold up the next one.
+        boolean free = queue.groups == 0 || System.nanoTime() - queue.startNanos > Group.TIME_LIMIT.toNanos();
+        if (!queue.starting && queue.waiting.size() >= (free ? 1 : GROUP_SIZE)) {
             queue.starting = true;
+            queue.startNanos = System.nanoTime();
             queue.groups++;
             queue.workers.execute(
                     () -> groupEnded(queue, new Group(services, dispatcher, queue.kind, take(queue)).run()));

@@ -21,7 +21,11 @@ final class ServerStatus {
         long millis = ManagementFactory.getRuntimeMXBean().getUptime();
         // mongostat cannot read a fraction.
         long seconds = millis / 1000;
-        Document cursors = new Document("total", (long) services.cursors().count());
+        Document cursors = new Document(
+                "total",
+                (long) services.cursors().count()
+                        + services.tails().count()
+                        + services.changeStreams().count());
         Document status = new Document("host", call.client().localAddress)
                 .append("version", services.settings().mongodbVersion())
                 .append("process", "fauxdb")

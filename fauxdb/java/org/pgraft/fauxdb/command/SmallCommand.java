@@ -1,7 +1,6 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
-import de.bwaldvogel.mongo.exception.MongoServerException;
 import java.util.Collections;
 import java.util.Set;
 import org.pgraft.fauxdb.bson.Bson;
@@ -44,7 +43,7 @@ record SmallCommand(Task task, Kind kind, Object value) {
                             : null;
                 default -> null;
             };
-        } catch (MongoServerException e) {
+        } catch (RuntimeException e) {
             // The execution of the command reports the error.
             return null;
         }

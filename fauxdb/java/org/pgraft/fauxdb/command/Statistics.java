@@ -18,6 +18,8 @@ import org.pgraft.fauxdb.storage.Query;
  * documents.
  */
 final class Statistics {
+    static final Set<String> STAGE_OPTIONS = Set.of("storageStats", "count");
+
     private Statistics() {}
 
     /** The sums over some collections. Sizes are in bytes. */
@@ -97,7 +99,7 @@ final class Statistics {
 
     /** The stage {@code $collStats}. */
     static Document stage(Call call, Fields options) {
-        options.allow(Set.of("storageStats", "count"));
+        options.allow(STAGE_OPTIONS);
         Collection collection = call.collection();
         if (collection == null) {
             throw Code.NamespaceNotFound.error("Collection [" + call.request().namespace() + "] not found.");

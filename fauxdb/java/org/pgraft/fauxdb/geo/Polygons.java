@@ -31,7 +31,18 @@ final class Polygons {
         return new Region(
                 rings.get(0).stream().map(Box::of).reduce(Box::union).orElseThrow(),
                 point -> area.contains(point.x(), point.y())
-                        || edges.stream().anyMatch(edge -> edge.ptSegDist(point.x(), point.y()) <= BORDER_WIDTH));
+                        || edges.stream().anyMatch(edge -> distance(edge, point) <= BORDER_WIDTH));
+    }
+
+    /** {@link Line2D#ptSegDist} subtracts squares, and loses half of the digits near the edge. */
+    private static double distance(Line2D edge, Point point) {
+        double width = edge.getX2() - edge.getX1();
+        double height = edge.getY2() - edge.getY1();
+        double x = point.x() - edge.getX1();
+        double y = point.y() - edge.getY1();
+        double along = x * width + y * height;
+        double part = along <= 0 ? 0 : Math.min(1, along / (width * width + height * height));
+        return Math.hypot(x - part * width, y - part * height);
     }
 
     /** The edges are great circles. The gnomonic projection makes them straight, but shows only one hemisphere. */

@@ -17,7 +17,7 @@ import org.bson.RawBsonDocument;
 
 /** The output of {@code mongodump --out}, or its subdirectory for one database. */
 final class DumpDirectory implements Source {
-    private static final Pattern METADATA = Pattern.compile("(.+)\\.metadata\\.json(\\.gz|)");
+    private static final Pattern FILE = Pattern.compile("(.+)\\.(?:metadata\\.json|bson)(\\.gz|)");
 
     private final Map<Name, Description> collections = new TreeMap<>();
     private final Map<Name, Path> documents = new HashMap<>();
@@ -25,7 +25,7 @@ final class DumpDirectory implements Source {
     DumpDirectory(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory.toRealPath(), 2)) {
             for (Path path : files.filter(Files::isRegularFile).toList()) {
-                Matcher found = METADATA.matcher(path.getFileName().toString());
+                Matcher found = FILE.matcher(path.getFileName().toString());
                 if (found.matches()) {
                     add(path, found.group(1), found.group(2));
                 }
@@ -37,19 +37,26 @@ final class DumpDirectory implements Source {
         return new DumpFile(path, path.toString().endsWith(".gz"));
     }
 
+    /** A view has only metadata. mongorestore also accepts documents without metadata. */
     private void add(Path path, String stem, String ending) throws IOException {
-        try (DumpFile file = openFile(path)) {
-            RawBsonDocument metadata = RawBsonDocument.parse(file.text());
-            // The name of the file is shortened if it is long, but old dumps have no other name.
-            Name name = new Name(
-                    path.getParent().getFileName().toString(),
-                    metadata.isString("collectionName")
-                            ? metadata.getString("collectionName").getValue()
-                            : URLDecoder.decode(stem, StandardCharsets.UTF_8));
-            if (!name.isInternal()) {
-                collections.put(name, Description.of(metadata));
-                documents.put(name, path.resolveSibling(stem + ".bson" + ending));
+        Path described = path.resolveSibling(stem + ".metadata.json" + ending);
+        RawBsonDocument metadata = RawBsonDocument.parse("{}");
+        if (Files.exists(described)) {
+            try (DumpFile file = openFile(described)) {
+                metadata = RawBsonDocument.parse(file.text());
             }
+        } else if (stem.equals("oplog")) {
+            return;
+        }
+        // The name of the file is shortened if it is long, but old dumps have no other name.
+        Name name = new Name(
+                path.getParent().getFileName().toString(),
+                metadata.isString("collectionName")
+                        ? metadata.getString("collectionName").getValue()
+                        : URLDecoder.decode(stem, StandardCharsets.UTF_8));
+        if (!name.isInternal()) {
+            collections.put(name, Description.of(metadata));
+            documents.put(name, path.resolveSibling(stem + ".bson" + ending));
         }
     }
 

@@ -26,6 +26,9 @@ import org.pgraft.fauxdb.storage.SpillFile;
  * nothing.
  */
 public final class Output {
+    public static final Set<String> MERGE_OPTIONS = Set.of("into", "on", "whenMatched", "whenNotMatched", "let");
+    public static final Set<String> TARGET_OPTIONS = Set.of("db", "coll");
+
     private Output() {}
 
     public static boolean isOutput(Object stage) {
@@ -40,12 +43,11 @@ public final class Output {
         }
         Fields fields = out || stage.getValue() instanceof String
                 ? new Fields(stage.getKey(), new Document("into", stage.getValue()))
-                : Fields.of("$merge", stage.getValue())
-                        .allow(Set.of("into", "on", "whenMatched", "whenNotMatched", "let"));
+                : Fields.of("$merge", stage.getValue()).allow(MERGE_OPTIONS);
         Fields into = fields.required("into") instanceof String name
                 ? new Fields("into", new Document("coll", name))
                 : Fields.of("into", fields.get("into"));
-        into.allow(Set.of("db", "coll"));
+        into.allow(TARGET_OPTIONS);
         Namespace namespace = new Namespace(into.string("db", context.database()), into.string("coll"));
         // The pipeline may read the target, so it must have ended before the first write.
         try (SpillFile result = new SpillFile()) {

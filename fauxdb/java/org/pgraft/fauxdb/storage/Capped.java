@@ -89,11 +89,7 @@ public final class Capped {
 
     /** Deletes the state of this table, and of those that SQL has dropped. */
     static void forget(Work work, Namespace namespace) {
-        work.execute(Sql.of(
-                "DELETE FROM fauxdb.capped WHERE collection IN (SELECT collection FROM fauxdb.capped"
-                        + " WHERE collection = ?::regclass OR NOT EXISTS (SELECT FROM pg_class WHERE oid = collection)"
-                        + " FOR UPDATE SKIP LOCKED)",
-                namespace.sql()));
+        work.execute(Sql.of("SELECT fauxdb.forget_capped(?::regclass)", namespace.sql()));
     }
 
     /** The state of a collection; null if it does not exist or is not capped. */

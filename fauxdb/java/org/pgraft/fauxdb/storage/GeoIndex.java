@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -56,9 +57,17 @@ public record GeoIndex(Index index, Path path, boolean spherical) {
     void checkPoints(Document document) {
         if (index.partial().matches(document)
                 && path.values(document).stream()
-                        .anyMatch(value -> value instanceof Document && Point.of(value) == null)) {
-            throw Code.unsupported("the names of the coordinates in " + path);
+                        .anyMatch(value -> value instanceof Document location && !hasSameMeaning(location))) {
+            throw Code.unsupported("the names or the order of the coordinates in " + path);
         }
+    }
+
+    /** Outside GeoJSON, MongoDB takes the first two fields, whatever their names are. */
+    private static boolean hasSameMeaning(Document location) {
+        Point point = Point.of(location);
+        return point == null
+                ? location.isEmpty()
+                : location.containsKey("coordinates") || point.equals(Point.of(new ArrayList<>(location.values())));
     }
 
     private String points() {

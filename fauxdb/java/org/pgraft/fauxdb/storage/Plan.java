@@ -9,7 +9,8 @@ record Plan(List<String> lines) {
     private static final Pattern PARAMETER = Pattern.compile("'[^']*'|\"[^\"]*\"|\\?");
     private static final Pattern ACTUAL = Pattern.compile("\\(actual \\S+ rows=([\\d.]+) loops=(\\d+)\\)$");
     private static final Pattern REMOVED = Pattern.compile("^ *Rows Removed by [\\w ]+: (\\d+)");
-    private static final Pattern TABLE_SCAN = Pattern.compile("^[ >-]*(Parallel )?(Seq|Bitmap Heap|Index) Scan");
+    private static final Pattern TABLE_SCAN =
+            Pattern.compile("^[ >-]*(Parallel )?(Seq|Bitmap Heap|Index|Index Only) Scan");
 
     /** Queries have one plan for all values. Subqueries hide the values from EXPLAIN, too. */
     static Plan of(Work work, Sql query, boolean analyze) {

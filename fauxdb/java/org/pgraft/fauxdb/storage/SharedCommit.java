@@ -24,7 +24,8 @@ public final class SharedCommit {
     public SharedCommit(Work work, Duration limit) {
         this.work = work;
         work.begin();
-        work.run("SET LOCAL statement_timeout = " + limit.toMillis());
+        // Each write must satisfy the constraints by itself, and within the time limit.
+        work.run("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL statement_timeout = " + limit.toMillis());
     }
 
     /**

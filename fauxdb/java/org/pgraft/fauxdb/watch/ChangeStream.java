@@ -40,8 +40,10 @@ import org.pgraft.fauxdb.watch.Token.Kind;
  * {@link #next} runs under the lock of this object, and the other methods never block.
  */
 public final class ChangeStream {
-    private static final Set<String> OPTIONS =
+    /** Those of the stage {@code $changeStream}. */
+    public static final Set<String> OPTIONS =
             Set.of("fullDocument", "resumeAfter", "startAfter", "startAtOperationTime", "allChangesForCluster");
+
     private static final Set<String> STAGES =
             Set.of("$match", "$project", "$addFields", "$set", "$unset", "$replaceRoot", "$replaceWith", "$redact");
     private static final int BATCH_BYTES = 4 << 20;

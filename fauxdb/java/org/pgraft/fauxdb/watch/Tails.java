@@ -87,6 +87,10 @@ public final class Tails {
         return tail != null && Objects.equals(tail.request.user(), user) ? tail : null;
     }
 
+    public int count() {
+        return open.size();
+    }
+
     public boolean isOpen(String user, long id) {
         return find(user, id) != null;
     }

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * One connection of a client. It reads a message, lets a worker execute it, writes the reply, and only then reads the
  * next one. So a client can hold one message and one reply in memory, and only for a limited time.
  *
- * <p>All fields belong to the event loop. Only {@link #parse} and {@link #execute} may run in other threads.
+ * <p>All fields belong to the event loop. Only the methods from {@link #parse} to {@link #execute} may run in other
+ * threads.
  */
 final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
@@ -144,25 +145,37 @@ final class Connection extends ChannelInboundHandlerAdapter {
         try {
             submit(complete, complete.parse(), complete.id());
         } catch (RuntimeException | OutOfMemoryError e) {
-            Document failure = Replies.failure(e);
-            byte[] reply = Bson.encode(
-                    complete.isLegacyFind() ? new Document("$err", failure.get("errmsg")).appendAll(failure) : failure);
-            context.executor().execute(() -> send(complete, complete.id(), reply, null));
+            refuse(complete, e);
         }
     }
 
+    private void refuse(Message complete, Throwable cause) {
+        Document failure = Replies.failure(cause);
+        byte[] reply = Bson.encode(
+                complete.isLegacyFind() ? new Document("$err", failure.get("errmsg")).appendAll(failure) : failure);
+        context.executor().execute(() -> send(complete, complete.id(), reply, null));
+    }
+
     private void submit(Message complete, Request request, int responseTo) {
-        server.dispatcher.ready(client, request).thenRun(() -> {
-            Executor workers = server.executor(client, server.dispatcher.lane(client, request));
-            Task task = new Task(
-                    client,
-                    request,
-                    () -> complete.expectsReply() && !context.channel().isActive(),
-                    server.activity.track(request, command -> execute(complete, request, responseTo, command)));
-            if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, workers)) {
-                workers.execute(() -> task.run(server.dispatcher));
-            }
-        });
+        server.dispatcher
+                .ready(client, request)
+                .thenRun(() -> schedule(complete, request, responseTo))
+                .exceptionally(wrapped -> {
+                    refuse(complete, wrapped.getCause());
+                    return null;
+                });
+    }
+
+    private void schedule(Message complete, Request request, int responseTo) {
+        Executor workers = server.executor(client, server.dispatcher.lane(client, request));
+        Task task = new Task(
+                client,
+                request,
+                () -> complete.expectsReply() && !context.channel().isActive(),
+                server.activity.track(request, command -> execute(complete, request, responseTo, command)));
+        if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, workers)) {
+            workers.execute(() -> task.run(server.dispatcher));
+        }
     }
 
     private void execute(Message complete, Request request, int responseTo, Supplier<Result> command) {

@@ -173,4 +173,15 @@ class CappedCollectionsTest extends WithSearches {
         assertEquals(72, code(() -> command("collMod: 'items', cappedMax: 1")));
         assertEquals(115, code(() -> items.find().sort(json("{$natural: -1}")).first()));
     }
+
+    @Test
+    void when_sql_restarts_the_positions_then_the_oldest_documents_are_still_deleted() {
+        create("size: 1000, max: 2");
+        insert(1, 2, 3, 4);
+        POSTGRES.sql("TRUNCATE " + table + " RESTART IDENTITY");
+
+        insert(5, 6, 7);
+
+        assertEquals(List.of(6, 7), ids("{}"));
+    }
 }

@@ -78,12 +78,15 @@ class CheckCommandTest extends WithServer {
                         "{ns: 'b', command: {find: 'b', returnKey: true, $db: 'shop'}}",
                         "{ns: 'c', command: {q: {}, u: [{$set: {n: {$sin: 1}}}]}}",
                         "{ns: 'd', command: {misspelled: 1, $db: 'shop'}, errCode: 59}",
-                        "{ns: 'e', command: {$truncated: '{find'}}"));
+                        "{ns: 'e', command: {$truncated: '{find'}}",
+                        "{ns: 'f', command: {aggregate: 'f', pipeline: [{$collStats: {latencyStats:"
+                                + " {}}}], $db: 'a'}}"));
         assertEquals("""
                 b, operation: FauxDB does not support the option 'returnKey' of find
                 c, operation: FauxDB does not support the expression '$sin'
-                collections: 1, indexes: 0, documents: 1, profiled operations: 3 (and 1 that the profiler has truncated)
-                problems: 2
+                f, operation: FauxDB does not support the field 'latencyStats' of $collStats
+                collections: 1, indexes: 0, documents: 1, profiled operations: 4 (and 1 that the profiler has truncated)
+                problems: 3
                 """, check(1, FAUXDB.uri() + database.getName()));
     }
 
@@ -122,5 +125,24 @@ class CheckCommandTest extends WithServer {
                 write("items", "{}", numbered(1, "n: 1")), new byte[] {9, 0, 0, 0}, StandardOpenOption.APPEND);
         assertTrue(check(2, dump.toString()).contains("truncated"));
         assertTrue(check(2, file.toString()).contains("not a dump"));
+    }
+
+    @Test
+    void when_coordinates_would_change_their_meaning_then_they_are_reported() throws IOException {
+        write(
+                "a",
+                "{indexes: [{key: {at: '2d'}, name: 'at'}]}",
+                documents("{_id: 1, at: {lng: 1, lat: 2}}", "{_id: 2, at: {lat: 2, lng: 1}}", "{_id: 3, at: {}}"));
+
+        String report = check(1, dump.toString());
+
+        assertTrue(report.contains("order of the coordinates in at (documents: 1, first: {\"_id\": 2})"), report);
+    }
+
+    @Test
+    void when_a_dump_has_documents_without_metadata_then_they_are_compared() throws IOException {
+        Files.delete(write("bare", "{}", numbered(1, "n: 1")).resolveSibling("bare.metadata.json"));
+
+        assertTrue(check(1, dump.toString(), FAUXDB.uri()).contains("bare: missing in the target"));
     }
 }

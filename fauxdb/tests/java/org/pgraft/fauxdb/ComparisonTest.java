@@ -3,8 +3,6 @@ package org.pgraft.fauxdb;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.mongodb.MongoException;
-import com.mongodb.client.MongoClient;
-import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.ReplaceOptions;
@@ -29,31 +27,29 @@ import org.bson.json.JsonWriterSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 import org.pgraft.fauxdb.harness.Examples;
+import org.pgraft.fauxdb.harness.TestMongodb;
 import org.pgraft.fauxdb.harness.WithServer;
 
 /**
- * Sends the same commands to FauxDB and to the MongoDB server in MONGODB_URI. The results must be equal, or both must
- * be errors. FauxDB may also say that it does not support something.
+ * Sends the same commands to FauxDB and to MongoDB. The results must be equal, or both must be errors. FauxDB may also
+ * say that it does not support something.
  */
 @Tag("long")
-@EnabledIfEnvironmentVariable(named = "MONGODB_URI", matches = ".+")
 final class ComparisonTest extends WithServer {
     private static final JsonWriterSettings SHELL =
             JsonWriterSettings.builder().outputMode(JsonMode.SHELL).build();
 
     private final long seed = Long.getLong("seed", 1);
     private final Examples examples = new Examples(seed);
-    private final MongoClient mongodb = MongoClients.create(System.getenv("MONGODB_URI"));
+    private final TestMongodb mongodb = new TestMongodb();
     private final MongoCollection<BsonDocument> original =
-            mongodb.getDatabase("fauxdb_comparison").getCollection("items" + System.nanoTime(), BsonDocument.class);
+            mongodb.database("peer").getCollection("items", BsonDocument.class);
     private final List<String> differences = new ArrayList<>();
     private int compared;
 
     @AfterEach
     void there_are_no_differences() {
-        original.drop();
         mongodb.close();
         differences.forEach(System.out::println);
         assertEquals(0, differences.size(), "differences in " + compared + " commands with seed " + seed);

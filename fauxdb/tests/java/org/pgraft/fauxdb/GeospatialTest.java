@@ -112,4 +112,14 @@ class GeospatialTest extends WithSearches {
         assertEquals(2, code(() -> ids("{$or: [" + near("") + ", {_id: 1}]}")));
         assertEquals(5626500, code(() -> items.countDocuments(json(near("")))));
     }
+
+    @Test
+    void when_points_are_on_the_border_of_a_polygon_then_they_are_within_it() {
+        items.insertMany(IntStream.range(0, 100)
+                .mapToObj(id -> json("{_id: %d, at: [%s, 10]}".formatted(id, id / 10.0)))
+                .toList());
+
+        assertEquals(
+                100, within("$polygon: [[0, 0], [10, 0], [10, 10], [0, 10]]").size());
+    }
 }

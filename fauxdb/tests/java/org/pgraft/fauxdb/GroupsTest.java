@@ -2,8 +2,10 @@ package org.pgraft.fauxdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.MongoException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
@@ -17,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.pgraft.fauxdb.harness.Programs;
 import org.pgraft.fauxdb.harness.TestFauxdb;
 import org.pgraft.fauxdb.harness.WithServer;
@@ -50,11 +53,16 @@ final class GroupsTest extends WithServer {
         return Long.parseLong(POSTGRES.sql(query).get(0));
     }
 
+    /** A group checks constraints at once, unless a trigger defers them again. */
     private void runAtCommit(String body) {
-        POSTGRES.sql("CREATE FUNCTION %1$s() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN %2$s; RETURN NEW; END $$"
-                .formatted(table, body));
-        POSTGRES.sql("CREATE CONSTRAINT TRIGGER test AFTER INSERT ON " + table
-                + " INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION " + table + "()");
+        POSTGRES.sql("""
+        CREATE FUNCTION %1$s() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+            IF TG_WHEN = 'BEFORE' THEN SET CONSTRAINTS ALL DEFERRED; ELSE %2$s; END IF;
+            RETURN NULL;
+        END $$;
+        CREATE TRIGGER early BEFORE INSERT ON %1$s EXECUTE FUNCTION %1$s();
+        CREATE CONSTRAINT TRIGGER late AFTER INSERT ON %1$s DEFERRABLE FOR EACH ROW EXECUTE FUNCTION %1$s()
+        """.formatted(table, body));
     }
 
     @Test
@@ -189,5 +197,24 @@ final class GroupsTest extends WithServer {
         assertEquals(json("{_id: 0, n: 0}"), orders.find(json("{n: 0}")).first());
 
         assertEquals(before, grouped());
+    }
+
+    @Test
+    void when_two_writes_satisfy_a_deferred_constraint_only_together_then_both_fail() {
+        items.insertMany(documents("{_id: 0, n: 0}", "{_id: 1, n: 1}"));
+        POSTGRES.sql("ALTER TABLE " + table + " ADD EXCLUDE ((doc -> 'n') WITH =) INITIALLY DEFERRED; ALTER TABLE "
+                + table + " ADD CHECK (pg_sleep(0.01) IS NOT NULL)");
+
+        Programs.inParallel(3, client -> {
+            BsonDocument swap = json("{$set: {n: " + (1 - client % 2) + "}}");
+            assertThrows(MongoException.class, () -> orders.updateOne(id(client % 2), swap));
+        });
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void when_an_option_is_not_a_number_then_the_client_gets_an_error() {
+        assertEquals(
+                2, code(() -> shop.runCommand(json("{find: 'items', filter: {a: 1}, limit: NumberDecimal('NaN')}"))));
     }
 }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.BsonDocument;
@@ -102,6 +103,10 @@ class IndexComparisonTest extends WithServer {
         return server.runCommand(json("{explain: {find: 'items', filter: " + query + "}}"), BsonDocument.class);
     }
 
+    private static Set<BsonDocument> found(MongoDatabase server, String filter) {
+        return Set.copyOf(all(server.getCollection("items", BsonDocument.class).find(json(filter))));
+    }
+
     private static int count(BsonDocument plan, String name) {
         return plan.getDocument("executionStats").getNumber(name).intValue();
     }
@@ -125,6 +130,9 @@ class IndexComparisonTest extends WithServer {
                     if (few <= 100) {
                         BsonDocument ours = explain(database, query);
                         assertEquals(count(theirs, "nReturned"), count(ours, "nReturned"), query);
+                        if (!query.contains("limit")) {
+                            assertEquals(found(peer, query), found(database, query), query);
+                        }
                         compared++;
                         int examined = count(ours, "totalDocsExamined");
                         if (examined > 5 * few + 250) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.UpdateOptions;
 import java.util.ArrayList;
@@ -22,6 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.Orders;
+import org.pgraft.fauxdb.harness.Programs;
+import org.pgraft.fauxdb.harness.TestFauxdb;
 import org.pgraft.fauxdb.harness.WithServer;
 
 /** Queries for which MongoDB uses an index read few documents, and the shortcuts do not change their results. */
@@ -138,5 +142,35 @@ class IndexUseTest extends WithServer {
                 json("{$set: {'list.$.k': 9}}"));
         assertEquals(
                 json("{_id: 1, n: 1, list: [{k: 1}, {k: 9}]}"), items.find().first());
+    }
+
+    @Test
+    void when_values_samples_and_joins_are_requested_then_few_rows_are_read() {
+        String orders = database.getName() + ".orders";
+        database.createCollection("orders");
+        database.getCollection("orders").createIndex(json("{status: 1}"));
+        database.getCollection("orders").createIndex(json("{n: 1}"));
+        POSTGRES.sql("INSERT INTO " + orders + " SELECT doc, bson FROM index_use.orders; ANALYZE " + orders);
+
+        // Its session reports the statistics at the latest when it ends.
+        try (TestFauxdb own = new TestFauxdb(POSTGRES);
+                MongoClient client = own.connect()) {
+            MongoCollection<BsonDocument> copy =
+                    client.getDatabase(database.getName()).getCollection("orders", BsonDocument.class);
+            all(copy.distinct("status", String.class));
+            all(copy.aggregate(pipeline("{$sample: {size: 10}}")));
+            all(copy.aggregate(pipeline(
+                    "{$limit: 10}, {$lookup: {from: 'orders', localField: 'n', foreignField: 'n', as: 'same'}}")));
+        }
+        Programs.await(
+                "the join has been counted",
+                () -> !POSTGRES.sql("SELECT 1 FROM pg_stat_user_indexes WHERE idx_scan > 0"
+                                + " AND indexrelname ~ 'n_1' AND relid = '" + orders + "'::regclass")
+                        .isEmpty());
+
+        long rows = Long.parseLong(POSTGRES.sql("SELECT seq_tup_read + idx_tup_fetch FROM pg_stat_user_tables"
+                        + " WHERE relid = '" + orders + "'::regclass")
+                .get(0));
+        assertTrue(rows < 2500, rows + " of 5000 rows");
     }
 }

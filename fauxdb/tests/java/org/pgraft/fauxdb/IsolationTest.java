@@ -266,4 +266,22 @@ class IsolationTest extends WithServer {
                         .getData(),
                 StandardCharsets.UTF_8);
     }
+
+    @Test
+    void when_a_user_has_a_capped_collection_then_others_can_neither_lock_nor_change_its_state() {
+        victimClient.getDatabase(victim).runCommand(json("{create: 'c', capped: true, size: 1000, max: 2}"));
+        secrets.insertMany(numbered(3, "a: 1"));
+        String oid = POSTGRES.sql("SELECT '" + victim + ".c'::regclass::oid").get(0);
+
+        assertTrue(assertThrows(IllegalStateException.class, () -> asEvil("BEGIN; LOCK fauxdb.capped IN SHARE MODE"))
+                .getMessage()
+                .contains("permission denied"));
+        asEvil("SELECT fauxdb.forget_capped(" + oid + ")");
+        POSTGRES.sql("GRANT SELECT, INSERT, UPDATE ON " + victim + ".c TO " + evil);
+        asEvil("UPDATE fauxdb.capped SET documents = 1000");
+
+        assertEquals(List.of("2"), POSTGRES.sql("SELECT documents FROM fauxdb.capped WHERE collection = " + oid));
+        secrets.drop();
+        assertEquals(List.of(), POSTGRES.sql("SELECT documents FROM fauxdb.capped WHERE collection = " + oid));
+    }
 }
