@@ -21,6 +21,7 @@ import org.pgraft.command.PgraftException;
 import org.pgraft.command.Responses;
 import org.pgraft.command.Row;
 import org.pgraft.command.SqlState;
+import org.pgraft.common.Errors;
 import org.pgraft.proto.ConfigProtos.ConfigQuestionProto;
 
 /**
@@ -187,9 +188,11 @@ final class ConfigChange {
         final ByteBuffer bytes = Messages.encode(question);
         final Map<Integer, CompletableFuture<ByteBuffer>> open = new HashMap<>();
         final Set<Integer> done = new HashSet<>();
+        final long availableNanos = leftNanos.getAsLong();
+        List<Member> all = members.all(availableNanos);
         while (true) {
             final List<Member> missing = new ArrayList<>();
-            for (Member member : members.all(leftNanos.getAsLong())) {
+            for (Member member : all) {
                 final int node = member.node();
                 if (!done.contains(node)
                         && member.running()
@@ -205,12 +208,22 @@ final class ConfigChange {
                     missing.add(member);
                 }
             }
-            // The last question to the leader needs time, too.
+            // After the check, the log entry needs time, too.
             if (missing.stream().noneMatch(Member::running)
                     || leftNanos.getAsLong() < TimeUnit.MILLISECONDS.toNanos(10 * POLL_MILLIS)) {
                 return missing;
             }
             Thread.sleep(POLL_MILLIS);
+            final long timeoutNanos = leftNanos.getAsLong();
+            try {
+                all = members.all(timeoutNanos);
+            } catch (PgraftException e) {
+                // The error names the one that has used most of the time: the leader, or a missing member.
+                if (timeoutNanos > availableNanos / 2 || !e.failure().equals(Errors.readTimedOut())) {
+                    throw e;
+                }
+                return missing;
+            }
         }
     }
 

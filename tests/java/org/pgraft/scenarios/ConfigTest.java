@@ -151,7 +151,11 @@ final class ConfigTest extends ConfigFixture {
 
         installLibrary(standby);
         shell(standby, "touch trial_hangs");
-        assertFails(primary, "PGR01", "has not checked the change", "SET pgraft.command_timeout = '1s'; " + change);
+        assertFails(
+                primary,
+                "PGR01",
+                "server \"" + standby + "\" has not checked the change",
+                "SET pgraft.command_timeout = '8s'; " + change);
         shell(standby, "rm trial_hangs");
         assertEquals(version, primary.number(VERSION));
     }
