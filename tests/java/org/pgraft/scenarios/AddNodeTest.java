@@ -80,7 +80,8 @@ final class AddNodeTest extends ClusterTest {
             long worker = added.worker();
             CompletableFuture<SQLException> addition;
             try (Session session = follower.connect()) {
-                session.run("SET pgraft.command_timeout = '1s'");
+                // The leader keeps a quarter of this time for its response.
+                session.run("SET pgraft.command_timeout = '4s'");
                 addition = whileCatchingUp(cluster, added, "8s");
                 inject(cluster, added, worker, Fault.STOPPED);
                 // Other changes wait, and their error names the reason. At once, because the addition ends if the
