@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NextRelease;
@@ -43,22 +44,35 @@ final class UpgradePauses {
 
     UpgradePauses(FailoverBench bench) {
         this.bench = bench;
-        this.runs = bench.options().repetitions(1);
+        this.runs = bench.options().repetitions(5);
     }
 
     /** In seconds. */
-    private record Pause(double measured, double expected) {}
+    private record Pause(double measured, double expected) {
+        static Pause median(List<Pause> pauses) {
+            return new Pause(
+                    Sample.median(pauses.stream().map(Pause::measured).toList()),
+                    Sample.median(pauses.stream().map(Pause::expected).toList()));
+        }
+    }
 
     /** Describes the runs for the report. */
     String runs() {
         return "Upgrades to PostgreSQL " + next.number() + "; "
-                + (runs == 1 ? "single runs." : "medians of " + runs + " runs.");
+                + (runs == 1 ? "single runs." : "medians of " + runs + " runs, but one run with many tables.");
     }
 
     void run() throws Exception {
-        Pause small = measure(0, 0);
+        List<Pause> smallRuns = new ArrayList<>();
+        List<Pause> largeRuns = new ArrayList<>();
+        // The sizes alternate, so that a change in the speed of the machine affects both.
+        for (int run = 1; run <= runs; run++) {
+            smallRuns.add(measure(0, 0, run));
+            largeRuns.add(measure(MEGABYTES, 0, run));
+        }
+        Pause small = Pause.median(smallRuns);
         add(small, Row.limited("pause with 100 MB", 6, small.measured, "s"));
-        Pause large = measure(MEGABYTES, 0);
+        Pause large = Pause.median(largeRuns);
         add(
                 large,
                 Row.atMost(
@@ -68,7 +82,7 @@ final class UpgradePauses {
                         small.measured,
                         "s",
                         "100 MB"));
-        Pause many = measure(0, TABLES);
+        Pause many = measure(0, TABLES, 1);
         add(many, Row.figure(String.format(Locale.ROOT, "pause with %,d tables", TABLES), many.measured, "s"));
     }
 
@@ -85,21 +99,19 @@ final class UpgradePauses {
                 .comparedWith(pause.expected, pause.measured, "s", "measured"));
     }
 
-    private Pause measure(int megabytes, int tables) throws Exception {
-        List<Pause> pauses = new ArrayList<>();
-        for (int run = 0; run < runs; run++) {
-            bench.measure(Map.of(), cluster -> {
-                fill(cluster, megabytes, tables);
-                try (TestPooler pooler = TestPooler.started(cluster)) {
-                    Instant begin = Instant.now();
-                    pauses.add(upgrade(cluster, pooler));
-                    bench.saveLog(cluster, megabytes + "-" + tables + "-" + pauses.size(), begin, Instant.now());
-                }
-            });
-        }
-        return new Pause(
-                Sample.median(pauses.stream().map(Pause::measured).toList()),
-                Sample.median(pauses.stream().map(Pause::expected).toList()));
+    private Pause measure(int megabytes, int tables, int run) throws Exception {
+        String name = megabytes + "-" + tables + "-" + run;
+        AtomicReference<Pause> pause = new AtomicReference<>();
+        bench.measure(Map.of(), cluster -> {
+            fill(cluster, megabytes, tables);
+            try (TestPooler pooler = TestPooler.started(cluster)) {
+                Instant begin = Instant.now();
+                pause.set(upgrade(cluster, pooler));
+                bench.saveLog(cluster, name, begin, Instant.now());
+            }
+        });
+        System.out.println("upgrade " + name + ": " + pause.get());
+        return pause.get();
     }
 
     /** Pages that are mostly empty need little WAL. A busy disk must not cause a failover meanwhile. */
