@@ -7,9 +7,13 @@ import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.pgraft.config.FailoverSettings;
+import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.offline.Program;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs queries on this server as a superuser, also while it is fenced. The server replaces the defaults of the database
@@ -19,6 +23,9 @@ import org.pgraft.failover.offline.Program;
  * @param limitMillis the time limit of a call. Functions of users can ignore {@code statement_timeout}
  */
 public record OwnServer(Release release, String connection, String database, long limitMillis) {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnServer.class);
+
+    private static final int START_SECONDS_MAX = 60;
     private static final long USUAL_LIMIT_MILLIS = 600_000;
 
     /** Users can cause any amount of output. */
@@ -29,13 +36,16 @@ public record OwnServer(Release release, String connection, String database, lon
     /** The exit status of {@code timeout}. */
     private static final int TIMED_OUT = 124;
 
+    /** The exit status of {@code pg_isready} while a server starts or stops. */
+    private static final int REJECTS_CONNECTIONS = 1;
+
     /** See {@code sessions.c}. */
     private static final String APPLICATION = "pgraft cutover";
 
     private static final String OPTIONS =
             " connect_timeout=20 options='-c pgraft.fence_reads=off -c client_connection_check_interval=1s'";
 
-    /** Tries the Unix socket first, and then the login of the members. */
+    /** Tries the Unix socket first, and then the login of the members. Waits a minute for a server that starts. */
     static OwnServer find(Job job, String memberRole) throws IOException, InterruptedException {
         final FailoverSettings failover = job.settings().failover();
         final String socket =
@@ -45,9 +55,38 @@ public record OwnServer(Release release, String connection, String database, lon
         final String member = failover.connection(job.own().member().address(), APPLICATION)
                         .replaceAll("(^|\\s)dbname\\s*=\\s*('[^']*'|\\S*)", " ")
                 + (memberRole.isEmpty() ? "" : " user=" + memberRole);
+        final List<String> connections = socket.isEmpty() ? List.of(member) : List.of(local, member);
+        try {
+            return logIn(job, connections);
+        } catch (Refusal e) {
+            if (job.own().role() == ServerReport.Role.FAILED) {
+                throw e;
+            }
+            // After a restart, the worker can resume its task before PostgreSQL accepts connections.
+            awaitStart(job.running(), connections.get(0) + OPTIONS);
+            return logIn(job, connections);
+        }
+    }
+
+    private static void awaitStart(Release release, String connection) throws IOException, InterruptedException {
+        final List<String> command =
+                List.of(release.program("pg_isready").toString(), "--dbname=" + connection + " dbname=template1");
+        for (int seconds = 0; Program.run(command, LOG::debug) == REJECTS_CONNECTIONS; seconds++) {
+            if (seconds == 0) {
+                LOG.warn("the upgrade or restore waits until this server accepts connections");
+            } else if (seconds == START_SECONDS_MAX) {
+                throw new Refusal(
+                        "has not accepted connections for " + seconds + " s",
+                        "Repeat the command when the server has started.");
+            }
+            TimeUnit.SECONDS.sleep(1);
+        }
+    }
+
+    private static OwnServer logIn(Job job, List<String> connections) throws IOException, InterruptedException {
         final Set<String> errors = new LinkedHashSet<>();
         for (String database : List.of("postgres", "template1")) {
-            for (String connection : socket.isEmpty() ? List.of(member) : List.of(local, member)) {
+            for (String connection : connections) {
                 final OwnServer server = new OwnServer(
                         job.running(),
                         connection + OPTIONS,

@@ -177,6 +177,26 @@ final class UpgradeCrashTest extends UpgradeFixture {
         assertUpgraded();
     }
 
+    @Test
+    void when_a_server_starts_more_slowly_than_its_worker_then_the_upgrade_waits_for_it() throws Exception {
+        startWithFaultyDisks(true);
+        attempt(Point.FLUSHING, Who.SOURCE);
+        reach(Point.FLUSHING, Who.SOURCE);
+        cluster.kill(source);
+
+        // After a crash, PostgreSQL syncs all files before it accepts connections.
+        FaultyDisk.of(source).stall("s", "/data/base/1/PG_VERSION");
+        source.launch();
+        Await.until(
+                "the task has begun again",
+                () -> source.logged("waits until this server accepts connections") > 0
+                        || upgrades.phase().equals("failed"));
+        release();
+
+        upgrades.await("done");
+        assertUpgraded();
+    }
+
     private void continueWithout(TestNode down, String phase, TableLoad load) throws InterruptedException {
         release();
         upgrades.await(phase);
