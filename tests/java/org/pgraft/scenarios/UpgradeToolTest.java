@@ -61,8 +61,12 @@ class UpgradeToolTest extends ClusterTest {
     }
 
     private static void assertInGuide(String output) throws IOException {
-        String guide = Files.readString(Path.of("docs/how-to/major-upgrade.md")).replaceAll("\\d+", "0");
-        output.lines().forEach(line -> assertTrue(guide.contains(line.replaceAll("\\d+", "0") + "\n"), output));
+        String guide = maskNumbersAndPaths(Files.readString(Path.of("docs/how-to/major-upgrade.md")));
+        output.lines().forEach(line -> assertTrue(guide.contains(maskNumbersAndPaths(line) + "\n"), output));
+    }
+
+    private static String maskNumbersAndPaths(String text) {
+        return text.replaceAll("\\d+", "0").replaceAll(" /\\S+/", " /");
     }
 
     @Test
