@@ -93,4 +93,10 @@ stage() {
 		"$dir$("$PG_CONFIG" --pkglibdir)/pgraft/class_archive" || return
 	STAGED_BINDIR=$dir$("$PG_CONFIG" --bindir)
 	export STAGED_BINDIR
+	# A copy of some builds of PostgreSQL, such as conda's, still loads the libraries of the original.
+	path=$("$STAGED_BINDIR/pg_config" --pkglibdir) || return
+	for part in pgraft.so pgraft/pgraft.jar; do
+		cmp -s "$path/$part" "$dir$("$PG_CONFIG" --pkglibdir)/$part" ||
+			die "this PostgreSQL loads $path/$part, which is not the current build; run \"make install\" first"
+	done
 }
