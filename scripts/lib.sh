@@ -42,6 +42,18 @@ as_user() {
 	fi
 }
 
+# exec_as USER COMMAND…: replaces this shell by a command. Root runs it as the user, without its controlling terminal
+# and its environment, except PGPASSWORD. The caller redirects the input and the output away from the terminal.
+exec_as() {
+	[ "$(id -u)" -eq 0 ] || exec "${@:2}"
+	local name
+	local -a others=()
+	for name in $(compgen -e); do
+		[[ $name =~ ^(PATH|PGPASSWORD)$ ]] || others+=(-u "$name")
+	done
+	exec env "${others[@]}" setsid --wait setpriv --reuid "$1" --regid "$(id -g "$1")" --init-groups "${@:2}"
+}
+
 port_in_use() { # port_in_use PORT: succeeds if a program on this machine listens on the port
 	(exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null
 }
@@ -62,11 +74,14 @@ free_port() {
 scratch() {
 	local base=${TMPDIR:-/tmp}/pgraft-$1 left pid file dir
 	for left in "$base"-[0-9]*-??????; do
-		[ -d "$left" ] || continue
+		[[ -d $left && ! -L $left ]] || continue
 		pid=${left#"$base"-}
 		[ ! -d "/proc/${pid%-*}" ] || continue
 		for file in "$left"/*/data/postmaster.pid; do
-			[ ! -f "$file" ] || kill -QUIT "$(head -n 1 "$file")" 2>/dev/null || true
+			# Every user can create such a file, so root does not send the signal.
+			# shellcheck disable=SC2016 # expanded by the other shell
+			[ ! -f "$file" ] || (exec_as "$(server_user)" sh -c 'kill -QUIT "$(head -n 1 "$0")"' "$file") \
+				</dev/null >/dev/null 2>&1 || true
 		done
 		rm -rf "$left" || true
 	done

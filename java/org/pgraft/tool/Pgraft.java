@@ -44,6 +44,7 @@ import org.pgraft.tool.setup.LeaveCommand;
 import org.pgraft.tool.setup.RecoverCommand;
 import org.pgraft.tool.setup.RotateCommand;
 import org.pgraft.tool.setup.TokenCommand;
+import org.pgraft.tool.sql.Session;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -140,6 +141,7 @@ public final class Pgraft {
 
     public static void main(String[] arguments) throws InterruptedException {
         ToolFiles.configureJna();
+        Session.forbidRoot();
         // also for errors in the command line
         final Output out = new Output(List.of(arguments).contains("--json"));
         try {

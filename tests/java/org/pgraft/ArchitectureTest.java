@@ -67,6 +67,7 @@ final class ArchitectureTest {
             "tool.cli",
             "tool.sql",
             "tool.machine",
+            "tool.root",
             "tool.certificates",
             "tool.cluster",
             "tool.config",

@@ -22,6 +22,7 @@ import org.pgraft.credentials.Certificates;
 import org.pgraft.credentials.CertifiedKey;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.PathTrust;
 
 /**
  * A directory with an authority and the certificates of members ({@code NAME.crt}, {@code NAME.key}). The newest
@@ -40,6 +41,8 @@ public record AuthorityDirectory(Path path) {
             Files.createDirectories(
                     path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }
+        // Another user can have created it in the meantime.
+        PathTrust.of(path).requireSafe();
         writeAuthority(validity, "");
     }
 

@@ -1,12 +1,15 @@
 package org.pgraft.tool.certificates;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.PathTrust;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -38,8 +41,20 @@ public final class CertificatesCommand {
         @Override
         public final void run(Output out) throws IOException {
             final AuthorityDirectory directory = new AuthorityDirectory(path.toAbsolutePath());
+            if (Account.isRoot()) {
+                avoidLinksOfServers(directory.path());
+            }
             out.field("directory", directory.path().toString());
             runIn(directory, out);
+        }
+
+        /** Root does not write where the user of the servers could replace a file by a link. */
+        private static void avoidLinksOfServers(Path directory) throws IOException {
+            if (!Files.exists(directory)) {
+                avoidLinksOfServers(directory.getParent());
+            } else if (PathTrust.of(directory).endangersRoot()) {
+                Account.ofServers().orElseThrow().become();
+            }
         }
 
         abstract void runIn(AuthorityDirectory directory, Output out) throws IOException;

@@ -2,7 +2,6 @@ package org.pgraft.tool.config;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +12,7 @@ import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.TimeLimit;
+import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -101,7 +101,7 @@ final class Changes {
         private static String read(String file) throws IOException {
             final boolean input = file.equals("-");
             final String text = new String(
-                    input ? System.in.readAllBytes() : Files.readAllBytes(Path.of(file)), StandardCharsets.UTF_8);
+                    input ? System.in.readAllBytes() : PathTrust.read(Path.of(file)), StandardCharsets.UTF_8);
             // A failed program in a pipe must not remove all access rules.
             if (text.isBlank()) {
                 throw ToolException.usage(

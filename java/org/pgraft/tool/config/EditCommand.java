@@ -1,21 +1,20 @@
 package org.pgraft.tool.config;
 
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.TimeLimit;
-import org.pgraft.tool.machine.Account;
-import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.PathTrust;
+import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.root.EditorSteps;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,7 +45,8 @@ final class EditCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final String draft = earlier == null ? null : Files.readString(earlier);
+        final String draft = earlier == null ? null : new String(PathTrust.read(earlier), StandardCharsets.UTF_8);
+        RootHelper.allow(EditorSteps.class);
         final ClusterConfig current;
         try (Session session = target.connect()) {
             if (!session.isSuperuser()) {
@@ -54,15 +54,13 @@ final class EditCommand implements Action {
             }
             current = ClusterConfig.read(session);
         }
-        // A private directory also protects the backup files of the editor.
-        final Path file = Account.asRoot(() -> Files.writeString(
-                Files.createTempDirectory("pgraft-").resolve("cluster.conf"),
-                draft == null ? ConfigText.write(current.values()) : draft));
+        final String file =
+                RootHelper.call(EditorSteps.CREATE, draft == null ? ConfigText.write(current.values()) : draft);
         final String kept = "Your text is kept. To continue, run pgraft config edit " + file;
         try {
-            if (!store(current, ConfigText.parse(Account.asRoot(() -> edit(file))), out)) {
+            if (!store(current, ConfigText.parse(RootHelper.call(EditorSteps.EDIT)), out)) {
                 out.say(kept);
-                out.field("file", file.toString());
+                out.field("file", file);
                 return;
             }
         } catch (ToolException e) {
@@ -70,28 +68,7 @@ final class EditCommand implements Action {
         } catch (IOException e) {
             throw ToolException.failed("could not use the edited text", kept).withDetail(e.toString());
         }
-        Account.asRoot(() -> {
-            DurableFile.delete(file.getParent());
-            return null;
-        });
-    }
-
-    private static String edit(Path file) throws IOException, InterruptedException {
-        final String editor = Stream.of("VISUAL", "EDITOR")
-                .map(System::getenv)
-                .filter(name -> name != null && !name.isBlank())
-                .findFirst()
-                .orElseGet(() -> Programs.find("editor").isPresent() ? "editor" : "vi");
-        final int status = new ProcessBuilder("/bin/sh", "-c", editor + " \"$1\"", "sh", file.toString())
-                .inheritIO()
-                .start()
-                .waitFor();
-        if (status != 0) {
-            throw ToolException.failed(
-                    "the editor has exited with status " + status + "; nothing was changed",
-                    "VISUAL or EDITOR selects the editor.");
-        }
-        return Files.readString(file);
+        RootHelper.call(EditorSteps.DELETE);
     }
 
     /** Returns false in a dry run. */

@@ -17,8 +17,10 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.CutoverState;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.cluster.Servers;
+import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.root.RenamingSteps;
 import org.pgraft.tool.setup.DebianNames;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -94,8 +96,11 @@ public final class UpgradeCommand implements Action {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         checkUsage();
-        if (release != null && !check && !target.isRemote()) {
-            new DebianNames(release, out, confirmation).renameStopped();
+        if (!check && target.isServerOfMachine()) {
+            RootHelper.allow(RenamingSteps.class);
+        }
+        if (release != null && !check) {
+            new DebianNames(release, out, confirmation).renameStopped(target);
         }
         try (Connection connection = new Connection(target)) {
             final CutoverRun run = new CutoverRun(connection, out, rollback ? Map.of() : PHASES);

@@ -1,11 +1,14 @@
 package org.pgraft.tool.machine;
 
 import com.sun.jna.Native;
+import com.sun.jna.NativeLong;
 import com.sun.jna.Pointer;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Optional;
 import org.pgraft.tool.cli.ToolException;
@@ -14,15 +17,28 @@ import org.pgraft.tool.cli.ToolException;
  * A user of the operating system. If root starts the tool, the tool {@link #become}s the user of the server. So links
  * and programs that this user can change never get the privileges of root, and peer authentication works.
  *
- * <p>A change of the user applies to all threads.
+ * <p>The change applies to all threads, and cannot be undone. Later steps that need root use {@link RootHelper}.
  */
 public record Account(String name, int uid, int gid, String home) {
 
     private static final boolean STARTED_BY_ROOT = Libc.geteuid() == 0;
 
-    /** Work that needs the privileges of root. */
-    public interface Privileged<T> {
-        T run() throws IOException, InterruptedException;
+    private static final int PR_SET_DUMPABLE = 4;
+    private static final int NOBODY = 65534;
+    private static final int GROUPS_MAX = 65536;
+
+    /** Whether this process still has the privileges of root. */
+    public static boolean isRoot() {
+        return Libc.geteuid() == 0;
+    }
+
+    /** The usual user of servers. A sandbox creates the second one on a machine without the first. */
+    public static Optional<Account> ofServers() {
+        return named("postgres").or(() -> named("pgraft"));
+    }
+
+    static Account nobody() {
+        return named("nobody").orElseGet(() -> withId(NOBODY));
     }
 
     public static boolean startedByRoot() {
@@ -42,7 +58,7 @@ public record Account(String name, int uid, int gid, String home) {
         return withId((Integer) Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS));
     }
 
-    private static Account withId(int uid) {
+    static Account withId(int uid) {
         final Pointer entry = Libc.getpwuid(uid);
         return entry == null ? new Account(Integer.toString(uid), uid, uid, "/") : read(entry);
     }
@@ -57,37 +73,56 @@ public record Account(String name, int uid, int gid, String home) {
                 entry.getPointer(ids + 2 * Integer.BYTES + Native.POINTER_SIZE).getString(0));
     }
 
-    /** Continues as this user. Only {@link #asRoot} gets the privileges back; programs that the tool starts cannot. */
+    boolean isInGroup(int group) {
+        final int[] groups = new int[GROUPS_MAX];
+        final int count = Libc.getgrouplist(name, gid, groups, new int[] {groups.length});
+        return count < 0 || Arrays.stream(groups, 0, count).anyMatch(each -> each == group);
+    }
+
+    /** Continues as this user, for good. */
     public void become() throws IOException {
         if (Libc.geteuid() == uid) {
             return;
         }
-        if (!STARTED_BY_ROOT) {
+        if (!isRoot()) {
             throw ToolException.usage(
-                    "the server belongs to the user " + name, "Run this command as " + name + " or as root.");
+                    "the server belongs to the user " + name,
+                    STARTED_BY_ROOT
+                            ? "Select it with --pgdata, or a sandbox with --dir."
+                            : "Run this command as " + name + " or as root.");
         }
         // Opens all jars, which this user may be unable to read.
         Collections.list(ClassLoader.getSystemResources("META-INF/MANIFEST.MF"));
-        if (Libc.setresuid(0, 0, 0) != 0
-                || Libc.initgroups(name, gid) != 0
+        RootHelper.start(this);
+        RootTerminal.detach();
+        if (Libc.initgroups(name, gid) != 0
                 || Libc.setresgid(gid, gid, gid) != 0
-                || Libc.setresuid(uid, uid, 0) != 0) {
-            throw new IOException("could not become the user " + name + ": error " + Native.getLastError());
+                || Libc.setresuid(uid, uid, uid) != 0
+                // A service manager can let a process keep its capabilities.
+                || Libc.setresuid(0, 0, 0) == 0) {
+            throw ToolException.failed(
+                    "could not give up root for the user " + name, "Run this command as another user than root.");
         }
+        // Other processes of this user must not reach the memory, the environment and the open files.
+        Libc.checked(Libc.prctl(PR_SET_DUMPABLE, new NativeLong(0)), "protect this process");
         // for libpq
         Libc.setenv("HOME", home, 1);
     }
 
-    /** Works as root if root has started the tool, and otherwise as the present user. */
-    public static <T> T asRoot(Privileged<T> work) throws IOException, InterruptedException {
-        final Account before = current();
-        if (STARTED_BY_ROOT) {
-            withId(0).become();
-        }
+    /** Lets root open a file with only the permissions of this user. The process keeps the groups of this user. */
+    InputStream open(Path file) throws IOException {
+        Libc.checked(Libc.initgroups(name, gid), "use the groups of " + name);
+        final int group = Libc.setfsgid(gid);
+        Libc.setfsuid(uid);
         try {
-            return work.run();
+            // The function reports no errors, but returns the previous value.
+            if (Libc.setfsuid(uid) != uid) {
+                throw new IOException("could not use the permissions of " + name);
+            }
+            return Files.newInputStream(file);
         } finally {
-            before.become();
+            Libc.setfsuid(0);
+            Libc.setfsgid(group);
         }
     }
 }

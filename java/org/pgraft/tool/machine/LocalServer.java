@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
 
@@ -25,14 +25,32 @@ import org.pgraft.tool.sql.Endpoint;
 public record LocalServer(Path data, Path config) {
     private static final Path DEBIAN = Path.of("/etc/postgresql");
 
-    /** The server with this data directory. */
-    public static LocalServer at(Path directory) throws IOException {
+    /**
+     * Gives up root before any file of a server is read. So the content of no file chooses the user.
+     *
+     * @param pgdata the data directory; null for the usual user of servers
+     * @return the same directory, by a path that does not pass through private directories of root
+     */
+    public static Path becomeUser(Path pgdata) throws IOException {
+        final Path data = pgdata == null ? null : checked(pgdata).toRealPath();
+        if (Account.isRoot()) {
+            (pgdata == null ? Account.ofServers().orElseGet(Account::nobody) : PathTrust.userOf(pgdata)).become();
+        }
+        return data;
+    }
+
+    private static Path checked(Path directory) {
         if (!Files.exists(directory.resolve("PG_VERSION"))) {
             throw ToolException.usage(
                     directory + " is not a data directory",
                     "Specify that of a server, and run this command as its user or as root.");
         }
-        final Path data = directory.toRealPath();
+        return directory;
+    }
+
+    /** The server with this data directory. */
+    public static LocalServer at(Path directory) throws IOException {
+        final Path data = checked(directory).toRealPath();
         for (LocalServer server : ofDebian()) {
             if (Files.exists(server.data) && Files.isSameFile(server.data, data)) {
                 return server;
@@ -47,7 +65,8 @@ public record LocalServer(Path data, Path config) {
      * @param pgdata its data directory; null for the one server in Debian's layout that can load pgraft
      */
     public static LocalServer find(Path pgdata) throws IOException, InterruptedException {
-        final LocalServer server = (pgdata == null ? onlyOneOfDebian() : at(pgdata)).becomeOwner();
+        final Path data = becomeUser(pgdata);
+        final LocalServer server = (data == null ? onlyOneOfDebian() : at(data)).becomeOwner();
         if (!Files.exists(server.config.resolve("postgresql.conf"))) {
             throw ToolException.usage(
                     "there is no postgresql.conf in " + server.config, "Specify the data directory of a server.");
@@ -86,19 +105,27 @@ public record LocalServer(Path data, Path config) {
     /** The servers in Debian's layout. Programs such as pg_lsclusters would take longer than a whole command. */
     public static List<LocalServer> ofDebian() throws IOException {
         final List<LocalServer> servers = new ArrayList<>();
-        if (!Files.isDirectory(DEBIAN)) {
-            return servers;
-        }
-        try (Stream<Path> files = Files.find(DEBIAN, 3, (file, attributes) -> file.endsWith("postgresql.conf"))) {
-            for (Path file : files.sorted().filter(Files::isReadable).toList()) {
+        for (Path release : readableEntries(DEBIAN)) {
+            for (Path config : readableEntries(release)) {
+                final Path file = config.resolve("postgresql.conf");
+                if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+                    continue;
+                }
                 Pattern.compile("(?m)^data_directory\\s*=?\\s*'([^']+)'")
                         .matcher(new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
                         .results()
                         .reduce((earlier, later) -> later)
-                        .ifPresent(line -> servers.add(new LocalServer(Path.of(line.group(1)), file.getParent())));
+                        .ifPresent(line -> servers.add(new LocalServer(Path.of(line.group(1)), config)));
             }
         }
         return servers;
+    }
+
+    private static List<Path> readableEntries(Path directory) throws IOException {
+        return DurableFile.list(directory).stream()
+                .filter(entry -> Files.isReadable(entry) && !Files.isSymbolicLink(entry))
+                .sorted()
+                .toList();
     }
 
     /** For Debian's layout, the version and the name, such as {@code 17-main}. */
@@ -110,10 +137,7 @@ public record LocalServer(Path data, Path config) {
 
     /** Continues as the user of the server. */
     public LocalServer becomeOwner() throws IOException {
-        final Account owner = Account.ownerOf((Files.exists(data.resolve("PG_VERSION")) ? data : config).toRealPath());
-        if (owner.uid() == 0) {
-            throw ToolException.failed(data + " belongs to root", "Give it to the user of the server with chown.");
-        }
+        final Account owner = PathTrust.userOf(Files.exists(data.resolve("PG_VERSION")) ? data : config);
         // Otherwise one user could make root run programs as another one.
         final int configurer = Account.ownerOf(config.toRealPath()).uid();
         if ((configurer != 0 && configurer != owner.uid())

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.ToolException;
 
 /** Runs other programs as the present user, without a shell. */
@@ -20,6 +21,13 @@ public final class Programs {
     /** Names of environment variables. */
     private static final String HARMLESS =
             "PATH|HOME|USER|LOGNAME|LANG|TZ|TMPDIR|JAVA_HOME|PGPORT|(LC|LD|ASAN|UBSAN)_.*";
+
+    /** Further ones for psql. */
+    private static final String PREFERENCES = "TERM|COLUMNS|PAGER|LESS|EDITOR|VISUAL|PSQL.*"
+            + "|PG(OPTIONS|APPNAME|TZ|DATESTYLE|CLIENTENCODING|CONNECT_TIMEOUT)";
+
+    private static final int F_SETFD = 2;
+    private static final int FD_CLOEXEC = 1;
 
     private Programs() {}
 
@@ -38,25 +46,27 @@ public final class Programs {
         }
     }
 
-    /** Prepares a program. It runs in a directory that each user can enter. */
-    public static ProcessBuilder builder(List<?> command) {
+    private static boolean hasLeftRoot() {
+        return Account.startedByRoot() && !Account.isRoot();
+    }
+
+    /** The user of the server can choose the program, or debug it. So it gets only some variables of root. */
+    private static ProcessBuilder builder(List<?> command, String variables) {
         final ProcessBuilder builder =
-                new ProcessBuilder(command.stream().map(Object::toString).toList()).directory(new File("/"));
-        if (Account.startedByRoot()) {
+                new ProcessBuilder(command.stream().map(Object::toString).toArray(String[]::new));
+        if (hasLeftRoot()) {
             final Account user = Account.current();
+            builder.environment().keySet().removeIf(name -> !name.matches(variables));
             builder.environment().putAll(Map.of("HOME", user.home(), "USER", user.name(), "LOGNAME", user.name()));
         }
         return builder;
     }
 
-    /** Runs a program without input, and waits for its end. */
+    /** Runs a program without input, in a directory that each user can enter, and waits for its end. */
     public static Result run(Object... command) throws IOException, InterruptedException {
-        final ProcessBuilder builder = builder(List.of(command));
-        if (Account.startedByRoot() && Account.current().uid() != 0) {
-            // The user of the server can choose the program. It gets neither the terminal nor the secrets of root.
-            builder.command(Stream.concat(Stream.of("setsid", "--wait"), builder.command().stream())
-                    .toList());
-            builder.environment().keySet().removeIf(name -> !name.matches(HARMLESS));
+        final ProcessBuilder builder = builder(List.of(command), HARMLESS).directory(new File("/"));
+        if (hasLeftRoot()) {
+            builder.command().addAll(0, List.of("setsid", "--wait"));
         }
         final Process process = builder.redirectInput(new File("/dev/null")).start();
         final CompletableFuture<String> errors =
@@ -65,13 +75,29 @@ public final class Programs {
         return new Result(process.waitFor(), output, errors.join());
     }
 
-    /** Replaces this process, so that the program gets the terminal, the signals and the exit status. */
-    public static void replaceWith(List<String> command) throws IOException {
+    /**
+     * Replaces this process, so that the program gets the terminal, the signals and the exit status. Instead of the
+     * terminal of root, it gets a new one; this process then stays until the program ends.
+     */
+    public static void replaceWith(List<String> command, boolean readsInput) throws IOException, InterruptedException {
         if (!Files.isExecutable(Path.of("").toAbsolutePath())) {
             Libc.chdir("/");
         }
-        try (StringArray arguments = new StringArray(command.toArray(String[]::new))) {
-            Libc.execvp(command.get(0), arguments);
+        final ProcessBuilder builder = builder(command, HARMLESS + "|" + PREFERENCES);
+        if (hasLeftRoot()) {
+            if (RootTerminal.isOpen()) {
+                System.exit(RootTerminal.relay(builder, readsInput));
+            }
+            DurableFile.list(Path.of("/proc/self/fd")).stream()
+                    .mapToInt(file -> Integer.parseInt(file.getFileName().toString()))
+                    .filter(descriptor -> descriptor > 2)
+                    .forEach(descriptor -> Libc.fcntl(descriptor, F_SETFD, FD_CLOEXEC));
+        }
+        try (StringArray arguments = new StringArray(command.toArray(String[]::new));
+                StringArray environment = new StringArray(builder.environment().entrySet().stream()
+                        .map(variable -> variable.getKey() + "=" + variable.getValue())
+                        .toArray(String[]::new))) {
+            Libc.execvpe(command.get(0), arguments, environment);
         }
         throw new IOException("could not run " + command.get(0) + ": error " + Native.getLastError());
     }

@@ -118,11 +118,7 @@ public record Sandbox(
         }
         final Path directory = path.toRealPath();
         final Path file = directory.resolve(FILE);
-        final Account owner = Account.ownerOf(file);
-        if (owner.uid() == 0) {
-            throw ToolException.failed(file + " belongs to root", "Give it to the user of the servers with chown.");
-        }
-        owner.become();
+        PathTrust.userOf(path.resolve(FILE)).become();
         final List<String> lines = Files.readAllLines(file);
         try {
             final Path sockets = Path.of(values(lines, "sockets=").get(0));

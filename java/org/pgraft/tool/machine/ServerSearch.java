@@ -28,11 +28,7 @@ record ServerSearch(String socketList, List<LocalServer> configured) {
         return new ServerSearch(read(Path.of("/proc/net/unix")), LocalServer.ofDebian());
     }
 
-    /**
-     * If root has started the tool, it continues as the user of the server that was found.
-     *
-     * @return empty if there is no server, but a sandbox in this directory
-     */
+    /** Returns nothing if there is no server, but a sandbox in this directory. */
     Optional<Endpoint> find(Path sandbox) throws IOException, InterruptedException {
         final Account user = Account.current();
         final List<Path> found = new ArrayList<>();
@@ -40,25 +36,21 @@ record ServerSearch(String socketList, List<LocalServer> configured) {
             if (usesPgraft(socket)) {
                 found.add(socket);
             }
-            user.become();
         }
         if (found.size() > 1) {
             throw ToolException.usage(
                     "several servers of this machine have pgraft",
                     "Choose one with --pgdata or --dsn, for example --dsn 'host="
-                            + found.get(0).getParent() + " port=" + port(found.get(0)) + " dbname=postgres'.");
+                            + found.get(0).getParent() + " port=" + port(found.get(0))
+                            + " user=postgres dbname=postgres'.");
         }
         if (!found.isEmpty()) {
             return Optional.of(login(found.get(0)));
         }
         for (LocalServer server : configured) {
-            if (Account.startedByRoot()) {
-                server.becomeOwner();
-            }
             if (configuresPgraft(server)) {
                 return Optional.of(running(server));
             }
-            user.become();
         }
         if (Sandbox.isIn(sandbox)) {
             return Optional.empty();
@@ -115,26 +107,20 @@ record ServerSearch(String socketList, List<LocalServer> configured) {
         return Integer.parseInt(socket.toString().replaceFirst(".*\\.", ""));
     }
 
-    private static Endpoint login(Path socket) throws IOException {
+    private static Endpoint login(Path socket) {
         final Endpoint endpoint =
                 new Endpoint(Map.of("dbname", "postgres")).at(socket.getParent().toString(), port(socket));
-        if (!Account.startedByRoot()) {
-            return endpoint;
-        }
-        final Account owner = Account.ownerOf(socket);
-        owner.become();
-        return endpoint.with("user", owner.name());
+        return Account.startedByRoot() ? endpoint.with("user", Account.current().name()) : endpoint;
     }
 
     private static boolean usesPgraft(Path socket) throws IOException, InterruptedException {
         final Endpoint endpoint = login(socket);
         // The second line of the lock file is the data directory. A pooler has no such file.
         final Path lock = Path.of(socket + ".lock");
-        final Optional<Path> data = Account.current().uid() != 0
-                        && Files.isReadable(lock)
-                        && Account.ownerOf(lock).equals(Account.current())
-                ? read(lock).lines().skip(1).findFirst().map(Path::of)
-                : Optional.empty();
+        final Optional<Path> data =
+                Files.isReadable(lock) && Account.ownerOf(lock).equals(Account.current())
+                        ? read(lock).lines().skip(1).findFirst().map(Path::of)
+                        : Optional.empty();
         if (data.map(Path::getParent).filter(Sandbox::isIn).isPresent()) {
             return false;
         }

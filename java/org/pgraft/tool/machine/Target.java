@@ -56,13 +56,25 @@ public final class Target {
         return !dsns.isEmpty();
     }
 
+    /** Whether the user has chosen neither a login nor a sandbox. */
+    public boolean isServerOfMachine() {
+        return !isRemote()
+                && directory == null
+                && (pgdata != null || Sandbox.ofEnvironment().isEmpty());
+    }
+
+    /** Gives up root for a server of this machine, which need not run. */
+    public void becomeUser() throws IOException {
+        pgdata = LocalServer.becomeUser(pgdata);
+    }
+
     /** The sandbox, if one is selected. */
     public Optional<Sandbox> sandbox() throws IOException, InterruptedException {
         endpoints();
         return Optional.ofNullable(sandbox);
     }
 
-    /** The servers that are known without asking one. Unless they are remote, the tool continues as their user. */
+    /** The servers that are known without asking one. The tool gives up root. */
     public List<Endpoint> endpoints() throws IOException, InterruptedException {
         if (endpoints == null) {
             endpoints = select();
@@ -85,12 +97,15 @@ public final class Target {
                     "Use --dir for a sandbox, --pgdata for a server of this machine, and --dsn for any other.");
         }
         if (isRemote()) {
-            return dsns.stream().map(Endpoint::parse).toList();
+            return RootLogin.leaveRoot(dsns.stream().map(Endpoint::parse).toList(), Optional.empty());
+        }
+        if (isServerOfMachine()) {
+            becomeUser();
         }
         if (pgdata != null) {
             return List.of(ServerSearch.running(LocalServer.at(pgdata)));
         }
-        if (directory == null && Sandbox.ofEnvironment().isEmpty()) {
+        if (isServerOfMachine()) {
             final Optional<Endpoint> local = ServerSearch.ofMachine().find(Sandbox.defaultDirectory());
             if (local.isPresent()) {
                 return List.of(local.get());

@@ -2,12 +2,11 @@ package org.pgraft.tool.pooler;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
-import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
+import org.pgraft.tool.machine.PathTrust;
+import org.pgraft.tool.root.PoolerSteps;
 import picocli.CommandLine.Option;
 
 /** The directory of a pooler. It contains the {@link PoolerFiles}, and in {@code state} what changes while it runs. */
@@ -34,8 +33,8 @@ final class PoolerDirectory {
         return path().equals(Path.of(DEFAULT));
     }
 
-    /** Fails unless this user, and no other one, can write the configuration. */
-    void checkWritable() throws IOException {
+    /** Fails unless this user, and no other one, can write the configuration. Returns whether the directory exists. */
+    boolean checkWritable() throws IOException {
         if (PoolerOptions.checked(path()).toString().length() > LENGTH_MAX) {
             throw ToolException.usage(
                     "the path " + path() + " is too long",
@@ -49,32 +48,11 @@ final class PoolerDirectory {
             throw ToolException.failed(
                     "cannot write to " + path(), "Run this as root, or choose another directory with --dir.");
         }
-        if (existing.equals(path())
-                && (Account.ownerOf(existing.toRealPath()).uid()
-                                != Account.current().uid()
-                        || ((Integer) Files.getAttribute(existing, "unix:mode") & 0022) != 0)) {
-            throw ToolException.failed(
-                    "other users can write to " + path(),
-                    "Choose a directory that does not exist yet, or that only you can change.");
+        PathTrust.of(existing).requireSafe();
+        if (existing.equals(path())) {
+            PoolerSteps.checkPrivate(existing);
         }
-    }
-
-    void create(Account owner) throws IOException {
-        createReadable(path());
-        // Another user can have created it since the first check.
-        checkWritable();
-        if (!Files.exists(state())) {
-            DurableFile.createDirectory(state());
-        }
-        Files.setAttribute(state(), "unix:uid", owner.uid(), LinkOption.NOFOLLOW_LINKS);
-    }
-
-    private static void createReadable(Path directory) throws IOException {
-        if (!Files.exists(directory)) {
-            createReadable(directory.getParent());
-            DurableFile.createDirectory(directory);
-            Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-        }
+        return existing.equals(path());
     }
 
     /** If root has started the tool, continues as the user of the pooler. */
@@ -85,11 +63,7 @@ final class PoolerDirectory {
                     "cannot read " + settings, "Run pgraft pooler setup first, and use the same user.");
         }
         if (Account.startedByRoot()) {
-            final Account owner = Account.ownerOf(state());
-            if (owner.uid() == 0) {
-                throw ToolException.failed(state() + " belongs to root", "Repeat pgraft pooler setup.");
-            }
-            owner.become();
+            PathTrust.userOf(state()).become();
         }
     }
 }

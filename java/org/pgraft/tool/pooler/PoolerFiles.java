@@ -2,22 +2,19 @@ package org.pgraft.tool.pooler;
 
 import java.io.IOException;
 import java.io.Reader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import org.pgraft.config.HostPort;
-import org.pgraft.disk.DurableFile;
-import org.pgraft.tool.machine.Account;
 
-/** The configuration of the agent and of both PgBouncers. Only its author and the {@code owner} can read it. */
-record PoolerFiles(Path directory, Account owner) {
+/** The configuration of the agent and of both PgBouncers. */
+record PoolerFiles(Path directory) {
     private static final String NOTICE = "; Written by pgraft pooler setup. Put your own settings into local.ini.\n";
 
     /** The settings of the agent; none before the first setup. */
@@ -31,8 +28,10 @@ record PoolerFiles(Path directory, Account owner) {
         return values;
     }
 
-    void write(PoolerOptions options, PoolerPrograms programs, String password) throws IOException {
-        replace("agent.conf", """
+    /** The files to write, by their names. */
+    Map<String, String> texts(PoolerOptions options, PoolerPrograms programs, String password) {
+        final Map<String, String> texts = new LinkedHashMap<>();
+        texts.put("agent.conf", """
             # Written by pgraft pooler setup.
             name = %s
             servers = %s
@@ -55,15 +54,16 @@ record PoolerFiles(Path directory, Account owner) {
                         options.port,
                         options.readPort(),
                         options.maxLag));
-        replace("users.txt", "\"" + options.role() + "\" \"" + password + "\"\n");
-        replace("common.ini", NOTICE + common(options, programs));
+        texts.put("users.txt", "\"" + options.role() + "\" \"" + password + "\"\n");
+        texts.put("common.ini", NOTICE + common(options, programs));
         if (!Files.exists(directory.resolve("local.ini"))) {
-            replace(
+            texts.put(
                     "local.ini",
                     "; Your settings of PgBouncer, for both ports. To apply them, run pgraft pooler reload.\n");
         }
-        writePgBouncer("writes", options.port);
-        writePgBouncer("reads", options.readPort());
+        texts.put("writes.ini", pgBouncer("writes", options.port));
+        texts.put("reads.ini", pgBouncer("reads", options.readPort()));
+        return texts;
     }
 
     /** The reasons for these values are in docs/how-to/pooler.md. */
@@ -105,8 +105,8 @@ record PoolerFiles(Path directory, Account owner) {
         return String.join("\n", lines) + "\n";
     }
 
-    private void writePgBouncer(String name, int port) throws IOException {
-        replace(name + ".ini", NOTICE + """
+    private String pgBouncer(String name, int port) {
+        return NOTICE + """
             [databases]
             %%include %1$s/state/%2$s.servers
 
@@ -114,19 +114,6 @@ record PoolerFiles(Path directory, Account owner) {
             listen_port = %3$s
             %%include %1$s/common.ini
             %%include %1$s/local.ini
-            """.formatted(directory, name, port));
-    }
-
-    private void replace(String name, String text) throws IOException {
-        final Path temporary = directory.resolve(name + ".new");
-        DurableFile.create(
-                temporary,
-                text.getBytes(StandardCharsets.UTF_8),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        if (Account.startedByRoot()) {
-            Files.setAttribute(temporary, "unix:gid", owner.gid(), LinkOption.NOFOLLOW_LINKS);
-            Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rw-r-----"));
-        }
-        DurableFile.rename(temporary, directory.resolve(name), DurableFile::sync);
+            """.formatted(directory, name, port);
     }
 }

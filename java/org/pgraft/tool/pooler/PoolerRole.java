@@ -3,7 +3,6 @@ package org.pgraft.tool.pooler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -15,7 +14,7 @@ import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 
 /** The role with which the agent and PgBouncer log in on the servers. */
-record PoolerRole(PoolerOptions options) {
+record PoolerRole(PoolerOptions options, Endpoint defaults) {
     private static final Pattern NOT_ADMITTED = Pattern.compile("pg_hba.conf.*for host \"([^\"]+)\"");
     /** Logs in on the primary as the superuser, and asks for the password if it is necessary. */
     Session logIn() {
@@ -37,7 +36,8 @@ record PoolerRole(PoolerOptions options) {
     }
 
     private Endpoint endpoint(List<HostPort> servers, String user) {
-        final Endpoint endpoint = new Endpoint(Map.of("user", user, "dbname", options.database))
+        final Endpoint endpoint = defaults.with("user", user)
+                .with("dbname", options.database)
                 .with("host", servers.stream().map(HostPort::host).collect(Collectors.joining(",")))
                 .with(
                         "port",

@@ -11,6 +11,8 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.RootHelper;
+import org.pgraft.tool.root.PoolerSteps;
 
 /**
  * The systemd service of the Debian package.
@@ -18,18 +20,14 @@ import org.pgraft.tool.machine.Programs;
  * @param replacesPgBouncer whether the PgBouncer without databases runs, which Debian starts with its package
  */
 record PoolerService(boolean replacesPgBouncer) {
-    private static final String UNIT = "pgraft-pooler.service";
-    private static final String DEBIAN_UNIT = "pgbouncer.service";
-    private static final String HINT = "Look for the reason with: journalctl -u pgraft-pooler";
-
     static Optional<PoolerService> find() throws IOException, InterruptedException {
         if (!Files.isDirectory(Path.of("/run/systemd/system"))
-                || !Programs.run("systemctl", "cat", UNIT).succeeded()) {
+                || !Programs.run("systemctl", "cat", PoolerSteps.UNIT).succeeded()) {
             return Optional.empty();
         }
         final Path settings = Path.of("/etc/pgbouncer/pgbouncer.ini");
         return Optional.of(new PoolerService(
-                Programs.run("systemctl", "is-active", DEBIAN_UNIT).succeeded()
+                Programs.run("systemctl", "is-active", PoolerSteps.DEBIAN_UNIT).succeeded()
                         && Files.isReadable(settings)
                         && hasNoDatabases(Files.readAllLines(settings, StandardCharsets.ISO_8859_1))));
     }
@@ -46,23 +44,17 @@ record PoolerService(boolean replacesPgBouncer) {
     }
 
     List<String> changes() {
-        final String restart = "enable and restart " + UNIT + "; its clients must connect again";
+        final String restart = "enable and restart " + PoolerSteps.UNIT + "; its clients must connect again";
         return replacesPgBouncer
-                ? List.of("turn off " + DEBIAN_UNIT + ", which has no databases", restart)
+                ? List.of("turn off " + PoolerSteps.DEBIAN_UNIT + ", which has no databases", restart)
                 : List.of(restart);
     }
 
     /** Returns when the port accepts connections. */
     void restart(String host, int port) throws IOException, InterruptedException {
-        if (replacesPgBouncer) {
-            Programs.run("systemctl", "disable", "--now", DEBIAN_UNIT)
-                    .orFail("could not turn off " + DEBIAN_UNIT, "Run this command as root.");
-        }
-        for (String step : List.of("enable", "restart")) {
-            Programs.run("systemctl", step, UNIT).orFail("could not " + step + " " + UNIT, HINT);
-        }
+        RootHelper.call(PoolerSteps.RESTART);
         if (!Wait.until(Duration.ofSeconds(30), () -> Ports.responds(host, port))) {
-            throw ToolException.failed("PgBouncer has not started", HINT);
+            throw ToolException.failed("PgBouncer has not started", PoolerSteps.HINT);
         }
     }
 }

@@ -51,17 +51,18 @@ record PoolerState(Path directory) {
         for (String program : PGBOUNCERS) {
             final Optional<ProcessHandle> process = process(program);
             if (process.isPresent()) {
-                new ProcessBuilder(
-                                "/bin/sh",
-                                "-c",
-                                "kill -s \"$1\" \"$2\"",
-                                "sh",
-                                signal,
-                                Long.toString(process.get().pid()))
-                        .directory(directory.toFile())
-                        .inheritIO()
-                        .start()
-                        .waitFor();
+                final ProcessBuilder kill = new ProcessBuilder(
+                        "/bin/sh",
+                        "-c",
+                        "kill -s \"$1\" \"$2\"",
+                        "sh",
+                        signal,
+                        Long.toString(process.get().pid()));
+                // The environment and the terminal can be those of root.
+                kill.environment().clear();
+                final Process shell = kill.directory(directory.toFile()).start();
+                shell.getErrorStream().transferTo(System.err);
+                shell.waitFor();
             }
         }
     }

@@ -38,6 +38,7 @@ public final class RunCommand implements Action {
         out.field("pid", ProcessHandle.current().pid());
         out.flush();
         Programs.replaceWith(
-                Supervisor.command(ToolFiles.jar() + ":" + programs.driver(), directory.path(), programs.pgbouncer()));
+                Supervisor.command(ToolFiles.jar() + ":" + programs.driver(), directory.path(), programs.pgbouncer()),
+                false);
     }
 }

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import org.pgraft.config.HostPort;
@@ -15,6 +16,10 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.machine.RootHelper;
+import org.pgraft.tool.machine.RootLogin;
+import org.pgraft.tool.root.PoolerSteps;
+import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,20 +51,25 @@ public final class SetupCommand implements Action {
         options.check();
         final PoolerPrograms programs = PoolerPrograms.find();
         final Account owner = owner();
-        checkTlsFiles(owner);
-        directory.checkWritable();
-        final PoolerFiles files = new PoolerFiles(directory.path(), owner);
-        final Properties earlier = files.read();
+        final PoolerFiles files = new PoolerFiles(directory.path());
+        final Properties earlier = directory.checkWritable() ? files.read() : new Properties();
         final Optional<PoolerService> service = directory.isDefault() ? PoolerService.find() : Optional.empty();
-        if (service.filter(PoolerService::replacesPgBouncer).isEmpty()) {
+        final boolean replacesPgBouncer =
+                service.filter(PoolerService::replacesPgBouncer).isPresent();
+        final String password = earlier.getProperty("password", Generation.random(24));
+        PoolerSteps.allow(
+                directory.path(), service.isPresent(), replacesPgBouncer, files.texts(options, programs, password));
+        final Endpoint login = RootLogin.leaveRoot(List.of(new Endpoint(Map.of())), Optional.of(owner))
+                .get(0);
+        checkTlsFiles(owner);
+        if (!replacesPgBouncer) {
             checkPorts(earlier);
         }
 
         final List<String> changes = new ArrayList<>(List.of(
                 "create or update the role " + options.role(), "write the configuration to " + directory.path()));
         service.ifPresent(found -> changes.addAll(found.changes()));
-        final PoolerRole role = new PoolerRole(options);
-        final String password = earlier.getProperty("password", Generation.random(24));
+        final PoolerRole role = new PoolerRole(options, login);
         try (Session primary = role.logIn()) {
             role.checkPrimary(primary);
             if (!confirmation.approve(out, changes, "Set up the pooler?")) {
@@ -68,8 +78,7 @@ public final class SetupCommand implements Action {
             role.create(primary, password, options.name.equals(earlier.getProperty("name")));
         }
         final List<String> notes = new ArrayList<>(role.checkServers(password));
-        directory.create(owner);
-        files.write(options, programs, password);
+        RootHelper.call(PoolerSteps.WRITE);
 
         if (!programs.preparesStatements()) {
             notes.add("PgBouncer " + programs.version()
@@ -111,15 +120,12 @@ public final class SetupCommand implements Action {
                         "Create it, or run this command as the user of the pooler."));
     }
 
-    private void checkTlsFiles(Account owner) throws IOException {
-        final Account caller = Account.current();
+    private void checkTlsFiles(Account owner) {
         for (Path file : options.tlsFiles()) {
-            owner.become();
             if (!Files.isReadable(file)) {
                 throw ToolException.failed(
                         "the user " + owner.name() + " cannot read " + file, "Check its path and its permissions.");
             }
-            caller.become();
         }
     }
 

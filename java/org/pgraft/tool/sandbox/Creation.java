@@ -12,9 +12,10 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.NewMember;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.machine.Account;
-import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Sandbox.Node;
+import org.pgraft.tool.root.SandboxSteps;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,9 +39,7 @@ final class Creation {
         if (Files.isWritable(directory.getParent())) {
             Files.delete(directory);
         } else {
-            // Unlike Files.delete(), this cannot remove a file if the path is redirected.
-            Account.asRoot(() -> Programs.run("rmdir", directory)
-                    .orFail("could not delete " + directory, "It is empty now. Delete it yourself."));
+            RootHelper.call(SandboxSteps.REMOVE);
         }
     }
 
@@ -137,6 +136,7 @@ final class Creation {
 
         @Override
         public void run(Output out) throws IOException, InterruptedException {
+            RootHelper.allow(SandboxSteps.class, option.directory());
             final Sandbox sandbox = option.open();
             final List<String> names = Sandbox.names(sandbox.nodes());
             if (confirmation.approve(

@@ -114,8 +114,10 @@ final class Inspection {
             }
             final List<String> others = option.takeFrom(arguments);
             final Sandbox sandbox = option.open();
-            Programs.replaceWith(Stream.concat(program(sandbox, sandbox.node(name)).stream(), others.stream())
-                    .toList());
+            Programs.replaceWith(
+                    Stream.concat(program(sandbox, sandbox.node(name)).stream(), others.stream())
+                            .toList(),
+                    this instanceof Psql);
         }
 
         abstract List<String> program(Sandbox sandbox, Node node);

@@ -16,10 +16,13 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.Installation;
+import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Sandbox.Node;
+import org.pgraft.tool.root.SandboxSteps;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -77,8 +80,10 @@ final class NewSandbox {
     /** Continues as the user of the servers, and creates all except the nodes. Call {@link #complete} at the end. */
     Sandbox prepare(boolean failover, Output out) throws IOException, InterruptedException {
         check();
-        final Installation installation = installation();
+        RootHelper.allow(SandboxSteps.class, option.directory());
         final Path directory = claim(option.directory());
+        // This runs programs, which can belong to the user of the servers.
+        final Installation installation = installation();
         final Path run = directory.resolve("run");
         final List<String> common = new ArrayList<>();
         // Two clusters must not have the same id.
@@ -173,10 +178,11 @@ final class NewSandbox {
             throw ToolException.usage(directory + " is not empty", "Choose another --dir.");
         }
         final Account user = serverUser();
+        if (PathTrust.of(directory).endangersRoot()) {
+            user.become();
+        }
         if (empty) {
-            // That user must be able to enter new parent directories, whatever the umask is.
-            Programs.run("sh", "-c", "umask 022 && exec mkdir -p \"$0\"", directory)
-                    .orFail("could not create " + directory, "Choose another --dir.");
+            PathTrust.createDirectories(directory);
             Files.setAttribute(directory, "unix:uid", user.uid(), LinkOption.NOFOLLOW_LINKS);
         }
         user.become();
@@ -195,7 +201,7 @@ final class NewSandbox {
         if (!Account.startedByRoot()) {
             return Account.current();
         }
-        final Optional<Account> existing = Account.named("postgres").or(() -> Account.named("pgraft"));
+        final Optional<Account> existing = Account.ofServers();
         if (existing.isPresent()) {
             return existing.get();
         }

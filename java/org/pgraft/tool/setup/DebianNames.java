@@ -17,13 +17,11 @@ import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.root.RenamingSteps;
 import org.pgraft.tool.sql.Session;
 
 /** The last part of an upgrade on Debian: root renames the server of each machine, such as 17/main to 18/main. */
 public record DebianNames(long release, Output out, Confirmation confirmation) {
-    /** Describes the {@link Renaming} that has begun. Only root can write to its directory. */
-    private static final Path JOURNAL = Path.of("/etc/postgresql-common/pgraft-renaming");
-
     private static final String UNUSED = "manual # set by pgraft upgrade, which has found no data in this server\n";
 
     static boolean isMisnamed(String detail) {
@@ -31,15 +29,14 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
     }
 
     /** Renames a server that an operator or an interrupted command has stopped. This needs no connection. */
-    public void renameStopped() throws IOException, InterruptedException {
-        if (!Account.startedByRoot()) {
+    public void renameStopped(Target target) throws IOException, InterruptedException {
+        if (!Account.startedByRoot() || !target.isServerOfMachine()) {
             return;
         }
-        final Account root = Account.current();
-        if (Files.exists(JOURNAL)) {
+        if (Files.exists(RenamingSteps.JOURNAL)) {
             resume();
-            root.become();
         }
+        target.becomeUser();
         for (LocalServer server : LocalServer.ofDebian()) {
             final Optional<DebianCluster> name = outdatedName(server);
             // While the server exchanges its files, the file is a link.
@@ -48,7 +45,6 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
                     && !Files.isSymbolicLink(server.data().resolve("PG_VERSION"))) {
                 rename(Renaming.of(name.get(), (int) release, server.data()));
             }
-            root.become();
         }
     }
 
@@ -90,7 +86,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
                     if (renaming.before().postmaster().isPresent()) {
                         turn.take(renaming.before());
                     }
-                    record(renaming);
+                    renaming.askRoot(RenamingSteps.BEGIN, renaming.data());
                     complete(renaming, turn);
                 });
         renaming.describe(plan);
@@ -129,28 +125,14 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
         }
     }
 
-    private static void record(Renaming renaming) throws IOException, InterruptedException {
-        final String text = String.join(
-                "\n",
-                Account.current().name(),
-                renaming.from().config().toString(),
-                renaming.to().config().toString(),
-                Boolean.toString(renaming.movesData()),
-                renaming.data().toString());
-        Account.asRoot(() -> {
-            DurableFile.replace(JOURNAL, text.getBytes(StandardCharsets.UTF_8), "rw-r--r--");
-            return JOURNAL;
-        });
-    }
-
     private void resume() throws IOException, InterruptedException {
-        final String[] lines = Files.readString(JOURNAL).split("\n", 5);
+        final String[] lines = Files.readString(RenamingSteps.JOURNAL).split("\n", 5);
+        Account.named(lines[0]).orElseThrow().become();
         final Renaming renaming = new Renaming(
                 DebianCluster.withConfig(Path.of(lines[1])).orElseThrow(),
                 DebianCluster.withConfig(Path.of(lines[2])).orElseThrow(),
                 Path.of(lines[4]),
                 Boolean.parseBoolean(lines[3]));
-        Account.named(lines[0]).orElseThrow().become();
         // If nothing has moved yet, the command begins again, with its checks.
         if (Files.notExists(renaming.from().config()) || Files.notExists(renaming.data())) {
             final Plan plan = new Plan();
@@ -173,7 +155,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
         } catch (ToolException e) {
             throw e.withHint("Find the reason in " + service.logName() + ", and repeat the command.");
         }
-        Account.asRoot(() -> Files.deleteIfExists(JOURNAL));
+        renaming.askRoot(RenamingSteps.END, renaming.data());
         out.say("this server is now " + renaming.to() + "; adapt your own scripts that name " + renaming.from() + " or "
                 + renaming.from().instance());
         if (new NodeFiles(server.data(), server.pgraftDirectory()).hasMemberData()) {

@@ -40,9 +40,9 @@ public final class DetachCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final LocalServer copy = LocalServer.at(directory);
         // Root sees the processes of all users, but in a container only its own.
-        checkUnused(copy.data());
+        checkUnused(directory.toAbsolutePath());
+        final LocalServer copy = LocalServer.at(LocalServer.becomeUser(directory));
         checkUnused(copy.becomeOwner().data());
         checkCopy(copy);
 

@@ -3,7 +3,6 @@ package org.pgraft.tool.setup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +19,7 @@ import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.config.ClusterConfig;
+import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
@@ -127,7 +127,7 @@ public final class JoinCommand implements Action {
         if (tokenFile == null) {
             return Terminal.secret("Token", "--token-file");
         }
-        try (InputStream in = tokenFile.toString().equals("-") ? System.in : Files.newInputStream(tokenFile)) {
+        try (InputStream in = tokenFile.toString().equals("-") ? System.in : PathTrust.open(tokenFile)) {
             return new String(in.readNBytes(1000), StandardCharsets.US_ASCII);
         }
     }

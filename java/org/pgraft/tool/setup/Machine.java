@@ -2,7 +2,6 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,10 +16,10 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
-import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.RootHelper;
+import org.pgraft.tool.root.ServerSteps;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 
@@ -144,30 +143,8 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
                 DurableFile.createDirectory(directory);
                 DurableFile.sync(directory.getParent());
             } else {
-                createAsRoot(directory);
+                RootHelper.call(ServerSteps.CREATE_DIRECTORY, server.data(), directory);
             }
         }
-    }
-
-    /** Only in a place that no other user can redirect. */
-    private static void createAsRoot(Path directory) throws IOException, InterruptedException {
-        if (!isBelowRoot(directory)) {
-            throw new AccessDeniedException(directory.getParent().toString());
-        }
-        final Account owner = Account.current();
-        Account.asRoot(() ->
-                        Programs.run("install", "-d", "-m", "700", "-o", owner.uid(), "-g", owner.gid(), directory))
-                .orFail("could not create " + directory, "Run this command as root.");
-    }
-
-    /** Whether only root can change the directories on the path to a file. */
-    static boolean isBelowRoot(Path file) throws IOException {
-        for (int depth = 1; depth < file.getNameCount(); depth++) {
-            final Path parent = file.getRoot().resolve(file.subpath(0, depth));
-            if (Files.isSymbolicLink(parent) || Account.ownerOf(parent).uid() != 0 || Files.isWritable(parent)) {
-                return false;
-            }
-        }
-        return true;
     }
 }

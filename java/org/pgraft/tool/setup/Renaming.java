@@ -7,23 +7,21 @@ import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pgraft.config.DebianCluster;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
-import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.PathTrust;
+import org.pgraft.tool.machine.RootHelper;
+import org.pgraft.tool.root.NewNames;
+import org.pgraft.tool.root.RenamingSteps;
 
 /**
  * Gives the files of a stopped server in Debian's layout the name of another release. Each step can be repeated. The
@@ -36,8 +34,6 @@ import org.pgraft.tool.machine.Programs;
  * @param movesData whether that moves, with the directories of pgraft next to it
  */
 record Renaming(DebianCluster from, DebianCluster to, Path data, boolean movesData) {
-    private static final List<String> DIRECTORIES = List.of("", ".pgraft", ".credentials");
-    private static final String END_OF_NAME = "(?![\\w.-])";
     private static final String MAIN_FILE = "postgresql.conf";
     private static final String AUTO_FILE = "postgresql.auto.conf";
 
@@ -73,36 +69,21 @@ record Renaming(DebianCluster from, DebianCluster to, Path data, boolean movesDa
         return new LocalServer(movesData ? to.defaultData() : data, to.config());
     }
 
-    /** The directories that move, in their order, with their new paths. */
-    private Map<Path, Path> moves() {
-        final Map<Path, Path> moves = new LinkedHashMap<>();
-        if (movesData) {
-            DIRECTORIES.forEach(
-                    suffix -> moves.put(Path.of(from.defaultData() + suffix), Path.of(to.defaultData() + suffix)));
-        }
-        moves.put(from.config(), to.config());
-        return moves;
+    private NewNames names() {
+        return new NewNames(from, to, movesData);
+    }
+
+    /** Requests one of the {@link RenamingSteps}. */
+    void askRoot(String step, Path path) throws IOException, InterruptedException {
+        RootHelper.call(step, from.config(), to.release(), movesData, path);
     }
 
     private static Path log(DebianCluster cluster) {
         return Path.of("/var/log/postgresql/postgresql-" + cluster.instance() + ".log");
     }
 
-    /** Returns a configuration with the new names. */
-    String renamed(String text) {
-        String result = text.replace(from.launcherOption(), "")
-                .replace("'" + from + "'", "'" + to + "'")
-                .replace("/" + from.instance() + ".pid", "/" + to.instance() + ".pid");
-        for (Map.Entry<Path, Path> move : moves().entrySet()) {
-            result = result.replaceAll(
-                    "(?<![\\w.])" + Pattern.quote(move.getKey().toString()) + END_OF_NAME,
-                    move.getValue().toString());
-        }
-        return result;
-    }
-
     void describe(Plan plan) {
-        moves().forEach((old, next) -> {
+        names().moves().forEach((old, next) -> {
             if (Files.exists(old)) {
                 plan.note("  move " + old + " to " + next);
             }
@@ -114,7 +95,7 @@ record Renaming(DebianCluster from, DebianCluster to, Path data, boolean movesDa
 
     /** Fails if {@link #apply} would, or if it would leave an old path in the settings. */
     void check() throws IOException, InterruptedException {
-        for (Map.Entry<Path, Path> move : moves().entrySet()) {
+        for (Map.Entry<Path, Path> move : names().moves().entrySet()) {
             final Path parent = move.getValue().getParent();
             requireWritable(move.getKey().getParent());
             requireWritable(Files.exists(parent) ? parent : parent.getParent());
@@ -126,12 +107,13 @@ record Renaming(DebianCluster from, DebianCluster to, Path data, boolean movesDa
         }
         final List<Path> files = configFiles(before());
         for (Path file : files) {
-            if (!renamed(read(file)).equals(read(file))) {
+            if (names().changes(file)) {
                 requireWritable(file.toRealPath().getParent());
             }
         }
         for (ConfigFiles.Setting setting : ConfigFiles.of(before()).settings()) {
-            if (!files.contains(setting.file()) && !renamed(setting.value()).equals(setting.value())) {
+            if (!files.contains(setting.file())
+                    && !names().renamed(setting.value()).equals(setting.value())) {
                 throw ToolException.failed(
                         setting.name() + " in " + setting.file() + " names a directory of " + from,
                         "Use a relative path or another directory, and repeat the command.");
@@ -156,104 +138,38 @@ record Renaming(DebianCluster from, DebianCluster to, Path data, boolean movesDa
     }
 
     void apply() throws IOException, InterruptedException {
-        for (Map.Entry<Path, Path> move : moves().entrySet()) {
-            move(move.getKey(), move.getValue());
+        for (Map.Entry<Path, Path> move : names().moves().entrySet()) {
+            NewNames.move(move.getKey(), move.getValue());
         }
         if (Files.isWritable(log(from)) && Files.notExists(log(to))) {
-            move(log(from), log(to));
+            NewNames.move(log(from), log(to));
         }
         if (Service.hasSystemd()) {
-            Account.asRoot(this::renameUnit);
+            askRoot(RenamingSteps.RENAME_UNIT, data);
         }
         if (movesData) {
             renameInPgBackRest();
         }
         Files.deleteIfExists(to.launcher());
         for (Path file : configFiles(after())) {
-            rewrite(file);
+            names().rewrite(file);
         }
     }
 
-    /** A copy to another file system would not be atomic. */
-    private static void move(Path old, Path next) throws IOException {
-        if (Files.exists(old, LinkOption.NOFOLLOW_LINKS)) {
-            createDirectory(next.getParent());
-            Files.move(old, next, StandardCopyOption.ATOMIC_MOVE);
-            DurableFile.sync(next.getParent());
-            DurableFile.sync(old.getParent());
-        }
-    }
-
-    private static void createDirectory(Path directory) throws IOException {
-        if (Files.notExists(directory)) {
-            Files.setPosixFilePermissions(
-                    Files.createDirectory(directory), PosixFilePermissions.fromString("rwxr-xr-x"));
-            DurableFile.sync(directory.getParent());
-        }
-    }
-
-    private static String read(Path file) throws IOException {
-        return Files.readString(file, StandardCharsets.ISO_8859_1);
-    }
-
-    private void rewrite(Path file) throws IOException {
-        final String text = read(file);
-        if (!renamed(text).equals(text)) {
-            DurableFile.replace(
-                    file.toRealPath(),
-                    renamed(text).getBytes(StandardCharsets.ISO_8859_1),
-                    PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
-        }
-    }
-
-    private String renameUnit() throws IOException, InterruptedException {
-        final Path additions = Service.UNITS.resolve(from.unit() + ".d");
-        final Path next = Service.UNITS.resolve(to.unit() + ".d");
-        final Map<Path, Path> files = new LinkedHashMap<>();
-        files.put(Service.UNITS.resolve(from.unit()), Service.UNITS.resolve(to.unit()));
-        DurableFile.list(additions).forEach(file -> files.put(file, next.resolve(file.getFileName())));
-        for (Map.Entry<Path, Path> file : files.entrySet()) {
-            if (Files.isRegularFile(file.getKey(), LinkOption.NOFOLLOW_LINKS)) {
-                rewrite(file.getKey());
-            }
-            move(file.getKey(), file.getValue());
-        }
-        Files.deleteIfExists(additions);
-        // Debian's unit waits only for the file system of the directory with its own name.
-        if (!movesData && data.equals(from.defaultData())) {
-            createDirectory(next);
-            DurableFile.replace(
-                    next.resolve("pgraft-mounts.conf"),
-                    ("[Unit]\nRequiresMountsFor=" + from.defaultData() + "\n").getBytes(StandardCharsets.UTF_8),
-                    "rw-r--r--");
-        }
-        if (Programs.run("systemctl", "is-enabled", from.unit()).output().equals("enabled")) {
-            Service.systemctl("enable", to.unit());
-            Service.systemctl("disable", from.unit());
-        }
-        return Service.systemctl("daemon-reload");
-    }
-
-    /** With pg1-host, the path is that of another machine. sed keeps the owner of the file. */
+    /** With pg1-host, the path is that of another machine. */
     private void renameInPgBackRest() throws IOException, InterruptedException {
-        final List<Path> files = new ArrayList<>(DurableFile.list(Path.of("/etc/pgbackrest/conf.d")));
-        files.addAll(List.of(Path.of("/etc/pgbackrest.conf"), Path.of("/etc/pgbackrest/pgbackrest.conf")));
-        final String script = "s,^(\\s*pg1-path\\s*=\\s*)"
-                + from.defaultData().toString().replace(".", "\\.") + "/?\\s*$,\\1" + to.defaultData() + ",";
-        for (Path file : files) {
-            if (!Files.isRegularFile(file)
-                    || !Files.isReadable(file)
-                    || renamed(read(file)).equals(read(file))) {
+        for (Path file : NewNames.pgBackRestFiles()) {
+            if (!Files.isRegularFile(file) || !Files.isReadable(file) || !names().changes(file)) {
                 continue;
             }
-            if (!Files.isSymbolicLink(file) && !read(file).matches("(?s).*\\n\\s*pg1-host.*")) {
-                final Account.Privileged<Programs.Result> edit = () -> Programs.run("sed", "-Ei", script, file);
-                if ((Machine.isBelowRoot(file) ? Account.asRoot(edit) : edit.run()).succeeded()) {
-                    DurableFile.sync(file);
-                    DurableFile.sync(file.getParent());
+            if (!Files.isSymbolicLink(file) && !NewNames.read(file).matches("(?s).*\\n\\s*pg1-host.*")) {
+                if (PathTrust.of(file.getParent()).isOnlyForRoot()) {
+                    askRoot(RenamingSteps.RENAME_IN_PGBACKREST, file);
+                } else {
+                    names().rewritePgBackRest(file);
                 }
             }
-            if (!renamed(read(file)).equals(read(file))) {
+            if (names().changes(file)) {
                 Output.warn(file + " still names a directory of " + from + "; correct it");
             }
         }

@@ -5,6 +5,8 @@ import java.nio.file.Path;
 import org.pgraft.credentials.CredentialsDirectory;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
+import org.pgraft.tool.machine.RootHelper;
+import org.pgraft.tool.root.ServerSteps;
 import picocli.CommandLine.Option;
 
 /** The option that selects the server of this machine. */
@@ -17,6 +19,7 @@ final class ServerOption {
 
     /** Finds the server, and continues as its user. */
     Machine machine() throws IOException, InterruptedException {
+        RootHelper.allow(ServerSteps.class);
         final LocalServer server = LocalServer.find(pgdata);
         final String credentials = server.setting("pgraft.credentials_dir");
         return new Machine(

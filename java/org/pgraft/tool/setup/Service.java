@@ -1,10 +1,9 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -16,6 +15,8 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.machine.RootHelper;
+import org.pgraft.tool.root.ServerSteps;
 
 /**
  * Starts and stops a server in the way of its machine: with systemd, with Debian's pg_ctlcluster, or with pg_ctl.
@@ -24,22 +25,7 @@ import org.pgraft.tool.machine.Programs;
  * @param log the output of a server that pg_ctl starts
  */
 record Service(LocalServer server, Optional<String> unit, Path log) {
-    static final Path UNITS = Path.of("/etc/systemd/system");
     private static final int START_ATTEMPTS = 5;
-
-    /** The reasons are in docs/how-to/systemd.md. */
-    private static final String SETTINGS = """
-    [Unit]
-    Wants=network-online.target
-    After=network-online.target
-    StartLimitIntervalSec=0
-
-    [Service]
-    Restart=on-failure
-    RestartSec=2
-    OOMPolicy=continue
-    LimitNOFILE=4096
-    """;
 
     static Service of(LocalServer server) throws IOException, InterruptedException {
         final Optional<String> unit = hasSystemd() ? unit(server) : Optional.empty();
@@ -57,14 +43,14 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
                         : server.data().resolve("server.log"));
     }
 
-    /** The user of the server must not be able to choose another service, which root would then stop. */
+    /** Root checks the result again; see {@link ServerSteps}. */
     private static Optional<String> unit(LocalServer server) throws IOException, InterruptedException {
         if (server.debianName().isPresent()) {
             return server.debianName().map(name -> "postgresql@" + name + ".service");
         }
-        for (Path directory : DurableFile.list(UNITS)) {
+        for (Path directory : DurableFile.list(ServerSteps.UNITS)) {
             final Path file = directory.resolve("pgraft.conf");
-            if (Files.isReadable(file) && Files.readString(file).startsWith(header(server))) {
+            if (Files.isReadable(file) && Files.readString(file).startsWith(ServerSteps.header(server.data()))) {
                 return Optional.of(directory.getFileName().toString().replaceFirst("\\.d$", ""));
             }
         }
@@ -92,12 +78,8 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
         return unit.isEmpty() && hasSystemd() && Account.startedByRoot();
     }
 
-    private static String header(LocalServer server) {
-        return "# Written by pgraft for the server " + server.data().toUri() + "\n";
-    }
-
     private Optional<Path> settingsFile() {
-        return unit.map(name -> UNITS.resolve(name + ".d").resolve("pgraft.conf"));
+        return unit.map(ServerSteps::settingsFile);
     }
 
     /** Lets systemd start the server again after a crash. */
@@ -109,25 +91,13 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
                 .filter(Files::notExists)
                 .ifPresent(file -> plan.add(
                         "create " + file + ", so that systemd starts the server again after a crash",
-                        () -> Account.asRoot(() -> {
-                            Files.setPosixFilePermissions(
-                                    Files.createDirectories(file.getParent()),
-                                    PosixFilePermissions.fromString("rwxr-xr-x"));
-                            DurableFile.replace(
-                                    file, (header(server) + SETTINGS).getBytes(StandardCharsets.UTF_8), "rw-r--r--");
-                            return systemctl("daemon-reload");
-                        })));
+                        () -> askRoot(ServerSteps.ADD_SETTINGS)));
     }
 
     void planRemoval(Plan plan) {
         settingsFile()
                 .filter(Files::exists)
-                .ifPresent(file -> plan.add(
-                        "delete " + file,
-                        () -> Account.asRoot(() -> {
-                            Files.delete(file);
-                            return systemctl("daemon-reload");
-                        })));
+                .ifPresent(file -> plan.add("delete " + file, () -> askRoot(ServerSteps.REMOVE_SETTINGS)));
     }
 
     boolean isRunning() {
@@ -136,7 +106,7 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
 
     void stop() throws IOException, InterruptedException {
         if (unit.isPresent()) {
-            systemctl("stop", "--", unit.get());
+            askRoot(ServerSteps.STOP);
         }
         if (isRunning()) {
             final Programs.Result result = control("stop", "--mode=fast");
@@ -179,8 +149,11 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
 
     private Programs.Result tryStart() throws IOException, InterruptedException {
         if (unit.isPresent()) {
-            systemctl("daemon-reload");
-            return Account.asRoot(() -> Programs.run("systemctl", "restart", "--", unit.get()));
+            try {
+                return new Programs.Result(0, askRoot(ServerSteps.RESTART), "");
+            } catch (ToolException e) {
+                return new Programs.Result(1, "", Objects.toString(e.detail(), e.getMessage()));
+            }
         }
         if (server.debianName().isPresent()) {
             return Programs.run("pg_ctlcluster", server.debianName().get(), "start");
@@ -205,9 +178,7 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
                 .toArray());
     }
 
-    static String systemctl(String... arguments) throws IOException, InterruptedException {
-        return Account.asRoot(() -> Programs.run(Stream.concat(Stream.of("systemctl"), Stream.of(arguments))
-                        .toArray()))
-                .orFail("systemctl " + arguments[0] + " failed", "Remove the cause, and repeat the command.");
+    private String askRoot(String step) throws IOException, InterruptedException {
+        return RootHelper.call(step, server.data(), unit.orElseThrow());
     }
 }

@@ -5,6 +5,7 @@ import com.sun.jna.Pointer;
 import com.sun.jna.ptr.PointerByReference;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.pgraft.tool.cli.ToolException;
 
 /** Connection parameters. libpq takes missing ones from the environment, a service and the password file. */
@@ -31,6 +32,15 @@ public record Endpoint(Map<String, String> parameters) {
                             + String.valueOf(CStrings.read(error.getValue())).strip(),
                     "An example is 'host=10.0.0.1,10.0.0.2 user=postgres'.");
         }
+        return read(options);
+    }
+
+    /** What libpq uses for missing parameters, with the service in PGSERVICE. */
+    public static Endpoint defaults() {
+        return read(Objects.requireNonNull(Libpq.PQconndefaults(), "libpq is out of memory"));
+    }
+
+    private static Endpoint read(Pointer options) {
         final Map<String, String> parameters = new HashMap<>();
         for (long at = 0; options.getPointer(at) != null; at += (long) OPTION_SIZE * Native.POINTER_SIZE) {
             final String value = CStrings.read(options.getPointer(at + (long) OPTION_VALUE * Native.POINTER_SIZE));

@@ -28,6 +28,8 @@ final class Libpq {
 
     static native Pointer PQconninfoParse(byte[] text, PointerByReference error);
 
+    static native Pointer PQconndefaults();
+
     static native void PQconninfoFree(Pointer options);
 
     static native Pointer PQconnectdbParams(Pointer names, Pointer values, int expandDatabase);
@@ -84,6 +86,8 @@ final class Libpq {
 
     /** poll(2) of the C library, on which libpq depends. */
     static native int poll(Pointer descriptors, int count, int timeoutMillis);
+
+    static native int geteuid();
 
     private static native Pointer fopen(String file, String mode);
 }

@@ -57,6 +57,8 @@ public final class Session implements AutoCloseable {
 
     private static final short POLLIN = 1;
 
+    private static volatile boolean rootForbidden;
+
     /** A field, because libpq does not keep it from being collected. */
     private final Libpq.NoticeReceiver warnings = (argument, notice) -> receive(notice);
 
@@ -76,8 +78,16 @@ public final class Session implements AutoCloseable {
         printWarnings();
     }
 
+    /** From now on, it is a bug if this process connects as root. */
+    public static void forbidRoot() {
+        rootForbidden = true;
+    }
+
     /** Connects, by default within 5 seconds. */
     public static Session open(Endpoint endpoint) {
+        if (rootForbidden && Libpq.geteuid() == 0) {
+            throw new IllegalStateException("a command must give up root before it connects to a server");
+        }
         final Map<String, String> parameters = new HashMap<>(endpoint.parameters());
         parameters.putIfAbsent("connect_timeout", System.getenv().getOrDefault("PGCONNECT_TIMEOUT", "5"));
         // The options of the operator come last, and take precedence.

@@ -102,8 +102,8 @@ final class FailingMachinesTest extends ReleasesFixture {
         host.root("pg_createcluster 18 main --start; sudo -u postgres createdb --port=5433 other");
         assertContains(host.refused("pgraft upgrade 18 --yes"), "another server has the name 18/main");
         host.root("sudo -u postgres dropdb --port=5433 other");
-        killAfter(host, "stop -- postgresql@18");
-        killAfter(host, "stop -- postgresql@17");
+        killAfter(host, "stop postgresql@18");
+        killAfter(host, "stop postgresql@17");
         // as if it had been killed after the next step
         host.root("mv /var/lib/postgresql/17/main /var/lib/postgresql/18");
         killAfter(host, "is-enabled");
@@ -121,12 +121,12 @@ final class FailingMachinesTest extends ReleasesFixture {
         members.forEach(member -> assertRenamed(member, 17, 18));
     }
 
-    /** Kills the command when it has called systemctl with these first arguments. */
+    /** Kills the command and its helper when that has called systemctl with these first arguments. */
     private static void killAfter(Host host, String arguments) {
         Output killed = host.attempt("""
                 echo '#!/bin/sh
                 /usr/bin/systemctl "$@"; status=$?
-                case "$*" in "%s"*) kill -KILL $PPID; esac
+                case "$*" in "%s"*) kill -KILL $(ps -o ppid= -p $PPID) $PPID; esac
                 exit $status' >/opt/systemctl
                 chmod +x /opt/systemctl
                 PATH=/opt:$PATH pgraft upgrade 18 --yes

@@ -6,13 +6,14 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.pgraft.config.DebianCluster;
+import org.pgraft.tool.root.NewNames;
 
 /** The new names in configuration files. {@code org.pgraft.releases} renames real servers. */
 final class RenamingTest {
     private static final DebianCluster OLD = new DebianCluster(17, "main");
 
     private static String renamed(String text, boolean movesData) {
-        return new Renaming(OLD, new DebianCluster(18, "main"), OLD.defaultData(), movesData).renamed(text);
+        return new NewNames(OLD, new DebianCluster(18, "main"), movesData).renamed(text);
     }
 
     @Test
