@@ -160,12 +160,28 @@ $$),
 
 /* ----- what shows only when this server restarts, or when the primary changes ----- */
 
+-- Followers connect to each other only in an election.  A closed port takes 2 seconds.
+('the peer ports', has_leader, 10, $$
+    WITH others AS MATERIALIZED (
+        SELECT coalesce(m.name, 'n' || node_id) AS other, address, port
+          FROM pgraft_member_health() JOIN pgraft_members() m USING (node_id)
+         WHERE health = 'healthy' AND node_id <> (SELECT node_id FROM pgraft_node_status())
+    )
+    SELECT $1, format('%s cannot connect to the peer port of %s: %s', $1, other, error),
+           format('An election can need this connection. Open TCP port %s of %s for %s, and check that %s leads there.',
+                  port, other, $1, address)
+      FROM others, pgraft_check_port(address, port) error
+     WHERE error IS NOT NULL
+$$),
+
 -- libpq can report the same error twice, with and without TLS.
 ('the replication connections', failover AND has_leader, 10, $$
     SELECT other, format('%s does not accept replication connections from %s: %s', other, $1,
                          regexp_replace(regexp_replace(error, '\s+', ' ', 'g'), '^(.+) \1$', '\1')),
+           CASE WHEN error LIKE 'could not connect to port %' THEN
+           format('Open this port of %s for %s, and check its address and its listen_addresses.', other, $1) ELSE
            format('If pg_hba.conf on %s lacks a line, add it, or repeat pgraft init or pgraft join there. For a wrong'
-                  ' password, correct pgraft.replication_options or its password file on %s.', other, $1)
+                  ' password, correct pgraft.replication_options or its password file on %s.', other, $1) END
       FROM pgraft_check_replication(), regexp_replace(member, '^(\d+)$', 'n\1') other
      WHERE error IS NOT NULL
 $$),

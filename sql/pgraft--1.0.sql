@@ -1465,7 +1465,8 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     port integer,
     restart text,
     start_id bigint,
-    release integer)
+    release integer,
+    connections jsonb)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';
@@ -1483,6 +1484,11 @@ CREATE FUNCTION pgraft_failover_history() RETURNS TABLE (
 AS 'MODULE_PATHNAME', 'pgraft_failover_history'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 10;
 COMMENT ON FUNCTION pgraft_failover_history() IS 'the last 100 elections of a primary';
+
+CREATE FUNCTION pgraft_check_port(host text, port integer) RETURNS text
+AS 'MODULE_PATHNAME', 'pgraft_check_port'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pgraft_check_port(text, integer) IS 'why this server cannot connect to a TCP port; null if it can';
 
 CREATE FUNCTION pgraft_check_replication() RETURNS TABLE (member text, error text)
 AS 'MODULE_PATHNAME', 'pgraft_check_replication'
@@ -1534,6 +1540,7 @@ REVOKE ALL ON FUNCTION
     pgraft_primary(),
     pgraft_failover_status(),
     pgraft_failover_history(),
+    pgraft_check_port(text, integer),
     pgraft_check_replication(),
     pgraft_check_libraries(text[]),
     pgraft_overridden_settings(),

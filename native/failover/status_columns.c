@@ -13,6 +13,8 @@
  */
 #include "prelude.h"
 
+#include "utils/timestamp.h"
+
 #include "failover/status_columns.h"
 #include "guc.h"
 #include "shmem/shared.h"
@@ -41,6 +43,8 @@ pgraft_status_columns(char *columns, TimeLineID timeline, XLogRecPtr wal_end)
 	columns[0] = '\0';
 	add(columns, "release", "%d", PG_MAJORVERSION_NUM);
 	add(columns, "start_id", "%lld", (long long) pgraft_failover()->maintenance.started);
+	/* Only for the other members, which test their logins again when it changes. */
+	add(columns, "reload_id", "%lld", (long long) PgReloadTime);
 	if (pgraft_failover()->maintenance.restart_pending != 0)
 		add(columns, "restart", "pending");
 	if (timeline != 0 && !pgraft_witness)

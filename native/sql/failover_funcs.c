@@ -27,6 +27,7 @@
 #include "shmem/request.h"
 #include "shmem/status.h"
 #include "shmem/text.h"
+#include "sql/check_port.h"
 #include "sql/failover_funcs.h"
 #include "sql/named_rows.h"
 #include "sql/rows.h"
@@ -355,22 +356,12 @@ role_parameter(void)
 	return psprintf("user=%s", role);
 }
 
-/* Returns the connection string for a member.  An IPv6 address is in brackets. */
+/* Returns the connection string for a member. */
 static char *
-connection_string(const char *address)
+connection_string(const char *host, const char *port)
 {
-	char *host = pstrdup(address);
-	char *port = strrchr(host, ':');
 	char *database = pgraft_database_parameter();
 
-	if (port == NULL)
-		elog(ERROR, "invalid address: \"%s\"", address);
-	*port++ = '\0';
-	if (host[0] == '[')
-	{
-		host++;
-		host[strlen(host) - 1] = '\0';
-	}
 	return psprintf("%s %s %s host=%s port=%s", database != NULL ? database : "dbname=template1",
 					pgraft_replication_options, role_parameter(), host, port);
 }
@@ -394,7 +385,9 @@ pgraft_other_servers(void)
 		if (node_id == status.page.node_id || strcmp(pgraft_column(row, "role", ""), "witness") == 0)
 			continue;
 		other->name = pgraft_column(row, "name", "");
-		other->conninfo = address == NULL ? NULL : connection_string(address);
+		other->host = pgraft_column(row, "host", "");
+		other->port = pgraft_column(row, "port", "");
+		other->conninfo = address == NULL ? NULL : connection_string(other->host, other->port);
 		/* A standby that streams can have another state, for example if its disk is nearly full. */
 		other->streams = address != NULL && (strcmp(pgraft_column(row, "state", ""), PGRAFT_STATE_STREAMING) == 0 ||
 											 pgraft_slots_is_connected(node_id));
@@ -420,7 +413,12 @@ pgraft_check_replication(PG_FUNCTION_ARGS)
 
 		if (server->conninfo == NULL)
 			continue;
-		error = try_connection(server, false);
+		/* The login would wait for minutes if a firewall drops the packets. */
+		error = pgraft_port_error(server->host, server->port);
+		if (error != NULL)
+			error = psprintf("could not connect to port %s of %s: %s", server->port, server->host, error);
+		else
+			error = try_connection(server, false);
 		if (error == NULL)
 			error = try_connection(server, true);
 		pgraft_row_add_text(&row, server->name, true);

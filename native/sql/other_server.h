@@ -8,6 +8,8 @@
 typedef struct PgraftOtherServer
 {
 	char *name;
+	const char *host;
+	const char *port;
 	char *conninfo; /* NULL: its address is not known */
 	bool streams;	/* whether it follows the primary */
 } PgraftOtherServer;

@@ -7,6 +7,8 @@ SELECT pgraft_primary();
 SELECT * FROM pgraft.failover_status;
 SELECT * FROM pgraft.failover_history;
 SELECT * FROM pgraft_check_replication();
+SELECT pgraft_check_port('127.0.0.1', 1) AS closed, pgraft_check_port(address, port) AS open FROM pgraft_members();
+SELECT pgraft_check_port('127.0.0.1', 65536);
 SELECT pgraft_free_disk_space() > 0 AS known;
 SELECT * FROM pgraft_overridden_settings();
 SELECT pgraft_switchover();

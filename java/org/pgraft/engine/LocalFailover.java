@@ -6,10 +6,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.clusterconfig.ConfigKeeper;
+import org.pgraft.command.FailoverRequest;
 import org.pgraft.command.Request;
 import org.pgraft.config.FailoverSettings;
 import org.pgraft.config.HostPort;
@@ -18,6 +20,8 @@ import org.pgraft.cutover.CutoverService;
 import org.pgraft.cutover.restore.StandbyBackup;
 import org.pgraft.failover.ServerReport;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.connections.ConnectionWatch;
+import org.pgraft.failover.connections.NewConnections;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.failover.service.ArchivedTimelines;
 import org.pgraft.failover.service.ClusterAccess;
@@ -41,6 +45,7 @@ record LocalFailover(
         FailoverService service,
         NodeNames names,
         ServerRebuild rebuild,
+        ConnectionWatch connections,
         ArchivedTimelines archive,
         RestoreWatch restores,
         CutoverService cutovers,
@@ -89,6 +94,7 @@ record LocalFailover(
                 rebuild::cancel,
                 raft::expectRestarts,
                 () -> parts.network().keeper().role());
+        final ConnectionWatch connections = watchConnections(parts, raft, group);
         final FailoverService service = new FailoverService(
                 new ServerReport.Member(
                         settings.nodeId(),
@@ -98,6 +104,7 @@ record LocalFailover(
                 failover,
                 parts.host().server(),
                 rebuild,
+                connections,
                 archive,
                 restores,
                 config,
@@ -110,7 +117,21 @@ record LocalFailover(
                 settings.leaseMillis(),
                 settings.electionTimeoutMillis(),
                 parts.host().eventSink());
-        return new LocalFailover(service, names, rebuild, archive, restores, cutovers, group);
+        return new LocalFailover(service, names, rebuild, connections, archive, restores, cutovers, group);
+    }
+
+    private static ConnectionWatch watchConnections(Replica.Parts parts, RaftGroup raft, ClusterAccess group) {
+        final Settings settings = parts.settings();
+        return new ConnectionWatch(
+                settings.nodeId(),
+                () -> group.ask(new FailoverRequest.Status(), TimeUnit.SECONDS.toNanos(2)),
+                group::isLearner,
+                new NewConnections(
+                        settings.failover(),
+                        raft::members,
+                        parts.network().clients()::unconnected,
+                        () -> KnownPeers.request(RaftGroup.idOf(settings.clusterId()), settings.nodeId()),
+                        group::replicationRole));
     }
 
     private record Group(
@@ -205,6 +226,7 @@ record LocalFailover(
     @Override
     public void close() {
         rebuild.close();
+        connections.close();
         archive.close();
         restores.close();
         cutovers.close();

@@ -264,6 +264,26 @@ public record ServerReport(
                 columns);
     }
 
+    /** Returns the same report with one more of its {@link #columns}. */
+    public ServerReport withColumn(String name, String value) {
+        return new ServerReport(
+                member,
+                systemId,
+                ownWal,
+                userData,
+                role,
+                promised,
+                ready,
+                promotable,
+                end,
+                upstream,
+                serving,
+                condition,
+                promoting,
+                flushed,
+                columns + name + "=" + value + "\n");
+    }
+
     /** Returns the same report of a server that is being promoted. */
     public ServerReport withPromoting(long epoch) {
         return new ServerReport(

@@ -128,7 +128,16 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
         Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
-                .filter(column -> !List.of("name", "node_id", "address", "host", "port", "start_id", "release")
+                .filter(column -> !List.of(
+                                "name",
+                                "node_id",
+                                "address",
+                                "host",
+                                "port",
+                                "start_id",
+                                "reload_id",
+                                "release",
+                                "connections")
                         .contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(

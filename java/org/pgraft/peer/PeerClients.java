@@ -53,6 +53,11 @@ public final class PeerClients implements AutoCloseable {
         this.certified = certified;
     }
 
+    /** Returns clients with the same settings, which have no connections yet. The caller closes them. */
+    public PeerClients unconnected() {
+        return new PeerClients(messageBytesMax, credentials, certified);
+    }
+
     /**
      * Sends a message.
      *

@@ -21,6 +21,7 @@ import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.PostgresErrors;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.failover.connections.ConnectionWatch;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.failover.status.NoLeader;
 
@@ -49,6 +50,7 @@ final class Explainer {
     private final ServerReport.Member self;
     private final PostgresServer server;
     private final ServerRebuild rebuild;
+    private final ConnectionWatch connections;
     private final PrimaryHost primaryHost;
     private final ClusterAccess group;
     private final IntFunction<String> names;
@@ -70,6 +72,7 @@ final class Explainer {
             ServerReport.Member self,
             PostgresServer server,
             ServerRebuild rebuild,
+            ConnectionWatch connections,
             PrimaryHost primaryHost,
             ClusterAccess group,
             IntFunction<String> names,
@@ -77,6 +80,7 @@ final class Explainer {
         this.self = self;
         this.server = server;
         this.rebuild = rebuild;
+        this.connections = connections;
         this.primaryHost = primaryHost;
         this.group = group;
         this.names = names;
@@ -173,8 +177,9 @@ final class Explainer {
 
     /** Warnings do not replace the description of a server that waits or has failed. */
     private Condition withWarnings(Condition current) {
-        final List<Obstacle> warnings = server.warnings();
-        final boolean works = current.state() == ServerState.RUNNING || current.state() == ServerState.STREAMING;
+        final List<Obstacle> warnings = new ArrayList<>(server.warnings());
+        warnings.addAll(connections.warnings());
+        final boolean works = current.state().works() && current.state() != ServerState.DELAYED;
         if (warnings.isEmpty() || !works || !current.isNormal()) {
             return current;
         }

@@ -36,10 +36,12 @@ import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.SlotName;
 import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.failover.connections.ConnectionWatch;
 import org.pgraft.failover.rebuild.ServerRebuild;
 import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.failover.status.ServerStatus;
+import org.pgraft.failover.status.StandbyFreshness;
 import org.pgraft.lease.LeaderLease;
 import org.pgraft.store.Store;
 import org.pgraft.store.VersionedRecord;
@@ -78,6 +80,7 @@ public final class FailoverService {
     private final FailoverSettings settings;
     private final PostgresServer server;
     private final ServerRebuild rebuild;
+    private final ConnectionWatch connections;
     private final ArchivedTimelines archive;
     private final RestoreWatch restores;
     private final Supplier<Optional<Store>> store;
@@ -96,6 +99,7 @@ public final class FailoverService {
     private final PlannedRestarts restarts;
     private final CutoverService cutovers;
     private final LeaderPlacement placement;
+    private final StandbyFreshness freshness = new StandbyFreshness();
     private final OutageMeter outages = new OutageMeter();
     private final ClientProbe probe = new ClientProbe();
     private final Rounds rounds;
@@ -128,6 +132,7 @@ public final class FailoverService {
             FailoverSettings settings,
             PostgresServer server,
             ServerRebuild rebuild,
+            ConnectionWatch connections,
             ArchivedTimelines archive,
             RestoreWatch restores,
             ConfigKeeper config,
@@ -159,7 +164,7 @@ public final class FailoverService {
                 group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
         primaryHost =
                 new PrimaryHost(settings, group::replicationRole, ownSlot, HostNames.KNOWN, rounds::request, clock);
-        explainer = new Explainer(self, server, rebuild, primaryHost, group, names, clock);
+        explainer = new Explainer(self, server, rebuild, connections, primaryHost, group, names, clock);
         reporter = new FailoverReporter(events, names);
         primary = new FailoverPrimary(settings, server, rules, names, clock);
         final HandOver handOver = new HandOver(
@@ -187,6 +192,8 @@ public final class FailoverService {
         config.onChange(rounds::request);
         this.cutovers = cutovers;
         cutovers.onChange(rounds::request);
+        this.connections = connections;
+        connections.onChange(rounds::request);
         placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
         leader = new FailoverLeader(
                 new PrimaryDecision(rules, settings.afterShutdown()),
@@ -277,8 +284,12 @@ public final class FailoverService {
         final ServerReport own = restores.check(found, state);
         final LeaderView seen = view;
         final boolean open = server.isReadable() && !server.maintenance().isClosed(clock.nanos());
-        observed = new Observed(own, server.isReplaying() && open, state);
         reportChange(seen);
+        freshness.see(own, state, seen, clock.nanos() - explainer.silenceNanos());
+        // Until this node has caught up, its store has the state from before its start. A primary has its lease.
+        final boolean current = reported != null || own.role() == ServerReport.Role.PRIMARY;
+        observed = new Observed(
+                own, server.isReplaying() && open && freshness.hasStreamed(), current ? state : FailoverState.INITIAL);
         reporter.rebuilt(rebuild.copied());
         outages.see(seen, state, group.heardNanos(clock.nanos()), clock.nanos());
         archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
@@ -291,10 +302,11 @@ public final class FailoverService {
             archive.report(state.epoch());
             act(own, seen);
         }
+        connections.round(seen, seen.served() && !cutovers.isBusy(), clock.nanos());
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
         final ServerReport described =
                 own.withCondition(cutovers.explain(restarts.explain(condition, self.node(), state)));
-        report(described);
+        report(described.withColumn("connections", connections.column()));
         coordinate(own);
         if (knowsServers()) {
             servers(state);
@@ -520,8 +532,9 @@ public final class FailoverService {
         final long now = clock.nanos();
         return ServerHealth.of(
                 last.server(),
-                explainer.shown(view),
+                freshness.correct(explainer.shown(view), last.server()),
                 last.readable(),
+                freshness.isCurrent(now),
                 last.state(),
                 explainer.silenceNanos() < LAG_NANOS ? leader.written() : ServerStatus.UNKNOWN,
                 server.serves(

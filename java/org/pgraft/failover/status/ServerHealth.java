@@ -60,6 +60,7 @@ public record ServerHealth(
      *
      * @param does what the server does, as operators see it
      * @param readable whether it is a standby that clients can read, and that replays WAL
+     * @param current see {@link StandbyFreshness#isCurrent}
      * @param written the last known end of the primary's WAL, {@link ServerStatus#UNKNOWN} if unknown
      * @param serves see {@link PostgresServer#serves}
      */
@@ -67,6 +68,7 @@ public record ServerHealth(
             ServerReport server,
             ServerState does,
             boolean readable,
+            boolean current,
             FailoverState state,
             long written,
             boolean serves) {
@@ -84,7 +86,7 @@ public record ServerHealth(
                 usable,
                 does,
                 writes ? Use.WRITES : reads ? Use.READS : Use.NONE,
-                reads && state.isSynchronous(server.node()),
+                reads && current && state.isSynchronous(server.node()),
                 state.epoch(),
                 leads ? 0 : knowsLag ? Math.max(0, written - server.end().position()) : ServerStatus.UNKNOWN,
                 writes && state.lossMax() == FailoverSettings.NO_LOSS ? state.copies() : ServerStatus.UNKNOWN,

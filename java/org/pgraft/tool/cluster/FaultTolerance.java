@@ -103,6 +103,15 @@ public record FaultTolerance(Boolean survives, String message) {
         if (cluster.durability().equals("strict") && successors <= counting / 2) {
             return cannot("commits would wait for more standbys, because pgraft.durability is strict", DOCTOR);
         }
+        for (Members.Member voter : voters) {
+            final String unreached = servers.named(voter.name()).unreached();
+            if (unreached != null) {
+                return new FaultTolerance(
+                        false,
+                        "The cluster may not survive the failure of a server: " + voter.name() + " cannot connect to "
+                                + unreached + ". " + DOCTOR);
+            }
+        }
         return new FaultTolerance(true, null);
     }
 

@@ -18,6 +18,7 @@ public record Servers(List<Server> all) {
      *
      * @param name as in {@link Members}
      * @param eligible whether its priority lets it become the primary
+     * @param unreached the names of the voters to which it cannot connect; null if none is known
      */
     public record Server(
             String name,
@@ -30,7 +31,8 @@ public record Servers(List<Server> all) {
             String hint,
             String restart,
             String startId,
-            Long release) {
+            Long release,
+            String unreached) {
         boolean works() {
             return Stream.of("running", "streaming", "delayed", "voting").anyMatch(this::is);
         }
@@ -51,7 +53,10 @@ public record Servers(List<Server> all) {
     /** Without a leader, this takes 2 seconds, and the server knows only its own state. */
     public static Servers read(Session session) {
         return new Servers(session.rows("""
-            SELECT coalesce('n' || m.node_id, s.name) AS member, s.*, s.priority > 0 AS eligible
+            SELECT coalesce('n' || m.node_id, s.name) AS member, s.*, s.priority > 0 AS eligible,
+                       (SELECT string_agg(coalesce(o.name, 'n' || o.node_id), ', ' ORDER BY o.node_id)
+                          FROM pgraft_members() o
+                         WHERE o.is_voter AND s.connections -> o.node_id::text = 'false') AS unreached
             FROM pgraft_failover_status() s
             LEFT JOIN pgraft_members() m ON m.name IS NULL AND m.node_id::text = s.name""").stream()
                 .map(row -> new Server(
@@ -65,7 +70,8 @@ public record Servers(List<Server> all) {
                         row.text("hint"),
                         row.text("restart"),
                         row.text("start_id"),
-                        (Long) row.values().get("release")))
+                        (Long) row.values().get("release"),
+                        row.text("unreached")))
                 .toList());
     }
 
@@ -80,7 +86,7 @@ public record Servers(List<Server> all) {
         return all.stream()
                 .filter(server -> server.name().equals(name))
                 .findFirst()
-                .orElse(new Server(name, null, null, null, null, false, null, null, null, null, null));
+                .orElse(new Server(name, null, null, null, null, false, null, null, null, null, null, null));
     }
 
     /** The name of the primary. */

@@ -10,6 +10,7 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.network.TestedConnections;
 import org.pgraft.tool.sql.Session;
 
 /** Adds a configured server to its cluster: as a learner first, and as a voter when it has the data. */
@@ -21,6 +22,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         await(Member::isReady);
         final ReceivedConfig config = ReceivedConfig.awaitRestart(machine, node.name(), primary);
         await(Member::isReady);
+        TestedConnections.awaitLearners(primary::rows);
         // Another learner can be restarting just now.
         Wait.until(Duration.ofSeconds(10), () -> {
             try (Session session = primary.connect()) {
@@ -102,11 +104,19 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
             if (System.nanoTime() - worked > Primary.PATIENCE.toNanos() || hasStopped()) {
                 throw ToolException.unknown(
                                 node.name() + (service.isRunning() ? " is not ready yet" : " has stopped"),
-                                (own == null || own.hint() == null ? "See " + service.logName() + "." : own.hint())
-                                        + " Then repeat the command, or undo it with pgraft leave.")
+                                hint(own) + " Then repeat the command, or undo it with pgraft leave.")
                         .withDetail(own == null ? null : own.detail());
             }
             TimeUnit.MILLISECONDS.sleep(500);
         }
+    }
+
+    /** The leader cannot tell a server that is down from one that does not reach it. */
+    private String hint(Member own) {
+        if (own != null && own.state().equals("unreachable") && service.isRunning()) {
+            return "PostgreSQL runs, but the leader does not hear from it. Check the addresses in pgraft status, and"
+                    + " open the peer ports in both directions. See also " + service.logName() + ".";
+        }
+        return own == null || own.hint() == null ? "See " + service.logName() + "." : own.hint();
     }
 }

@@ -29,8 +29,6 @@ import picocli.CommandLine.Option;
                     + " of one machine, defaults of initdb, and the rule for the local superuser stay in its files."
         })
 public final class InitCommand implements Action {
-    /** An address for documentation (RFC 5737), to which the default route leads. */
-    private static final String FAR_AWAY = "203.0.113.1";
 
     @Option(
             names = "--no-share",
@@ -113,7 +111,7 @@ public final class InitCommand implements Action {
             throw ToolException.failed(
                     "this server has begun to join a cluster", "Repeat pgraft join, or undo it with pgraft leave.");
         }
-        final String host = options.host(earlier, FAR_AWAY);
+        final String host = options.host(earlier, Optional.empty());
         // If the pgraft directory is that of a member, the data of its cluster is gone.
         final String cluster = earlier.isPresent()
                         && !machine.files().isMember()

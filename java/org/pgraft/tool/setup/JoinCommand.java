@@ -21,6 +21,8 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.network.Addresses;
+import org.pgraft.tool.network.JoinConnections;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -105,7 +107,10 @@ public final class JoinCommand implements Action {
                 throw ToolException.usage(node.name() + " has joined without --witness", "Run pgraft leave first.");
             }
         } else {
-            node = newNode(machine.node(), shared.clusterId(), members, contact.host(), primary);
+            final boolean onlyVotes =
+                    witness || machine.node().filter(Node::witness).isPresent();
+            final JoinConnections connections = new JoinConnections(primary::rows, login, contact.host(), onlyVotes);
+            node = newNode(machine, shared.clusterId(), members, connections, primary);
             planReplacement(plan, members, primary);
         }
         final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
@@ -132,9 +137,22 @@ public final class JoinCommand implements Action {
         }
     }
 
+    private static Session logIn(Token token, HostPort contact, Machine machine, Output out)
+            throws IOException, InterruptedException {
+        try {
+            return token.logIn(contact, out);
+        } catch (ToolException e) {
+            if (machine.node().isEmpty() && Addresses.isLocal(contact.host()) && contact.port() == machine.port()) {
+                throw e.withHint(contact.host() + " is an address of this machine. Specify an address of a member that"
+                        + " only its machine has.");
+            }
+            throw e;
+        }
+    }
+
     private static SharedCredentials fetchCredentials(Token token, HostPort contact, Machine machine, Output out)
             throws IOException, InterruptedException {
-        try (Session session = token.logIn(contact, out)) {
+        try (Session session = logIn(token, contact, machine, out)) {
             final String version = session.unfenced().text(VERSION);
             if (!version.equals(machine.server().installation().version())) {
                 throw ToolException.failed(
@@ -190,11 +208,14 @@ public final class JoinCommand implements Action {
                                 && (!member.isGone() || !member.name().equals(replace)));
     }
 
-    private Node newNode(Optional<Node> earlier, String cluster, List<Member> members, String contact, Primary primary)
+    private Node newNode(
+            Machine machine, String cluster, List<Member> members, JoinConnections connections, Primary primary)
             throws IOException, InterruptedException {
+        final Optional<Node> earlier = machine.node();
         final String name = options.name(Optional.ofNullable(replace).or(() -> earlier.map(Node::name)));
-        final String host = options.host(earlier, contact);
+        final String host = options.host(earlier, Optional.of(connections.contact()));
         final int port = options.port(earlier, host);
+        connections.requireOutgoing();
         for (Member member : members) {
             if (!member.name().equals(replace)
                     && (member.name().equals(name) || (member.host().equals(host) && member.port() == port))) {
@@ -205,17 +226,11 @@ public final class JoinCommand implements Action {
                                 + ". Otherwise, choose another --name.");
             }
         }
+        connections.requireIncoming(host, port, machine.port());
         final int id = confirmation.isDryRun()
                 ? members.get(members.size() - 1).id() + 1
                 : primary.ask(session -> new MemberRoles(session).nextNodeId());
-        return new Node(
-                cluster,
-                id,
-                name,
-                host,
-                port,
-                witness || earlier.filter(Node::witness).isPresent(),
-                false);
+        return new Node(cluster, id, name, host, port, connections.witness(), false);
     }
 
     private void planReplacement(Plan plan, List<Member> members, Primary primary) {

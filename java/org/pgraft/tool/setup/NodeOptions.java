@@ -1,17 +1,13 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.net.DatagramSocket;
-import java.net.Inet4Address;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
 import java.net.UnknownHostException;
-import java.util.List;
 import java.util.Optional;
 import org.pgraft.config.HostPort;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.network.Addresses;
 import picocli.CommandLine.Option;
 
 /** The options of init and join for the new member. Without them, a repetition keeps the earlier values. */
@@ -51,10 +47,10 @@ final class NodeOptions {
         return chosen;
     }
 
-    /** @param other a host that this machine reaches from the wanted address */
-    String host(Optional<Node> earlier, String other) throws IOException {
+    /** @param member the host of another member, if there is one */
+    String host(Optional<Node> earlier, Optional<String> member) throws IOException {
         if (host == null) {
-            return earlier.isPresent() && isHere(earlier.get()) ? earlier.get().host() : detect(other);
+            return earlier.isPresent() && isHere(earlier.get()) ? earlier.get().host() : Addresses.detect(member);
         }
         final String bare = HostPort.withoutBrackets(host);
         final InetAddress address = resolve(bare);
@@ -65,7 +61,7 @@ final class NodeOptions {
                             + " on this machine, to which the other members cannot connect",
                     "Use the IP address of this machine, or correct /etc/hosts.");
         }
-        if (!isLocal(address)) {
+        if (!Addresses.isLocal(address)) {
             throw ToolException.usage(
                     host + " is not an address of this machine", "Correct --address, or leave it out.");
         }
@@ -97,7 +93,7 @@ final class NodeOptions {
 
     /** False on a clone of the machine, and after a change of its address. */
     static boolean isHere(Node node) throws IOException {
-        return isLocal(resolve(node.host()));
+        return Addresses.isLocal(resolve(node.host()));
     }
 
     private static InetAddress resolve(String host) {
@@ -112,28 +108,6 @@ final class NodeOptions {
             return address;
         } catch (UnknownHostException e) {
             throw unknown.withDetail(e.getMessage());
-        }
-    }
-
-    private static boolean isLocal(InetAddress address) throws IOException {
-        return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
-    }
-
-    /** Asks the kernel for the route; nothing is sent. Without a route, the machine must have only one address. */
-    private static String detect(String other) throws IOException {
-        try (DatagramSocket socket = new DatagramSocket()) {
-            socket.connect(new InetSocketAddress(other, PEER_PORT));
-            return socket.getLocalAddress().getHostAddress();
-        } catch (IOException noRoute) {
-            final List<String> addresses = NetworkInterface.networkInterfaces()
-                    .flatMap(NetworkInterface::inetAddresses)
-                    .filter(address -> address instanceof Inet4Address && !address.isLoopbackAddress())
-                    .map(InetAddress::getHostAddress)
-                    .toList();
-            if (addresses.size() != 1) {
-                throw ToolException.usage("could not detect the address of this machine", "Specify it with --address.");
-            }
-            return addresses.get(0);
         }
     }
 }

@@ -45,6 +45,11 @@ final class Primary {
         });
     }
 
+    /** Like {@link #ask}, for one query. */
+    List<Row> rows(String query) throws InterruptedException {
+        return ask(session -> session.rows(query));
+    }
+
     /** Makes one attempt on each server. */
     Session connect() {
         final List<String> reasons = new ArrayList<>();

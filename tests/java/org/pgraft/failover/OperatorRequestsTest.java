@@ -399,7 +399,7 @@ final class OperatorRequestsTest {
     }
 
     private ServerHealth health(int node, FailoverState known, boolean serves) {
-        return ServerHealth.of(reports.get(node), ServerState.STREAMING, node != 1, known, 500 * MB, serves);
+        return ServerHealth.of(reports.get(node), ServerState.STREAMING, node != 1, true, known, 500 * MB, serves);
     }
 
     @Test

@@ -168,15 +168,8 @@ public final class ContainerBackend implements Backend {
         }
 
         @Override
-        public Output firewall(String... arguments) {
-            List<String> line = new ArrayList<>(List.of("iptables", "-w"));
-            line.addAll(List.of(arguments));
-            return asRoot(line.toArray(String[]::new));
-        }
-
-        @Override
-        public Output sockets(String... arguments) {
-            List<String> line = new ArrayList<>(List.of("ss"));
+        public Output network(String program, String... arguments) {
+            List<String> line = new ArrayList<>(List.of(program));
             line.addAll(List.of(arguments));
             return asRoot(line.toArray(String[]::new));
         }

@@ -2,6 +2,7 @@ package org.pgraft.harness;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The host of one node: processes on this machine, or a container. {@link TestNode} only runs commands here, so tests
@@ -42,11 +43,19 @@ public interface NodeHost {
     /** The reason why this host cannot be isolated from others; empty if it can. */
     Optional<String> isolationObstacle();
 
+    /** Runs a program as root in the network of this host. */
+    Output network(String program, String... arguments);
+
     /** Runs iptables as root in the network of this host. */
-    Output firewall(String... arguments);
+    default Output firewall(String... arguments) {
+        return network(
+                "iptables", Stream.concat(Stream.of("-w"), Stream.of(arguments)).toArray(String[]::new));
+    }
 
     /** Runs ss as root in the network of this host. */
-    Output sockets(String... arguments);
+    default Output sockets(String... arguments) {
+        return network("ss", arguments);
+    }
 
     /** Mounts a tmpfs that the server can write to. Fails if mounting is not permitted. */
     Output mountMemory(String directory, int megabytes);
@@ -62,6 +71,12 @@ public interface NodeHost {
         for (NodeHost other : others) {
             firewall("-A", "INPUT", "-s", other.address(), "-j", "DROP").orFail("iptables");
         }
+    }
+
+    /** Drops new connections from another host to a port. As with most firewalls, open connections continue. */
+    default void closePort(int port, NodeHost other) {
+        firewall("-A", "INPUT", "-s", other.address(), "-p", "tcp", "--syn", "--dport", "" + port, "-j", "DROP")
+                .orFail("iptables");
     }
 
     /** Drops packets from this host to the others, but not in the other direction. */

@@ -192,17 +192,9 @@ final class ProcessBackend implements Backend {
         }
 
         @Override
-        public Output firewall(String... arguments) {
+        public Output network(String program, String... arguments) {
             List<String> line = new ArrayList<>(endpoint.commandPrefix());
-            line.addAll(List.of("iptables", "-w"));
-            line.addAll(Arrays.asList(arguments));
-            return Command.run(line);
-        }
-
-        @Override
-        public Output sockets(String... arguments) {
-            List<String> line = new ArrayList<>(endpoint.commandPrefix());
-            line.add("ss");
+            line.add(program);
             line.addAll(Arrays.asList(arguments));
             return Command.run(line);
         }

@@ -80,6 +80,7 @@ final class FaultToleranceTest {
                     null,
                     null,
                     null,
+                    null,
                     null));
         }
         return FaultTolerance.of(new ClusterState(new Members(members), new Servers(servers), durability));
