@@ -47,6 +47,13 @@
 #define PGRAFT_CHECKPOINT_AT_ONCE (CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE)
 #endif
 
+/* The tablespace of a block to which a WAL record refers. */
+#if PG_VERSION_NUM >= 160000
+#define PGRAFT_BLOCK_TABLESPACE(block) ((block)->rlocator.spcOid)
+#else
+#define PGRAFT_BLOCK_TABLESPACE(block) ((block)->rnode.spcNode)
+#endif
+
 /* What a process waits for now, and the class of this event, such as PG_WAIT_LOCK. */
 #define PGRAFT_WAIT_EVENT(process) (*(const volatile uint32 *) &(process)->wait_event_info)
 #define PGRAFT_WAIT_CLASS(process) (PGRAFT_WAIT_EVENT(process) & 0xFF000000)

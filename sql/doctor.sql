@@ -204,6 +204,23 @@ $$),
      WHERE found
 $$),
 
+-- BackupWatch.java writes the file at least every 5 minutes.
+('the base backups', failover AND has_leader, 5, $$
+    SELECT $1, $1 || ': ' || problem, hint
+      FROM current_setting('pgraft.base_backup') place, concat('pgsql_tmp_pgraft/backup_check') path,
+           string_to_array(pg_read_file(path, 0, 100000, true), E'\n') lines, LATERAL (VALUES
+           (lines[1] IS DISTINCT FROM place, 'the base backups have not been checked yet', NULL),
+           (lines[1] = place AND lines[2] <> '', 'the base backup cannot be restored: ' || lines[2], lines[3]),
+           ((pg_stat_file(path, true)).modification < now() - interval '10 minutes',
+            'the base backups have not been checked for 10 minutes',
+            'The check needs a primary. If there is one, restore_command or the storage of the backups hangs.'),
+           (current_setting('archive_cleanup_command') <> '',
+            'archive_cleanup_command can delete WAL that the base backups need',
+            'Remove this setting. Delete old WAL together with the old backups.')
+           ) rules(found, problem, hint)
+     WHERE place <> '' AND found
+$$),
+
 ('the slots of the members', failover AND has_leader, 5, $$
     SELECT $1, $1 || ': replication slots of other members are missing: ' || missing,
            'Other slots may use all of max_replication_slots. Drop those that nobody needs, or increase the setting.'

@@ -13,6 +13,7 @@ import org.pgraft.failover.Cutover.Roles;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Finding;
+import org.pgraft.failover.NewData;
 import org.pgraft.failover.Orders;
 import org.pgraft.failover.Origin;
 import org.pgraft.failover.Rules;
@@ -229,6 +230,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
         return switch (task) {
             case CHECK ->
                 record(cutover.without(own.node())
+                        .with(result.data().equals(NewData.NONE) ? cutover.data() : result.data())
                         .with(
                                 result.mustConvert()
                                         ? new Roles(roles.primary(), own.node(), roles.kept(), roles.first())

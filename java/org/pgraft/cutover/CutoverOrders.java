@@ -17,10 +17,12 @@ import org.pgraft.failover.Cutover.Phase;
 import org.pgraft.failover.Cutover.Roles;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.Finding;
+import org.pgraft.failover.NewData;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.PrimaryDecision.Cluster;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.ServerReport;
+import org.pgraft.failover.WalEnd;
 
 /** Decides whether the leader accepts the order of an operator, and chooses the servers. Immutable. */
 public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, IntFunction<String> names) {
@@ -173,7 +175,12 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         if (source != 0 && !checking.contains(source)) {
             throw refused(server(source) + " does not respond", "Name another server with --server.");
         }
-        return prepare(Kind.RESTORE, options, alone(source), checking);
+        final Cutover cutover = prepare(Kind.RESTORE, options, alone(source), checking);
+        return cutover.with(NewData.replacing(cluster.reports().values().stream()
+                .filter(server -> state.lastEpoch() != 0 && state.isCopy(server) && state.contains(server))
+                .map(ServerReport::end)
+                .max(Comparator.naturalOrder())
+                .orElse(WalEnd.EMPTY)));
     }
 
     /** The other members must still have the old release. The kept standby reports which one that is. */
@@ -219,6 +226,9 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
             throw refused(
                     "the " + cutover.kind().word() + " is not prepared",
                     "Its phase is \"" + cutover.phase().word() + "\".");
+        }
+        if (cutover.options().containsKey("check")) {
+            throw refused("the restore is only a trial", "Repeat it without --check.");
         }
         if (cutover.kind() != Kind.UPGRADE) {
             return cutover.with(alone(before.source())).in(Phase.CONVERTING, Set.of(before.source()));

@@ -13,6 +13,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.pgraft.common.EngineThreads;
 import org.pgraft.config.Settings;
+import org.pgraft.cutover.restore.BackupWatch;
 import org.pgraft.cutover.restore.Restore;
 import org.pgraft.cutover.upgrade.Aftercare;
 import org.pgraft.cutover.upgrade.CatalogSource;
@@ -34,6 +35,7 @@ import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
 import org.pgraft.failover.offline.ServerFiles;
+import org.pgraft.failover.offline.SpaceWatch;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,6 +83,7 @@ public final class CutoverService implements AutoCloseable {
     private final Rules rules = new Rules();
     private final CutoverTimes times = new CutoverTimes();
     private final ExecutorService thread = EngineThreads.single("pgraft-cutover");
+    private final BackupWatch backups = new BackupWatch();
     private final Upgrade upgrade;
 
     private volatile Runnable changed = () -> {};
@@ -139,6 +142,9 @@ public final class CutoverService implements AutoCloseable {
             boolean ledElsewhere,
             Consumer<FailoverState> propose,
             long nowNanos) {
+        if (!own.member().isWitness()) {
+            backups.round(settings.get(), state, nowNanos);
+        }
         final Cutover cutover = state.orders().cutover();
         if (cutover.id() == 0) {
             return Wish.NONE;
@@ -251,7 +257,9 @@ public final class CutoverService implements AutoCloseable {
                 }
                 procedure.check(job);
             }
-            case PREPARE -> procedure.prepare(job);
+            case PREPARE ->
+                SpaceWatch.forClients(job.folders().files())
+                        .run("the " + job.cutover().kind().word(), () -> procedure.prepare(job));
             case FLUSH -> upgrade.flush(job);
             case CONVERT -> procedure.convert(job);
             case LINK -> upgrade.link(job);
@@ -280,6 +288,7 @@ public final class CutoverService implements AutoCloseable {
 
     @Override
     public void close() {
+        backups.close();
         thread.shutdownNow();
     }
 }

@@ -29,6 +29,9 @@ interface Backup {
     /** The history file of a timeline, if the archive has it. */
     Optional<String> history(long timeline) throws IOException, InterruptedException;
 
+    /** Fails if the archive lacks the WAL with which the backup ends. It then lacks the following WAL, too. */
+    void checkWal(History history, long segmentBytes) throws IOException, InterruptedException;
+
     /** Copies the files into an empty folder. */
     void copyTo(Recovery recovery, Locations locations) throws IOException, InterruptedException;
 
@@ -51,7 +54,8 @@ interface Backup {
         if (all.isEmpty()) {
             throw new Refusal(
                     "there is no complete base backup in \"" + place + "\"",
-                    "Use one of pgBackRest, or a full one of pg_basebackup in the plain format, with its manifest.");
+                    "Take one with pgBackRest, or a full one with pg_basebackup in the plain format, with its manifest."
+                            + " If there is one, check that this machine can read it.");
         }
         final String release = new ServerFiles(settings.pgdata()).version();
         final List<Backup> usable = all.stream()
@@ -66,7 +70,7 @@ interface Backup {
             throw new Refusal(
                     "the backup is of PostgreSQL " + all.get(0).facts().release() + ", but this server runs PostgreSQL "
                             + release,
-                    "Restore it in a new cluster with that release.");
+                    "Take a new backup. To restore the old one, use a new cluster with its release.");
         }
         return usable;
     }

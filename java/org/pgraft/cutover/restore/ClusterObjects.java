@@ -1,10 +1,8 @@
 package org.pgraft.cutover.restore;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,7 +21,6 @@ import org.pgraft.cutover.work.Refusal;
  * poolers, and the extension. Users can choose names, so only harmless ones become part of a statement.
  */
 final class ClusterObjects {
-    private static final long QUERY_MILLIS = 20_000;
     private static final Pattern USER = Pattern.compile("\\buser\\s*=\\s*'?([\\w.-]+)");
 
     private static final String POOLER_NAME = "^" + Roles.POOLER_PREFIX + "[A-Za-z0-9._-]+$";
@@ -80,10 +77,6 @@ final class ClusterObjects {
         this.job = job;
     }
 
-    private static String hex(String name) {
-        return HexFormat.of().formatHex(name.getBytes(StandardCharsets.US_ASCII));
-    }
-
     /** Promotes the restored server to this timeline or a later one, and updates its objects. */
     void copyTo(Recovery recovery, long timeline) throws IOException, InterruptedException {
         readCredentials();
@@ -91,7 +84,7 @@ final class ClusterObjects {
             readServer(recovery.release().control(recovery.folder()).systemId()
                     == job.state().systemId());
         } catch (IOException e) {
-            databases.putIfAbsent(hex("postgres"), List.of());
+            databases.putIfAbsent(Recovery.hex("postgres"), List.of());
             job.warning(
                     "could not read the present roles of poolers: " + e.getMessage(),
                     "If you have set up a pooler since the target, repeat pgraft pooler setup.");
@@ -101,8 +94,7 @@ final class ClusterObjects {
         roles.forEach((name, attributes) ->
                 all.addAll(List.of(CREATE.formatted(name), "ALTER ROLE \"" + name + "\" " + attributes)));
         all.addAll(statements);
-        // Roles belong to no database, and this one has no objects of users.
-        recovery.execute(timeline, hex("template0"), all);
+        recovery.execute(timeline, Recovery.TEMPLATE, all);
 
         for (Map.Entry<String, List<String>> database : databases.entrySet()) {
             try {
@@ -148,7 +140,7 @@ final class ClusterObjects {
         if (!job.state().isCopy(job.own())) {
             throw new IOException("this server does not have the data of the cluster");
         }
-        final OwnServer server = job.server().within(QUERY_MILLIS);
+        final OwnServer server = job.server().within(Restore.QUERY_MILLIS);
         if (job.settings().credentialsDir().isPresent()) {
             // It has the last node id.
             statements.addAll(

@@ -28,6 +28,17 @@ record History(long timeline, String text) {
                                 && end.position() <= WalEnd.parseLsn(fork.group(2)));
     }
 
+    /** The name of the WAL file with a position. The file in which a timeline begins belongs to that timeline. */
+    String file(long position, long segmentBytes) {
+        final long owner = FORK.matcher(text)
+                .results()
+                .filter(fork -> position / segmentBytes < WalEnd.parseLsn(fork.group(2)) / segmentBytes)
+                .mapToLong(fork -> Long.parseLong(fork.group(1)))
+                .findFirst()
+                .orElse(timeline);
+        return "%08X%08X%08X".formatted(owner, position >>> Integer.SIZE, (position & 0xFFFFFFFFL) / segmentBytes);
+    }
+
     /** Whether the file only fills a gap in the numbers; see {@code timeline.c}. */
     boolean isPlaceholder() {
         return text.strip().endsWith("not used by this server");

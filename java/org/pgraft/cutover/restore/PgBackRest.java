@@ -60,7 +60,7 @@ record PgBackRest(Facts facts, String program, int repository, String archive, l
             throw new Refusal(
                     "pgBackRest has no backup; its status is: "
                             + stanza.getAsJsonObject("status").get("message").getAsString(),
-                    "See pgbackrest info. Version 2.38 or later is needed.");
+                    "Take one, or see pgbackrest info. Version 2.38 or later is needed.");
         }
         return backups;
     }
@@ -112,6 +112,17 @@ record PgBackRest(Facts facts, String program, int repository, String archive, l
                     List.of("--repo=" + repository, "repo-get", archive + "/" + ArchiveReader.historyName(timeline))));
         } catch (IOException e) {
             return Optional.empty();
+        }
+    }
+
+    @Override
+    public void checkWal(History history, long segmentBytes) throws IOException, InterruptedException {
+        final String file = history.file(facts.end().position() - 1, segmentBytes);
+        final String directory = archive + "/" + file.substring(0, 16);
+        if (!run(program, List.of("--repo=" + repository, "--filter=^" + file + "-", "repo-ls", directory))
+                .contains(file)) {
+            throw new Refusal(
+                    "pgBackRest lacks WAL file " + file + " of backup \"" + facts.name() + "\"", "Take a new backup.");
         }
     }
 

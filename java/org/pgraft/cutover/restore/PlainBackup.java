@@ -54,6 +54,8 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
                 backups.add(read(directory, command));
             }
         }
+        // A manifest that was cut off has no range of WAL.
+        backups.removeIf(backup -> backup.facts().end().equals(WalEnd.EMPTY));
         return backups;
     }
 
@@ -95,9 +97,23 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
 
     @Override
     public Optional<String> history(long timeline) throws IOException, InterruptedException {
-        final Path temporary = new ServerFiles(Path.of(""))
-                .folder("history-" + Thread.currentThread().getName());
-        return command.history(timeline, temporary);
+        return command.history(timeline, temporary());
+    }
+
+    private static Path temporary() {
+        return new ServerFiles(Path.of(""))
+                .folder("archived-" + Thread.currentThread().getName());
+    }
+
+    @Override
+    public void checkWal(History history, long segmentBytes) throws IOException, InterruptedException {
+        final String file = history.file(facts.end().position() - 1, segmentBytes);
+        final ArchiveReader.Answer answer = command.ask(file, temporary());
+        if (!answer.delivered()) {
+            throw new Refusal(
+                    "restore_command does not deliver WAL file " + file + " of backup \"" + facts.name() + "\"",
+                    "Check archive_command and restore_command. If the file is lost, take a new backup.");
+        }
     }
 
     @Override
@@ -139,7 +155,13 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
             }
         }
         verify.add(folder);
-        recovery.release().run("pg_verifybackup", verify.toArray());
+        try {
+            recovery.release().run("pg_verifybackup", verify.toArray());
+        } catch (IOException e) {
+            throw new Refusal(
+                    "backup \"" + facts.name() + "\" cannot be used: " + e.getMessage(),
+                    "Name an earlier backup with --backup.");
+        }
     }
 
     private static void copy(String from, String to) throws IOException, InterruptedException {

@@ -6,16 +6,17 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pgraft.clusterconfig.ServerValues;
 import org.pgraft.config.Settings;
+import org.pgraft.cutover.restore.RecoveryLog.End;
 import org.pgraft.cutover.work.Refusal;
 import org.pgraft.cutover.work.Release;
 import org.pgraft.disk.DurableFile;
@@ -55,23 +56,21 @@ record Recovery(Settings settings, String name) {
             search_path = pg_catalog
             exit_on_error = on
             lock_timeout = 5s
+            jit = off
             log_line_prefix = ''
             log_min_error_statement = panic
             log_error_verbosity = terse
             pg_stat_statements.track = none
             """;
 
-    private static final Pattern RECOVERED = Pattern.compile("LOG:  pgraft has recovered: (\\d+) (\\d+) (\\d+) (.*)");
-
     private static final Pattern ERROR = Pattern.compile("(?:FATAL|PANIC):  (.*)");
 
-    /**
-     * Where a recovery has ended.
-     *
-     * @param nextTransaction the first transaction id that is not used
-     * @param lastCommit its time; empty if there was none after the backup
-     */
-    record End(WalEnd wal, long nextTransaction, String lastCommit) {}
+    /** The database for statements on shared objects. It has no objects of users. */
+    static final String TEMPLATE = hex("template0");
+
+    static String hex(String name) {
+        return HexFormat.of().formatHex(name.getBytes(StandardCharsets.US_ASCII));
+    }
 
     ServerFiles files() {
         return new ServerFiles(settings.pgdata());
@@ -82,8 +81,7 @@ record Recovery(Settings settings, String name) {
     }
 
     Release release() throws IOException {
-        return new Release(
-                Integer.parseInt(files().version()), Path.of(settings.failover().programs()));
+        return Release.of(settings);
     }
 
     /** Whether an entry of a backup is used. The others belong to the server from which it was taken. */
@@ -105,46 +103,55 @@ record Recovery(Settings settings, String name) {
     /** Copies a backup, and replays the archive. The files are then those of a standby that was shut down. */
     End recover(RecoveryTarget.Route route, RecoveryTarget target, Locations locations, Consumer<String> progress)
             throws IOException, InterruptedException {
+        End end = replay(route, target.settings(), locations, progress);
+        if (!end.atTarget() && !target.settings().isEmpty()) {
+            throw new Refusal(
+                    "the target is not in the archive after backup \""
+                            + route.backup().facts().name() + "\"; the WAL ends at "
+                            + WalEnd.lsn(end.wal().position()) + ", and " + end.describeLastCommit(),
+                    "Check restore_command, or name an earlier backup. To restore only this WAL, use --latest"
+                            + " --timeline=" + route.timeline() + " --accept-incomplete.");
+        }
+        // PostgreSQL replays everything before the first commit after the time. That commit is not known in advance.
+        if (target.options().containsKey("time") && end.uncommittedDrop() != 0) {
+            files().delete(name);
+            end = replay(
+                    route,
+                    Map.of(
+                            "recovery_target_lsn",
+                            WalEnd.lsn(end.uncommittedDrop()),
+                            "recovery_target_inclusive",
+                            "off"),
+                    locations,
+                    progress);
+            if (!end.atTarget()) {
+                throw new Refusal("the archive has lost WAL during the recovery", "Check restore_command.");
+            }
+        }
+        checkTablespaces();
+        return end;
+    }
+
+    private End replay(
+            RecoveryTarget.Route route, Map<String, String> target, Locations locations, Consumer<String> progress)
+            throws IOException, InterruptedException {
         progress.accept("restoring the backup");
         copy(route.backup(), locations);
-        final Map<String, String> values = target.settings();
-        values.put("restore_command", route.backup().restoreCommand(folder()));
+        final Map<String, String> values = new TreeMap<>(target);
+        // The promotion uses the WAL that is already in the folder, so it ends where the operator was told.
+        values.put(
+                "restore_command",
+                "case %f in *.history) ;; *) [ -z \"$PGRAFT_RECOVERY_TIMELINE\" ] || exit 1;; esac; "
+                        + route.backup().restoreCommand(folder()));
         values.put(
                 "recovery_target_timeline",
                 route.timeline() == route.backup().facts().end().epoch() ? "current" : Long.toString(route.timeline()));
         values.put("pgraft.tablespace_mapping", locations.mapping());
         configure(values);
         progress.accept("replaying the WAL archive");
-
-        final List<End> ends = new ArrayList<>();
-        final AtomicBoolean reached = new AtomicBoolean(target.settings().isEmpty());
-        run("exec \"$0\" -D . -c max_worker_processes=0", line -> {
-            final Matcher end = RECOVERED.matcher(line);
-            if (end.matches()) {
-                ends.add(new End(
-                        new WalEnd(Long.parseLong(end.group(1)), Long.parseLong(end.group(2))),
-                        Long.parseLong(end.group(3)),
-                        end.group(4)));
-            } else if (line.startsWith("LOG:  recovery stopping ")) {
-                reached.set(true);
-            }
-        });
-        if (ends.isEmpty()) {
-            throw new IOException("the recovery of the backup was stopped");
-        }
-        final End end = ends.get(ends.size() - 1);
-        if (!reached.get()) {
-            throw new Refusal(
-                    "the target is not in the archive after backup \""
-                            + route.backup().facts().name() + "\"; the WAL ends at "
-                            + WalEnd.lsn(end.wal().position())
-                            + (end.lastCommit().isEmpty() ? "" : ", with a transaction at " + end.lastCommit()),
-                    "Check restore_command, or name an earlier backup. To restore all of this WAL, use --latest"
-                            + " --timeline="
-                            + route.timeline() + ".");
-        }
-        checkTablespaces();
-        return end;
+        final RecoveryLog log = new RecoveryLog();
+        run("exec \"$0\" -D . -c max_worker_processes=0", log);
+        return log.end();
     }
 
     private void copy(Backup backup, Locations locations) throws IOException, InterruptedException {
@@ -220,6 +227,29 @@ record Recovery(Settings settings, String name) {
         }
     }
 
+    /** Runs a query as {@link #execute} does. The values are in the text format of {@code COPY}. */
+    List<List<String>> rows(long timeline, String database, String query) throws IOException, InterruptedException {
+        final Path file = folder().resolve("rows");
+        try {
+            execute(timeline, database, List.of("COPY (" + query + ") TO '/proc/self/cwd/rows'"));
+            return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)
+                    .lines()
+                    .map(line -> List.of(line.split("\t", -1)))
+                    .toList();
+        } finally {
+            Files.deleteIfExists(file);
+        }
+    }
+
+    private static String remedy(String error, Path log) {
+        if (error.contains("before consistent")) {
+            return "Name an earlier backup with --backup.";
+        }
+        return error.contains("has wrong size")
+                ? "In the archive, repair this file. If it is lost, move it away, and use --latest --accept-incomplete."
+                : "Its log is " + log + ".";
+    }
+
     /** @param script for bash, in which $0 is the program of the server */
     private void run(String script, Consumer<String> output) throws IOException, InterruptedException {
         final List<String> command = Release.in(folder());
@@ -243,11 +273,7 @@ record Recovery(Settings settings, String name) {
             });
             if (status != 0) {
                 final String error = errors.isEmpty() ? "exit status " + status : errors.get(0);
-                throw new Refusal(
-                        "the restored server has failed: " + error,
-                        error.contains("before consistent")
-                                ? "Name an earlier backup with --backup."
-                                : "Its log is " + file + ".");
+                throw new Refusal("the restored server has failed: " + error, remedy(error, file));
             }
         }
     }

@@ -36,7 +36,13 @@ record RecoveryTarget(Map<String, String> options) {
      *
      * @param guessed whether neither the operator nor the history of the cluster has named the timeline
      */
-    record Route(Backup backup, long timeline, boolean guessed) {}
+    record Route(Backup backup, History history, boolean guessed) {
+        long timeline() {
+            return history.timeline();
+        }
+    }
+
+    private record Choice(long timeline, boolean guessed) {}
 
     void check() throws Refusal {
         if (KINDS.stream().filter(options::containsKey).count() > 1) {
@@ -82,17 +88,16 @@ record RecoveryTarget(Map<String, String> options) {
                     "all base backups are later than the target",
                     "Choose a later target, or name an earlier backup with --backup.");
         }
-        Route route = null;
+        Choice choice = null;
         for (Backup backup : earlier) {
-            route = route(backup, state, time);
-            if (History.of(backup, route.timeline())
-                    .filter(history -> history.contains(backup.facts().end()))
-                    .isPresent()) {
-                return route;
+            choice = choose(backup, state, time);
+            final Optional<History> history = History.of(backup, choice.timeline());
+            if (history.isPresent() && history.get().contains(backup.facts().end())) {
+                return new Route(backup, history.get(), choice.guessed());
             }
         }
         throw new Refusal(
-                "according to the archive, no base backup leads to timeline " + route.timeline(),
+                "according to the archive, no base backup leads to timeline " + choice.timeline(),
                 "Check restore_command. Or name another backup with --backup, or another timeline with --timeline.");
     }
 
@@ -100,9 +105,9 @@ record RecoveryTarget(Map<String, String> options) {
      * A failover continues the data, and only its timeline has the last WAL file of the previous one. So the right
      * timeline is the last one before the next restore.
      */
-    private Route route(Backup backup, FailoverState state, Instant time) throws IOException, InterruptedException {
+    private Choice choose(Backup backup, FailoverState state, Instant time) throws IOException, InterruptedException {
         if (options.containsKey("timeline")) {
-            return new Route(backup, Long.parseLong(options.get("timeline")), false);
+            return new Choice(Long.parseLong(options.get("timeline")), false);
         }
         final Predicate<Promotion> isLater =
                 promotion -> Instant.ofEpochMilli(promotion.atMillis()).isAfter(time);
@@ -121,7 +126,7 @@ record RecoveryTarget(Map<String, String> options) {
         if (last.isPresent()
                 && backup.facts().systemId() == state.systemId()
                 && !isLater.test(state.promotions().get(0))) {
-            return new Route(backup, last.getAsLong(), false);
+            return new Choice(last.getAsLong(), false);
         }
 
         long latest = backup.facts().end().epoch();
@@ -133,6 +138,6 @@ record RecoveryTarget(Map<String, String> options) {
             }
             latest = history.get().isPlaceholder() ? latest : timeline;
         }
-        return new Route(backup, latest, true);
+        return new Choice(latest, true);
     }
 }

@@ -34,7 +34,7 @@ public final class Restore implements Procedure {
     /** Exists in the folder when the data is complete. */
     private static final String MARK = "complete";
 
-    private static final long QUERY_MILLIS = 20_000;
+    static final long QUERY_MILLIS = 20_000;
 
     private static Recovery recovery(Job job) {
         return new Recovery(job.settings(), job.folders().name(FOLDER));
@@ -50,7 +50,10 @@ public final class Restore implements Procedure {
             try {
                 final OwnServer server = job.server().within(QUERY_MILLIS);
                 // A recovery reaches a time only if a transaction has ended after it. An abort needs no standby.
-                server.rows("BEGIN READ WRITE", "SELECT pg_current_xact_id()", "ROLLBACK");
+                final List<String> written = server.rows(
+                        "BEGIN READ WRITE", "SELECT pg_current_wal_lsn() FROM pg_current_xact_id()", "ROLLBACK");
+                job.made(NewData.replacing(
+                        new WalEnd(job.state().epoch(), WalEnd.parseLsn(written.get(written.size() - 1)))));
                 CurrentWal.archive(server::rows);
             } catch (IOException e) {
                 job.warning("could not archive the latest WAL: " + e.getMessage(), "");
@@ -80,13 +83,31 @@ public final class Restore implements Procedure {
                                 job.settings().failover().tablespaceMapping())
                         .filter(entries -> !entries.isEmpty())
                         .collect(Collectors.joining(",")));
+        final boolean trial = job.cutover().options().containsKey("check");
+        if (backup.systemId() != job.state().systemId() && !trial) {
+            new OtherSystems(job).checkForeignBackup();
+        }
         job.folders().create(FOLDER);
-        final Recovery.End end = recovery(job).recover(route, target, locations, text -> {});
+        final RecoveryLog.End end = recovery(job).recover(route, target, locations, text -> {});
 
+        describe(job, route, end);
+        final Examination examination = new Examination(job, recovery(job));
+        if (target.settings().isEmpty()) {
+            examination.checkEnd(route, end);
+        }
+        // A real restore can do this only when its timeline is known.
+        if (trial) {
+            examination.checkDatabases(job.state().epoch() + 1);
+        }
+    }
+
+    private static void describe(Job job, RecoveryTarget.Route route, RecoveryLog.End end) throws InterruptedException {
+        final Backup.Facts backup = route.backup().facts();
+        final boolean comparable = backup.systemId() == job.own().systemId();
         job.info(
                 "recovered backup \"" + backup.name() + "\" up to "
                         + WalEnd.lsn(end.wal().position()) + " on timeline "
-                        + end.wal().epoch(),
+                        + end.wal().epoch() + "; " + end.describeLastCommit(),
                 "");
         if (backup.systemId() != job.state().systemId()) {
             job.warning("the backup belongs to another cluster, and replaces all data of this one", "");
@@ -105,7 +126,7 @@ public final class Restore implements Procedure {
     }
 
     /** Empty unless the data of this server continues the restored data, and can be read. */
-    private static Optional<String> loss(Job job, Recovery.End end) throws InterruptedException {
+    private static Optional<String> loss(Job job, RecoveryLog.End end) throws InterruptedException {
         final long timeline = job.own().end().epoch();
         try {
             final Path history = job.settings().pgdata().resolve("pg_wal").resolve(ArchiveReader.historyName(timeline));
@@ -136,7 +157,13 @@ public final class Restore implements Procedure {
         final long used = Math.max(job.state().lastEpoch(), job.own().end().epoch());
         // The result of an earlier attempt can have been recorded, so it must not change.
         if (Files.notExists(folder.resolve(MARK))) {
-            new ClusterObjects(job).copyTo(recovery, Math.max(job.state().epoch(), used + 1));
+            final long timeline = Math.max(job.state().epoch(), used + 1);
+            new Examination(job, recovery).checkDatabases(timeline);
+            if (job.result().hasFailed()) {
+                return;
+            }
+            new OtherSystems(job).disableSubscriptions(recovery, timeline);
+            new ClusterObjects(job).copyTo(recovery, timeline);
             recovery.checkTablespaces();
             // With this file, the server would wait until it has caught up with a primary.
             Files.deleteIfExists(folder.resolve("backup_label.old"));

@@ -15,6 +15,7 @@ import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.FailoverState;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.offline.SourceServer;
+import org.pgraft.failover.offline.SpaceWatch;
 import org.pgraft.failover.rebuild.BackupSource;
 import org.pgraft.failover.rebuild.TablespaceMapping;
 import org.slf4j.Logger;
@@ -42,7 +43,8 @@ public record StandbyBackup(ConfigKeeper config) implements BackupSource {
             TimeUnit.SECONDS.sleep(1);
         }
         try {
-            fill(new Recovery(settings, folder), source, state, progress);
+            final Recovery recovery = new Recovery(settings, folder);
+            SpaceWatch.forRebuild(recovery.files()).run("its recovery", () -> fill(recovery, source, state, progress));
             return true;
         } catch (IOException | RuntimeException e) {
             if (Thread.interrupted()) {
@@ -52,21 +54,36 @@ public record StandbyBackup(ConfigKeeper config) implements BackupSource {
         }
     }
 
-    private static void fill(Recovery recovery, SourceServer primary, FailoverState state, Consumer<String> progress)
+    /** The way from the latest backup of this cluster to its present timeline. */
+    static RecoveryTarget.Route route(Settings settings, FailoverState state) throws IOException, InterruptedException {
+        return target(state).route(ownBackups(settings, state), state);
+    }
+
+    private static RecoveryTarget target(FailoverState state) {
+        return new RecoveryTarget(Map.of("timeline", Long.toString(state.epoch())));
+    }
+
+    private static List<Backup> ownBackups(Settings settings, FailoverState state)
             throws IOException, InterruptedException {
-        final Settings settings = recovery.settings();
         final List<Backup> backups = Backup.list(settings, settings.baseBackup()).stream()
                 .filter(backup -> backup.facts().systemId() == state.systemId())
                 .toList();
         if (backups.isEmpty()) {
             throw new IOException("it belongs to another cluster");
         }
+        return backups;
+    }
+
+    private static void fill(Recovery recovery, SourceServer primary, FailoverState state, Consumer<String> progress)
+            throws IOException, InterruptedException {
+        final Settings settings = recovery.settings();
+        final List<Backup> backups = ownBackups(settings, state);
         try {
             CurrentWal.archive(primary::rows);
         } catch (IOException e) {
             LOG.info("the archive may lack the latest WAL: {}", e.getMessage());
         }
-        final RecoveryTarget target = new RecoveryTarget(Map.of("timeline", Long.toString(state.epoch())));
+        final RecoveryTarget target = target(state);
         final RecoveryTarget.Route route = target.route(backups, state);
         LOG.info(
                 "restoring backup \"{}\" instead of copying the primary",

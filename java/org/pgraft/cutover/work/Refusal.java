@@ -13,7 +13,7 @@ public final class Refusal extends IOException {
         this.hint = hint;
     }
 
-    String hint() {
+    public String hint() {
         return hint;
     }
 }

@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.pgraft.config.Settings;
 import org.pgraft.failover.offline.Program;
+import org.pgraft.failover.offline.ServerFiles;
 
 /** An installed major release of PostgreSQL. */
 public record Release(int number, Path programs) {
@@ -20,6 +22,13 @@ public record Release(int number, Path programs) {
             "PGOPTIONS",
             "PGSERVICE",
             "PG_GRANDPARENT_PID");
+
+    /** The release of the server with these settings. */
+    public static Release of(Settings settings) throws IOException {
+        return new Release(
+                Integer.parseInt(new ServerFiles(settings.pgdata()).version()),
+                Path.of(settings.failover().programs()));
+    }
 
     /**
      * Finds another release. Its path usually differs from this one only by the number.

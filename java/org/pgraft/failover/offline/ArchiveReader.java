@@ -14,6 +14,19 @@ import java.util.regex.Pattern;
 public record ArchiveReader(Path data, String text) {
     private static final Pattern PLACEHOLDER = Pattern.compile("%[fpr%]");
 
+    /**
+     * How the command has answered a request.
+     *
+     * @param delivered whether it has succeeded, and has written the file
+     * @param lastLine of its output
+     */
+    public record Answer(boolean delivered, int status, String lastLine) {
+        /** The reason for a failure. */
+        public String describe() {
+            return lastLine.isEmpty() ? "exit status " + status : lastLine;
+        }
+    }
+
     public static String historyName(long timeline) {
         return String.format("%08X.history", timeline);
     }
@@ -25,17 +38,33 @@ public record ArchiveReader(Path data, String text) {
      */
     public Optional<String> history(long timeline, Path temporary) throws IOException, InterruptedException {
         final Path target = data.resolve(temporary);
-        Files.createDirectories(target.getParent());
-        Files.deleteIfExists(target);
         try {
-            // The engine runs in the data directory.
-            final String command = expand(historyName(timeline), temporary.toString(), "%");
-            return Program.run(List.of("/bin/sh", "-c", command), line -> {}) == 0 && Files.exists(target)
+            return fetch(historyName(timeline), temporary).delivered()
                     ? Optional.of(Files.readString(target, StandardCharsets.ISO_8859_1))
                     : Optional.empty();
         } finally {
             Files.deleteIfExists(target);
         }
+    }
+
+    /** Asks for a file as {@link #history} does, and discards it. */
+    public Answer ask(String name, Path temporary) throws IOException, InterruptedException {
+        try {
+            return fetch(name, temporary);
+        } finally {
+            Files.deleteIfExists(data.resolve(temporary));
+        }
+    }
+
+    private Answer fetch(String name, Path temporary) throws IOException, InterruptedException {
+        final Path target = data.resolve(temporary);
+        Files.createDirectories(target.getParent());
+        Files.deleteIfExists(target);
+        final String[] last = {""};
+        final int status = Program.run(
+                List.of("env", "--chdir=" + data, "/bin/sh", "-c", expand(name, temporary.toString(), "%")),
+                line -> last[0] = line.isBlank() ? last[0] : line);
+        return new Answer(status == 0 && Files.exists(target), status, last[0]);
     }
 
     /** The setting for a temporary server in a folder of the data directory. */

@@ -19,6 +19,7 @@ import org.pgraft.failover.offline.RewindCheck;
 import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.failover.offline.ServerFiles.Kind;
 import org.pgraft.failover.offline.SourceServer;
+import org.pgraft.failover.offline.SpaceWatch;
 
 /**
  * Copies the primary into a folder of the data directory, with pg_basebackup, and finds out what is lost. Blocks; an
@@ -56,15 +57,24 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
         command.addAll(check(primary, name));
         Files.createDirectories(files.folders());
         Files.createDirectories(files.walFolders());
+        try {
+            SpaceWatch.forRebuild(files).run("the copy", () -> copy(command, percent));
+        } catch (IOException e) {
+            files.delete(name);
+            throw e;
+        }
+        DurableFile.sync(files.folders());
+        DurableFile.sync(files.walFolders());
+        return name;
+    }
+
+    private static void copy(List<String> command, IntConsumer percent) throws IOException, InterruptedException {
         Program.runOrFail(command, line -> {
             final Matcher progress = PROGRESS.matcher(line);
             if (progress.find()) {
                 percent.accept(Integer.parseInt(progress.group(1)));
             }
         });
-        DurableFile.sync(files.folders());
-        DurableFile.sync(files.walFolders());
-        return name;
     }
 
     /**

@@ -80,7 +80,14 @@ public final class RestoreCommand implements Action {
             description = "The member that recovers the backup, and becomes the primary. Default: the last primary.")
     private String server;
 
-    @Option(names = "--check", description = "Only recover the backup as a trial, and show what would be lost.")
+    @Option(
+            names = "--accept-incomplete",
+            description = "Continue although --latest cannot replay all WAL, or a restored database is unusable.")
+    private boolean acceptIncomplete;
+
+    @Option(
+            names = "--check",
+            description = "Only recover and examine the backup as a trial, and show what would be lost.")
     private boolean check;
 
     @Option(names = "--cancel", description = "Cancel the restore, unless it is committed.")
@@ -147,15 +154,19 @@ public final class RestoreCommand implements Action {
         out.field("restored", false);
         if (check) {
             run.discard();
-            out.say("the backup can be restored");
+            out.say("the backup can be restored" + reservation());
         } else if (run.confirm(
                 confirmation,
                 List.of("replace the data of all servers, and make " + source + " the primary"),
                 "Lose these changes?")) {
             run.complete();
-            out.say("the database is restored");
+            out.say("the database is restored" + reservation());
             out.field("restored", true);
         }
+    }
+
+    private String reservation() {
+        return acceptIncomplete ? ", except for what the warnings name" : "";
     }
 
     private List<String> options(String source) {
@@ -166,6 +177,8 @@ public final class RestoreCommand implements Action {
                         option("backup", backup),
                         option("timeline", timeline),
                         option("tablespace_mapping", tablespaces == null ? null : String.join(",", tablespaces)),
+                        option("accept_incomplete", acceptIncomplete ? "on" : null),
+                        option("check", check ? "on" : null),
                         option("server", source))
                 .flatMap(Optional::stream)
                 .toList();

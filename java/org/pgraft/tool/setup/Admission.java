@@ -40,6 +40,9 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         config.requireUsable();
         new TakeOver(machine).removeCopies(out);
         config.report(primary.ask(session -> session.text("SHOW pgraft.name")), out);
+        if (!node.witness()) {
+            BaseBackups.report(primary, machine.server().data(), out);
+        }
         primary.ask(FaultTolerance::of).report(out);
     }
 

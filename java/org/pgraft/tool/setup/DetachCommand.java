@@ -151,6 +151,11 @@ public final class DetachCommand implements Action {
         settings.put("pgraft.initial_cluster", "");
         settings.put("listen_addresses", "");
         settings.put("archive_mode", "off");
+        settings.put("archive_cleanup_command", "");
+        settings.put("recovery_end_command", "");
+        if (settings.get("shared_preload_libraries").contains("pg_cron")) {
+            settings.put("cron.launch_active_jobs", "off");
+        }
         settings.put("max_logical_replication_workers", "0");
         settings.put("primary_conninfo", "");
         settings.put("synchronous_standby_names", "");

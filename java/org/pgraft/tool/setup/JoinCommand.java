@@ -122,6 +122,9 @@ public final class JoinCommand implements Action {
                 plan.note("use the settings and access rules of the cluster, and remove this server's copies of them");
             }
         }
+        if (!node.witness()) {
+            BaseBackups.check(primary, plan);
+        }
         if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
             new Admission(machine, service, node, primary, out).run();
             setup.showStatusPage(out);

@@ -176,6 +176,18 @@ final class CutoverOrdersTest {
     }
 
     @Test
+    void when_a_restore_is_ordered_then_the_end_of_the_present_wal_is_recorded() throws Exception {
+        assertEquals(new WalEnd(2, 500), order("restore").data().from());
+    }
+
+    @Test
+    void when_a_restore_is_a_trial_then_it_cannot_begin() throws Exception {
+        final Cutover trial = order("restore check=on");
+        change(orders -> orders.with(trial.in(Phase.PREPARED)));
+        assertRefused("begin id=" + trial.id(), "the restore is only a trial");
+    }
+
+    @Test
     void when_an_upgrade_is_canceled_during_the_pause_then_the_election_prefers_the_last_primary() throws Exception {
         upgradeIn(Phase.LINKING);
         servers.openElection();

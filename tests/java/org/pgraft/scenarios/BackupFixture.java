@@ -1,6 +1,10 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -8,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Machines;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Session;
@@ -104,6 +109,54 @@ abstract class BackupFixture extends ClusterTest {
             arguments.add("--backup=" + backups);
         }
         return Tool.through(node).run(arguments.toArray(String[]::new));
+    }
+
+    /** Creates a cluster of one server. The other methods then use this one. */
+    Machines init() throws Exception {
+        final Machines machines = new Machines();
+        closeAfterTest(machines.cluster());
+        final TestNode first = machines.add();
+        first.set("archive_mode", "on");
+        first.set("wal_level", "logical");
+        first.reload();
+        pgraft(first, "init", "--yes");
+        cluster = machines.database();
+        return machines;
+    }
+
+    String join(TestNode node, TestNode member) {
+        return pgraft(node, Machines.join(node, member, Machines.token(pgraft(member, "token"))));
+    }
+
+    void assertRefused(String reason, String... options) throws InterruptedException {
+        final Output output = tryRestore(cluster.primary(), options);
+        assertNotEquals(0, output.status(), output::text);
+        assertContains(output.text(), reason);
+    }
+
+    /** Also makes it archive the WAL. Returns the setting restore_command. */
+    String backUpWithPgBackRest() throws Exception {
+        assumeFalse(shell("command -v pgbackrest || true").isEmpty(), "pgBackRest is not installed");
+        final TestNode primary = cluster.primary();
+        primary.write(backups + "/conf", """
+                [global]
+                repo1-path=%1$s/repository
+                lock-path=%1$s
+                log-level-file=off
+                start-fast=y
+                compress-type=lz4
+                [orders]
+                pg1-user=postgres
+                pg1-port=%2$d
+                pg1-socket-path=%3$s
+                """.formatted(
+                        backups, primary.host().serverPort(), primary.text("SHOW unix_socket_directories")));
+        final String program = "pgbackrest --config=" + backups + "/conf --stanza=orders --pg1-path=$PWD ";
+        shell("cd " + primary.data() + "; " + program + "stanza-create");
+        final String command = "restore_command=" + program + "archive-get %f %p";
+        configure("archive_command=" + program + "archive-push %p", command, "pgraft.base_backup=pgbackrest");
+        shell("cd " + primary.data() + "; " + program + "backup");
+        return command;
     }
 
     /** All servers stream, and have these items. */

@@ -14,14 +14,17 @@ final class PointInTimeTest extends BackupFixture {
             throws Exception {
         start();
         backUp("monday");
+        sql("CREATE DATABASE shop");
         final String time = order("boat");
-        sql("DROP TABLE orders");
+        sql("DROP DATABASE shop", "DROP TABLE orders");
         cluster.primary().put("written", "later");
 
-        assertContains(restore(time), "will be lost: about ", "old-*", "the database is restored");
+        assertContains(
+                restore(time), "the last commit is", "will be lost: about ", "old-*", "the database is restored");
 
         order("map");
         assertOrders("boat map tent");
+        cluster.primary().connectTo("shop").close();
         assertEquals("later", cluster.primary().get("written"));
         assertTrue(cluster.elections().stream().anyMatch(election -> election.contains("restored")));
         for (TestNode node : cluster.nodes()) {

@@ -1,8 +1,6 @@
 package org.pgraft.scenarios;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.pgraft.harness.Machines.pgraft;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
@@ -11,7 +9,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
-import org.pgraft.harness.Output;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
@@ -169,7 +166,8 @@ final class RestoreCasesTest extends BackupFixture {
 
         assertContains(tryRestore(last, "--latest").text(), "--server");
         assertContains(
-                tryRestore(last, "--latest", "--server=" + empty.name()).text(),
+                tryRestore(last, "--latest", "--accept-incomplete", "--server=" + empty.name())
+                        .text(),
                 "amount is unknown",
                 "the database is restored");
 
@@ -192,21 +190,6 @@ final class RestoreCasesTest extends BackupFixture {
             pooler.awaitConnected();
             assertOrders("boat tent");
         }
-    }
-
-    private Machines init() throws Exception {
-        final Machines machines = new Machines();
-        closeAfterTest(machines.cluster());
-        final TestNode first = machines.add();
-        first.set("archive_mode", "on");
-        first.reload();
-        pgraft(first, "init", "--yes");
-        cluster = machines.database();
-        return machines;
-    }
-
-    private void join(TestNode node, TestNode member) {
-        pgraft(node, Machines.join(node, member, Machines.token(pgraft(member, "token"))));
     }
 
     @Test
@@ -260,30 +243,10 @@ final class RestoreCasesTest extends BackupFixture {
     @Test
     void when_pgbackrest_has_the_backup_then_it_restores_the_primary_and_fills_the_standbys() throws Exception {
         start();
-        assumeFalse(shell("command -v pgbackrest || true").isEmpty(), "pgBackRest is not installed");
         createTablespace("fast");
         sql("ALTER TABLE orders SET TABLESPACE fast");
         final TestNode primary = cluster.primary();
-        primary.write(backups + "/conf", """
-                [global]
-                repo1-path=%1$s/repository
-                lock-path=%1$s
-                log-level-file=off
-                start-fast=y
-                compress-type=lz4
-                [orders]
-                pg1-user=postgres
-                pg1-port=%2$d
-                pg1-socket-path=%3$s
-                """.formatted(
-                        backups, primary.host().serverPort(), primary.text("SHOW unix_socket_directories")));
-        final String program = "pgbackrest --config=" + backups + "/conf --stanza=orders --pg1-path=$PWD ";
-        shell("cd " + primary.data() + "; " + program + "stanza-create");
-        configure(
-                "archive_command=" + program + "archive-push %p",
-                "restore_command=" + program + "archive-get %f %p",
-                "pgraft.base_backup=pgbackrest");
-        shell("cd " + primary.data() + "; " + program + "backup");
+        backUpWithPgBackRest();
         final String time = order("boat");
         cluster.switchOver(primary);
         sql("DROP TABLE orders");
@@ -292,12 +255,6 @@ final class RestoreCasesTest extends BackupFixture {
 
         assertOrders("boat tent");
         assertEquals(2, filled());
-    }
-
-    private void assertRefused(String reason, String... options) throws InterruptedException {
-        final Output output = tryRestore(cluster.primary(), options);
-        assertNotEquals(0, output.status(), output::text);
-        assertContains(output.text(), reason);
     }
 
     /** Returns the option with its id. */

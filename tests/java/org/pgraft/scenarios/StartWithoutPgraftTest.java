@@ -170,6 +170,7 @@ final class StartWithoutPgraftTest extends ClusterTest {
                         ask "$@" "INSERT INTO item VALUES (2); SELECT sum(number), \
                         (SELECT count(*) FROM pg_replication_slots),
                           current_setting('shared_preload_libraries') || current_setting('listen_addresses')
+                            || current_setting('archive_cleanup_command') || current_setting('recovery_end_command')
                             || coalesce(current_setting('pgraft.credentials_dir', true), ''),
                           current_setting('archive_mode'), current_setting('max_logical_replication_workers') FROM item"
                         "$1/pg_ctl" -D "$2" -s -m immediate stop
@@ -211,6 +212,8 @@ final class StartWithoutPgraftTest extends ClusterTest {
                     mkdir "$1/barman_wal"
                     mv "$1"/pg_wal/0* "$1/barman_wal"
                     echo "restore_command = 'cp barman_wal/%f %p'" >>"$1/postgresql.auto.conf"
+                    printf "%s = 'rm barman_wal/*'\\n" archive_cleanup_command recovery_end_command \
+                      >>"$1/postgresql.auto.conf"
                     touch "$1/recovery.signal"
                     """, "sh", copy).orFail("restore");
             } else {
