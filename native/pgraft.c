@@ -28,6 +28,7 @@
 #include "failover/tablespace.h"
 #include "failover/timeline.h"
 #include "failover/tls_reload.h"
+#include "failover/upgrade_defaults.h"
 #include "guc.h"
 #include "notifier/notifier.h"
 #include "shmem/shared.h"
@@ -58,6 +59,7 @@ _PG_init(void)
 	if (!process_shared_preload_libraries_in_progress)
 		return;
 	pgraft_define_settings();
+	pgraft_upgrade_defaults_use();
 	if (pgraft_backup_recovery_install())
 		return;
 	if (pgraft_start_needs_install())

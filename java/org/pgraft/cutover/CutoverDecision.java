@@ -88,11 +88,19 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             return Task.NONE;
         }
         final boolean serves = own.leads(state.epoch()) && own.serving().admitted();
-        return switch (cutover.phase()) {
-            case STARTING -> serves ? Task.ANALYZE : Task.NONE;
-            case FINISHING -> serves ? Task.FINISH : Task.NONE;
-            default -> cutover.pending().isEmpty() && state.origin().kept() == 0 ? Task.CLEAN_ALL : Task.CLEAN;
-        };
+        if (cutover.phase() == Phase.STARTING) {
+            return serves ? Task.ANALYZE : Task.NONE;
+        }
+        if (cutover.phase() == Phase.FINISHING && serves) {
+            return Task.FINISH;
+        }
+        if (cutover.pending().contains(own.node()) && !own.member().isWitness() && state.isCopy(own)) {
+            return serves || (own.upstream().receiving() && own.promotable()) ? Task.VERIFY : Task.NONE;
+        }
+        if (cutover.phase() == Phase.FINISHING) {
+            return Task.NONE;
+        }
+        return cutover.pending().isEmpty() && state.origin().kept() == 0 ? Task.CLEAN_ALL : Task.CLEAN;
     }
 
     private Task beforeCommit() {
@@ -241,6 +249,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
                 record(cutover.with(result.data())
                         .in(Phase.LINKING, cutover.kind() == Kind.UPGRADE ? roles.needed() : Set.of()));
             case ANALYZE -> record(cutover.in(Phase.FINISHING, cutover.pending()));
+            case VERIFY -> result.hasFailed() ? Optional.empty() : record(cutover.without(own.node()));
             case FINISH -> record(cutover.in(Phase.DONE, cutover.pending()));
             default -> Optional.empty();
         };
@@ -268,7 +277,9 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
         final Cutover cutover = cutover();
         if (!cutover.phase().isOpen()) {
             return cutover.pending().stream()
-                    .filter(node -> node == own.node() ? hasFinished() : !members.contains(node))
+                    .filter(node -> node == own.node()
+                            ? own.member().isWitness() && !needsOtherFiles()
+                            : !members.contains(node))
                     .findAny()
                     .flatMap(node -> record(cutover.without(node)));
         }
@@ -292,13 +303,6 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             case LINKING -> Optional.of(commit());
             default -> Optional.empty();
         };
-    }
-
-    private boolean hasFinished() {
-        return !needsOtherFiles()
-                && (own.member().isWitness()
-                        || (state.isCopy(own)
-                                && (own.leads(state.epoch()) || own.upstream().receiving())));
     }
 
     /** Why the cutover must be abandoned. */

@@ -23,6 +23,7 @@ import org.pgraft.cutover.upgrade.Upgrade;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.Procedure;
 import org.pgraft.cutover.work.Result;
+import org.pgraft.cutover.work.TableSample;
 import org.pgraft.failover.Cutover;
 import org.pgraft.failover.Desired;
 import org.pgraft.failover.FailoverState;
@@ -98,7 +99,7 @@ public final class CutoverService implements AutoCloseable {
 
     private boolean standbyKept;
 
-    /** Why the server could not get its new files. */
+    /** Why the server could not get its new files, or cannot read them. */
     private Optional<Finding> failure = Optional.empty();
 
     /**
@@ -163,8 +164,8 @@ public final class CutoverService implements AutoCloseable {
             decision.change().or(() -> result.flatMap(decision::completed)).ifPresent(propose);
         }
         busy = cutover.phase().compareTo(Cutover.Phase.DONE) < 0;
-        if (!task.switches() || result.isPresent()) {
-            failure = result.filter(any -> task.switches())
+        if (!task.isRepeated() || result.isPresent()) {
+            failure = result.filter(any -> task.isRepeated())
                     .flatMap(found ->
                             found.findings().stream().filter(Finding::isError).findFirst());
         }
@@ -187,7 +188,7 @@ public final class CutoverService implements AutoCloseable {
         final long id = state.orders().cutover().id();
         if (attempt != null && attempt.cutover() == id && attempt.task() == task) {
             final Optional<Result> result = Optional.ofNullable(attempt.result().getNow(null));
-            if (task.switches()
+            if (task.isRepeated()
                     && result.filter(Result::hasFailed).isPresent()
                     && nowNanos - attempt.begunNanos() > RETRY_NANOS) {
                 attempt = null;
@@ -267,6 +268,7 @@ public final class CutoverService implements AutoCloseable {
             case SWITCH_EMPTY -> upgrade.switchToEmpty(job);
             case ANALYZE -> new Aftercare(job).analyze();
             case FINISH -> procedure.finish(job);
+            case VERIFY -> new TableSample(job).read();
             case CLEAN, CLEAN_ALL -> {
                 job.folders().clean(task == Task.CLEAN ? origin.cutover() : 0);
                 final Optional<DebianStart> start = DebianStart.of(job.settings());
@@ -277,10 +279,10 @@ public final class CutoverService implements AutoCloseable {
         }
     }
 
-    /** Replaces a condition if the server cannot get its new files. Warns of an outdated name on Debian. */
+    /** Replaces a condition if the server cannot get or read its new files. Warns of an outdated name on Debian. */
     public Condition explain(Condition condition) {
         return failure.map(found -> new Condition(
-                        ServerState.FAILED,
+                        found.message().startsWith(Finding.UNREADABLE) ? condition.state() : ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
                 .or(() -> debian.map(start -> start.explain(condition, release, standbyKept)))
                 .orElse(condition);

@@ -15,9 +15,16 @@ public enum Task {
     SWITCH_EMPTY,
     ANALYZE,
     FINISH,
+    /** Read some pages of the new data. */
+    VERIFY,
     /** Delete the folders of cutovers, except the catalog that other members still need. */
     CLEAN,
     CLEAN_ALL;
+
+    /** Whether the server repeats it until it succeeds, and shows the error in its status meanwhile. */
+    public boolean isRepeated() {
+        return switches() || this == VERIFY;
+    }
 
     public boolean switches() {
         return this == SWITCH || this == SWITCH_EMPTY;

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * @param id the version of the state that has recorded the order; 0 if there was none
  * @param options what the operator has specified
- * @param pending the members for which the phase waits; after the commit, those that still have the old data
+ * @param pending the members for which the phase waits; after the commit, those that have not read the new data yet
  * @param pauseMillis how long clients are expected to wait; 0 if unknown
  */
 public record Cutover(

@@ -13,6 +13,9 @@ public record Finding(int node, Level level, String message, String hint) {
     /** The same for a delayed standby. */
     public static final String DELAYED = "keeps the old release until its delay has passed";
 
+    /** How the status of a member begins while it fails to read its tables. The tool does not wait long for it. */
+    public static final String UNREADABLE = "cannot read the new data";
+
     private static final int LENGTH_MAX = 800;
 
     /** Before the commit, an error ends the cutover. */

@@ -49,13 +49,16 @@ public record Aftercare(Job job) {
     /**
      * If an extension needs no superuser, its owner can change its tables. An update could fire the owner's triggers.
      */
-    private static final String OUTDATED = """
-        SELECT rolsuper
-               OR (SELECT bool_and(superuser) FROM pg_available_extension_versions v WHERE v.name = extname),
-               quote_ident(name)
-        FROM pg_available_extensions JOIN pg_extension ON extname = name JOIN pg_roles r ON r.oid = extowner
-        WHERE installed_version <> default_version
+    static final String MAY_UPDATE = """
+        (SELECT rolsuper FROM pg_roles r WHERE r.oid = extowner)
+        OR (SELECT bool_and(superuser) IS TRUE FROM pg_available_extension_versions v WHERE v.name = extname)
         """;
+
+    private static final String OUTDATED = """
+        SELECT %s, quote_ident(name)
+        FROM pg_available_extensions JOIN pg_extension ON extname = name
+        WHERE installed_version <> default_version
+        """.formatted(MAY_UPDATE);
 
     /** Whether clients wait for {@link #analyze}. */
     public static boolean lacksStatistics(Origin origin) {

@@ -183,7 +183,7 @@ public record CatalogFile(Folders folders) {
     }
 
     /** Creates a folder with the complete new data of this server. It is not on disk yet. */
-    void unpack(String purpose, boolean isSource) throws IOException {
+    void unpack(String purpose, boolean isSource, NewRelease next) throws IOException, InterruptedException {
         final Path real = folders.files().data();
         final Path folder = folders.create(purpose);
         Files.createSymbolicLink(folder.resolve("pg_wal"), folders.files().walFolder(folders.name(purpose)));
@@ -208,6 +208,7 @@ public record CatalogFile(Folders folders) {
                 Files.copy(folder.resolve(TEMPLATE).resolve(target.getFileName()), target);
             }
         }
+        next.keepChecksums(folder);
         try (BufferedReader links = Files.newBufferedReader(folder.resolve(LINKS))) {
             for (String line = links.readLine(); line != null; line = links.readLine()) {
                 final String[] paths = line.split(" ", 2);

@@ -1,11 +1,7 @@
 package org.pgraft.cutover.upgrade;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.OwnServer;
 import org.pgraft.failover.Cutover;
@@ -31,20 +27,17 @@ record Checks(Job job, NewRelease next) {
 
     void run() throws IOException, InterruptedException {
         final boolean primary = job.own().role() == ServerReport.Role.PRIMARY;
-        final Set<String> extensions = new TreeSet<>();
-        final Set<String> libraries = new TreeSet<>();
-        for (OwnServer database : job.server().databases()) {
-            extensions.addAll(database.rows("SELECT extname FROM pg_extension"));
-            libraries.addAll(database.rows("SELECT DISTINCT probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384"));
-            if (primary) {
-                new DatabaseChecks(job, database).run();
-            }
+        try {
+            new InstallationChecks(job, next).run();
+        } catch (IOException e) {
+            job.failed(e);
         }
-        libraries.addAll(job.server().rows("SELECT DISTINCT plugin" + LOGICAL_SLOTS));
-        checkInstalled(extensions, libraries);
         checkFiles();
         new WalArchive(job).check();
         if (primary) {
+            for (OwnServer database : job.server().databases()) {
+                new DatabaseChecks(job, database).run();
+            }
             checkReplication();
             for (String count : job.server().rows("SELECT count(*) FROM pg_prepared_xacts HAVING count(*) > 0")) {
                 job.error(
@@ -54,32 +47,6 @@ record Checks(Job job, NewRelease next) {
         } else {
             checkStandby();
         }
-    }
-
-    private void checkInstalled(Set<String> extensions, Set<String> libraries)
-            throws IOException, InterruptedException {
-        final String missing =
-                "\" is not installed for PostgreSQL " + next.release().number();
-        final Path controls = next.extensions();
-        final String libdir = next.libraries().toString();
-        for (String name : extensions) {
-            if (Files.notExists(controls.resolve(name + ".control"))
-                    && !isInPath("extension_control_path", libdir, "extension/" + name + ".control")) {
-                job.error("extension \"" + name + missing, "Install it, or drop it in all databases.");
-            }
-        }
-        for (String name : libraries) {
-            final String file = name.replaceFirst("^\\$libdir/", "").replaceFirst("(\\.so)?$", ".so");
-            if (Files.notExists(Path.of(libdir).resolve(file)) && !isInPath("dynamic_library_path", libdir, file)) {
-                job.error("library \"" + name + missing, "Install it, or drop the functions that use it.");
-            }
-        }
-    }
-
-    private boolean isInPath(String setting, String libdir, String file) {
-        return Stream.of(job.value(setting).split(":"))
-                .anyMatch(directory -> Files.exists(
-                        Path.of(directory.replace("$libdir", libdir)).resolve(file)));
     }
 
     /** pg_upgrade reads all WAL that logical slots retain. */

@@ -72,7 +72,7 @@ record DatabaseChecks(Job job, OwnServer database) {
     }
 
     /** Returns one line with the names that a query finds, or no row. */
-    private static String list(String query) {
+    static String list(String query) {
         return "SELECT regexp_replace(left(string_agg(name::text, ', ' ORDER BY name), 600),"
                 + " '[[:cntrl:]]', '?', 'g') FROM (" + query + ") found(name) HAVING count(*) > 0";
     }

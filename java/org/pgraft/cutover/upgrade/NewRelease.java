@@ -54,7 +54,7 @@ record NewRelease(Job job, Release release) {
         return extensions(release);
     }
 
-    private static Path extensions(Release of) throws IOException, InterruptedException {
+    static Path extensions(Release of) throws IOException, InterruptedException {
         return Path.of(of.run("pg_config", "--sharedir").get(0), "extension");
     }
 
@@ -71,7 +71,7 @@ record NewRelease(Job job, Release release) {
 
     void requireInstalled() throws IOException, InterruptedException {
         final String name = "PostgreSQL " + release.number();
-        if (!Stream.of("postgres", "pg_upgrade", "pg_dump", "pg_config")
+        if (!Stream.of("postgres", "pg_upgrade", "pg_dump", "pg_config", "pg_checksums")
                         .map(release::program)
                         .allMatch(Files::isExecutable)
                 || !release.run("postgres", "--version").get(0).matches(".*\\) " + release.number() + "\\D.*")) {
@@ -138,11 +138,23 @@ record NewRelease(Job job, Release release) {
         Program.runOrFail(List.of("cp", "-rp", emptyServer().toString(), target.toString()), line -> {});
     }
 
+    /**
+     * Data checksums are a property of each server, but the new catalog and its control file have that of the source.
+     *
+     * @param catalog a data directory that has no links to the real tables yet
+     */
+    void keepChecksums(Path catalog) throws IOException, InterruptedException {
+        final boolean own = job.running().control(job.settings().pgdata()).hasChecksums();
+        if (release.control(catalog).hasChecksums() != own) {
+            release.run("pg_checksums", "--no-sync", own ? "--enable" : "--disable", catalog);
+        }
+    }
+
     void initdb(Path data, String... more) throws IOException, InterruptedException {
         final ControlData control = job.running().control(job.settings().pgdata());
         final List<String> options = new ArrayList<>(List.of(
                 "--pgdata=" + data, "--auth=trust", "--no-sync", "--wal-segsize=" + (control.segmentBytes() >> 20)));
-        if (control.number("Data page checksum version") != 0) {
+        if (control.hasChecksums()) {
             options.add("--data-checksums");
         } else if (release.number() >= CHECKSUMS_BY_DEFAULT) {
             options.add("--no-data-checksums");

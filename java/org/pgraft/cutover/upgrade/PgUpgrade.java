@@ -3,16 +3,12 @@ package org.pgraft.cutover.upgrade;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.Refusal;
@@ -22,39 +18,6 @@ import org.pgraft.failover.offline.Program;
 
 /** Runs {@code pg_upgrade --link} on two temporary data directories. */
 record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
-    /** The settings of the server on which the dump, the restore or the control file depend. */
-    private static final Pattern INHERITED = Pattern.compile("(?x)" + """
-         max_(connections | locks_per_transaction | prepared_transactions | replication_slots | wal_senders
-              | stack_depth | active_replication_origins)
-         | (?!pgraft\\.)\\w+\\.\\w+
-            | wal_level | dynamic_library_path | extension_control_path | dynamic_shared_memory_type
-         """);
-
-    /** The servers have no clients, archive nothing, and run no jobs of extensions. */
-    private static final String PRIVATE = """
-         listen_addresses = ''
-         max_worker_processes = 0
-         shared_buffers = 64MB
-         huge_pages = off
-         fsync = off
-         wal_init_zero = off
-         wal_log_hints = on
-         max_wal_size = %dMB
-         min_wal_size = %<dMB
-         jit = off
-         log_line_prefix = ''
-         """;
-
-    /** The owner of a database can set other defaults. With SQL_ASCII, names and comments are not converted. */
-    private static final String SESSIONS =
-            "PGOPTIONS=-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
-                    + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on"
-                    + " -c lock_timeout=0 -c idle_in_transaction_session_timeout=0"
-                    + " -c array_nulls=on -c client_min_messages=error -c client_encoding=SQL_ASCII";
-
-    /** This release has added {@code transaction_timeout}, and triggers for logins, which would read the stand-ins. */
-    private static final int LOGIN_TRIGGERS = 17;
-
     /**
      * pg_upgrade starts and stops a server four times, and pg_ctl looks for the result only every 100 ms. That would be
      * half of the time for a small catalog. So this script ends pg_ctl as soon as it would succeed.
@@ -82,42 +45,13 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
 
     private static final Map<String, String> SCRIPTS = Map.of("pg_ctl", PG_CTL, "vacuumdb", VACUUMDB);
 
-    private static final int SEGMENTS_MAX = 8;
     private static final int JOBS_MAX = 8;
 
-    /** Writes the configuration of a temporary server. */
-    static void configure(Job job, Path data, long segmentBytes) throws IOException {
-        final Map<String, String> values = new TreeMap<>(job.values());
-        values.keySet().removeIf(name -> !INHERITED.matcher(name).matches());
-        values.put(
-                "shared_preload_libraries",
-                Stream.of(job.value("shared_preload_libraries").split(","))
-                        .filter(library -> !library.strip().matches("\"?(.*/)?pgraft(\\.so)?\"?"))
-                        .collect(Collectors.joining(",")));
-        final StringBuilder text = new StringBuilder(PRIVATE.formatted(SEGMENTS_MAX * (segmentBytes >> 20)));
-        values.forEach((name, value) -> text.append(name + " = '" + value.replaceAll("['\\\\]", "$0$0") + "'\n"));
-        Files.writeString(data.resolve("postgresql.conf"), text);
-        Files.writeString(data.resolve("pg_hba.conf"), "local all all trust\n");
-        Files.writeString(data.resolve("pg_ident.conf"), "");
-    }
-
     void run() throws IOException, InterruptedException {
-        Files.copy(
-                oldData.resolve("postgresql.conf"),
-                newData.resolve("postgresql.conf"),
-                StandardCopyOption.REPLACE_EXISTING);
-        // The path of a socket must be short. Only this user can enter the directory.
-        final Path sockets = Files.createTempDirectory(
-                Files.isWritable(Path.of("/tmp"))
-                        ? Path.of("/tmp")
-                        : job.settings().dataDir(),
-                "pgraft");
+        final Path sockets = TemporaryServer.createSocketDirectory(job);
         final List<String> command = Release.in(newData.getParent());
         command.addAll(List.of(
-                SESSIONS
-                        + (job.running().number() >= LOGIN_TRIGGERS
-                                ? " -c transaction_timeout=0 -c event_triggers=off"
-                                : ""),
+                "PGOPTIONS=" + TemporaryServer.sessionOptions(job),
                 next.program("pg_upgrade").toString(),
                 "--link",
                 "--no-sync",

@@ -145,6 +145,28 @@ final class Skeleton {
         recover();
     }
 
+    /** For the rehearsal. The real slots have unread WAL while clients work, so pg_upgrade gets new ones like them. */
+    void imitateSlots() throws IOException, InterruptedException {
+        if (job.own().node() != job.cutover().roles().primary()) {
+            return;
+        }
+        final List<String> slots = job.server()
+                .rows("SELECT encode(namesend(database), 'hex'), slot_name, two_phase::text,"
+                        + " encode(namesend(plugin), 'hex')"
+                        + Checks.LOGICAL_SLOTS);
+        if (slots.isEmpty()) {
+            return;
+        }
+        TemporaryServer.run(job, job.running(), data, server -> {
+            for (String row : slots) {
+                final String[] slot = row.split("\\|", 4);
+                server.asSuperuser(slot[0])
+                        .rows("SELECT pg_create_logical_replication_slot('%s', %s, false, %s)"
+                                .formatted(slot[1], TemporaryServer.literal(TemporaryServer.text(slot[3])), slot[2]));
+            }
+        });
+    }
+
     /** After the shutdown of the primary. Only then have the subscribers read all WAL of their slots. */
     void copyStopped() throws IOException, InterruptedException {
         final ControlData control = copyFiles();
@@ -190,7 +212,7 @@ final class Skeleton {
         copy(real.resolve("PG_VERSION"));
         copy(real.resolve("global/pg_control"));
         final ControlData control = job.running().control(data);
-        PgUpgrade.configure(job, data, control.segmentBytes());
+        TemporaryServer.configure(job.values(), data, control.segmentBytes());
         for (String directory : COMPLETE) {
             copyTree(real.resolve(directory));
         }

@@ -91,15 +91,31 @@ public final class Upgrade implements Procedure {
         final Path scratch = job.folders().scratch();
         final Skeleton skeleton = new Skeleton(job, scratch.resolve("old"));
         skeleton.copyRunning();
+        final LoginTriggers logins = new LoginTriggers(job);
+        logins.tryBefore(skeleton);
+        skeleton.imitateSlots();
         next.copyEmptyServer(scratch.resolve(NEW));
         final long begun = System.nanoTime();
-        new PgUpgrade(job, next.release(), skeleton.data(), scratch.resolve(NEW)).run();
-        new CatalogFile(job.folders()).pack(scratch.resolve(NEW), skeleton);
+        makeCatalog(job, next, skeleton, scratch.resolve(NEW));
         final long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
         job.expectPause(RESTART_MILLIS
                 + millis
                 + (next.release().number() < Aftercare.KEEPS_STATISTICS ? millis / STATISTICS_DIVISOR : 0));
+        new StaleIndexes(job, next.release()).report();
+        logins.tryAfter(next.release(), scratch.resolve(NEW));
         job.folders().deleteScratch();
+    }
+
+    /** Returns the checksum of the {@link CatalogFile}. */
+    private static long makeCatalog(Job job, NewRelease next, Skeleton skeleton, Path converted)
+            throws IOException, InterruptedException {
+        final NewDefaults defaults = new NewDefaults(job, next.release());
+        defaults.report();
+        defaults.configure(converted);
+        new PgUpgrade(job, next.release(), skeleton.data(), converted).run();
+        defaults.record(converted);
+        new StaleIndexes(job, next.release()).record(converted);
+        return new CatalogFile(job.folders()).pack(converted, skeleton);
     }
 
     /** The operator can have confirmed long after the rehearsal. */
@@ -133,9 +149,8 @@ public final class Upgrade implements Procedure {
         if (Files.notExists(converted)) {
             next.copyEmptyServer(converted);
         }
-        new PgUpgrade(job, next.release(), skeleton.data(), converted).run();
+        final long checksum = makeCatalog(job, next, skeleton, converted);
         final ControlData control = next.release().control(converted);
-        final long checksum = new CatalogFile(job.folders()).pack(converted, skeleton);
         job.made(new NewData(
                 control.systemId(),
                 control.timeline(),
@@ -181,11 +196,15 @@ public final class Upgrade implements Procedure {
     public void link(Job job) throws IOException, InterruptedException {
         requireSlotsConverted(job);
         if (job.own().node() != job.cutover().roles().kept()) {
-            link(job, job.cutover().data(), job.cutover().roles().source());
+            link(
+                    job,
+                    NewRelease.ordered(job),
+                    job.cutover().data(),
+                    job.cutover().roles().source());
         }
     }
 
-    private void link(Job job, NewData data, int source) throws IOException, InterruptedException {
+    private void link(Job job, NewRelease next, NewData data, int source) throws IOException, InterruptedException {
         final Folders folders = job.folders();
         final CatalogFile catalog = new CatalogFile(folders);
         // The result of an earlier attempt can have been recorded, so it must not be destroyed.
@@ -195,7 +214,7 @@ public final class Upgrade implements Procedure {
         folders.deleteScratch();
         requireFinalFiles(job);
         catalog.fetch(catalogs, source, data.checksum());
-        catalog.unpack(NEW, job.own().node() == source);
+        catalog.unpack(NEW, job.own().node() == source, next);
         folders.sync(NEW);
         DurableFile.replace(completeMark(job), new byte[0], DirectorySync.FSYNC);
     }
@@ -213,7 +232,11 @@ public final class Upgrade implements Procedure {
             if (job.state().primary() != 0) {
                 failedLinks.incrementAndGet();
             }
-            link(job, job.state().origin().data(), job.state().origin().source());
+            link(
+                    job,
+                    NewRelease.committed(job),
+                    job.state().origin().data(),
+                    job.state().origin().source());
             failedLinks.set(0);
         }
         Plan.cutOver(job.folders().name(REST), job.folders().name(NEW))

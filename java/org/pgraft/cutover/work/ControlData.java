@@ -36,6 +36,10 @@ public record ControlData(List<String> lines) {
         return position("Latest checkpoint's REDO location");
     }
 
+    public boolean hasChecksums() throws IOException {
+        return number("Data page checksum version") != 0;
+    }
+
     public long segmentBytes() throws IOException {
         return number("Bytes per WAL segment");
     }

@@ -18,6 +18,12 @@ import org.pgraft.failover.WalEnd;
  * {@code pg_wal}, because {@code pg_wal} can be on another disk.
  */
 public record ServerFiles(Path data) {
+    /** The defaults of settings that upgrades have changed. Like the next file, it belongs to the data. */
+    public static final String DEFAULTS = "pgraft.defaults";
+
+    /** The indexes that have needed a rebuild after upgrades. */
+    public static final String STALE_INDEXES = "pgraft.reindex";
+
     /** Base backups skip names with this prefix. */
     static final String WORK = "pgsql_tmp_pgraft";
 
@@ -25,10 +31,12 @@ public record ServerFiles(Path data) {
     private static final String FOLDERS = "pgsql_tmp";
 
     /**
-     * PostgreSQL's own files, except {@code global}, {@code pg_wal} and {@code PG_VERSION}, which always exist. All
+     * The files of the data, except {@code global}, {@code pg_wal} and {@code PG_VERSION}, which always exist. All
      * other files belong to this server and stay: settings, keys, log files.
      */
     private static final Set<String> MOVED = Set.of(
+            DEFAULTS,
+            STALE_INDEXES,
             "backup_label",
             "backup_label.old",
             "backup_manifest",

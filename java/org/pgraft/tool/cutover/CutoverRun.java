@@ -129,6 +129,8 @@ final class CutoverRun {
 
     void awaitMembers() throws InterruptedException {
         new LateMembers(out, connection.call(CutoverRun::findings)).await(connection);
+        findings = connection.call(CutoverRun::findings);
+        showFindings();
     }
 
     private static List<Row> findings(Session session) {

@@ -11,14 +11,20 @@ import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.Progress;
 import org.pgraft.tool.sql.Row;
 
-/** After a cutover, waits for the members that still have the old data, and names those that follow later. */
+/** After a cutover, waits for the members that have not read the new data yet, and names those that follow later. */
 final class LateMembers {
     /** How long a server can have a state on its way. A copy of the primary has no limit. */
     private static final Map<String, Duration> PATIENCE = Map.of(
-            "unreachable", Duration.ofSeconds(30),
-            "failed", Duration.ofSeconds(90),
-            "waiting", Duration.ofMinutes(10),
-            "connecting", Duration.ofMinutes(10));
+            "unreachable",
+            Duration.ofSeconds(30),
+            Finding.UNREADABLE,
+            Duration.ofSeconds(20),
+            "failed",
+            Duration.ofSeconds(90),
+            "waiting",
+            Duration.ofMinutes(10),
+            "connecting",
+            Duration.ofMinutes(10));
 
     private static final long POLL_MILLIS = 300;
 
@@ -55,7 +61,10 @@ final class LateMembers {
         final String name = server.text("name");
         if (isOverdue(server)) {
             throw ToolException.failed(
-                            "the primary has the new data, but " + name + " does not follow it", server.text("hint"))
+                            state(server).equals(Finding.UNREADABLE)
+                                    ? "the change is committed, but " + name + " " + Finding.UNREADABLE
+                                    : "the primary has the new data, but " + name + " does not follow it",
+                            server.text("hint"))
                     .withDetail(server.text("detail"));
         }
         polls.merge(key(server), 1, Integer::sum);
@@ -83,11 +92,15 @@ final class LateMembers {
 
     private boolean isOverdue(Row server) {
         return polls.getOrDefault(key(server), 0) * POLL_MILLIS
-                > PATIENCE.getOrDefault(server.text("state"), Progress.COPY_LIMIT)
-                        .toMillis();
+                > PATIENCE.getOrDefault(state(server), Progress.COPY_LIMIT).toMillis();
     }
 
     private static List<String> key(Row server) {
-        return List.of(server.text("name"), server.text("state"));
+        return List.of(server.text("name"), state(server));
+    }
+
+    private static String state(Row server) {
+        final String detail = server.text("detail");
+        return detail != null && detail.contains(Finding.UNREADABLE) ? Finding.UNREADABLE : server.text("state");
     }
 }

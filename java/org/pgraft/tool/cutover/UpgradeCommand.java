@@ -140,9 +140,16 @@ public final class UpgradeCommand implements Action {
         if (confirmation.isDryRun()) {
             return;
         }
+        if (moved.isEmpty()) {
+            out.field("not_renamed", names);
+            if (!names.isEmpty()) {
+                out.say("one step remains: to rename the servers, run pgraft upgrade " + reached + " as root on "
+                        + String.join(", ", names));
+            }
+            return;
+        }
         // The file with the passwords of the members has moved, too.
-        try (Connection current = moved.isPresent() ? new Connection(moved.get()) : connection) {
-
+        try (Connection current = new Connection(moved.get())) {
             do {
                 final List<String> before = names;
                 names = current.call(session -> DebianNames.remaining(session, before));

@@ -204,6 +204,9 @@ final class Doctor {
         informed()
                 .filter(server -> server.hasFailover() && server.isSuperuser())
                 .ifPresent(server -> jobs.start("the libraries", new ServerChecks(queries, server)::libraries));
+        informed()
+                .filter(Server::isSuperuser)
+                .ifPresent(server -> jobs.start("the indexes", new IndexCheck(queries, server)::run));
         findings.addAll(jobs.finish());
         SameSettings.compare(
                 servers.values().stream().filter(Server::isPreloaded).toList(), findings);

@@ -72,6 +72,12 @@ final class SameSettings {
                 .toList();
     }
 
+    private static String remedy(String setting) {
+        return setting.equals("data_checksums")
+                ? "Stop one server at a time, and change it with pg_checksums."
+                : "Set it to the same value on all nodes.";
+    }
+
     private static Finding difference(String setting, Server first, Server other) {
         final boolean shareable = first.hasFailover()
                 && other.hasFailover()
@@ -89,10 +95,6 @@ final class SameSettings {
                                         ? ", also run ALTER SYSTEM RESET, and reload."
                                         : ", use ALTER SYSTEM, which has set it there."))
                         .collect(Collectors.joining(
-                                "",
-                                shareable
-                                        ? "Run pgraft config set " + setting + "=VALUE."
-                                        : "Set it to the same value on all nodes.",
-                                "")));
+                                "", shareable ? "Run pgraft config set " + setting + "=VALUE." : remedy(setting), "")));
     }
 }

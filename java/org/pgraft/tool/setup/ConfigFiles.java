@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import org.pgraft.config.AccessRule;
 import org.pgraft.config.Sharing;
 import org.pgraft.disk.DurableFile;
+import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.config.ConfigText;
@@ -209,6 +210,7 @@ final class ConfigFiles {
                         .filter(file -> file.endsWith(Sharing.FILE))
                         .isPresent());
         draft(cluster).clear();
+        upgradeDefaults().forEach(shared::putIfAbsent);
         values(setting -> true).forEach(shared::remove);
         draft(auto)
                 .addAll(shared.keySet().stream()
@@ -217,6 +219,16 @@ final class ConfigFiles {
         for (Path file : List.of(access, maps)) {
             draft(file).replaceAll(AccessRule::unmarked);
         }
+    }
+
+    /** The defaults that an upgrade has changed, unless a file replaces them. Without pgraft, they have no effect. */
+    Map<String, String> upgradeDefaults() throws IOException {
+        final Map<String, String> defaults = new TreeMap<>();
+        for (String line : read(auto.resolveSibling(ServerFiles.DEFAULTS))) {
+            ConfigText.setting(decode(line)).ifPresent(found -> defaults.put(found.getKey(), found.getValue()));
+        }
+        defaults.keySet().removeAll(values(setting -> true).keySet());
+        return defaults;
     }
 
     /** Removes all changes, and the settings of pgraft in {@code pgraft.conf}. */

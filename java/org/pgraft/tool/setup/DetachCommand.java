@@ -145,7 +145,8 @@ public final class DetachCommand implements Action {
 
     /** The copy has the credentials of the member, so it must not connect to other servers. */
     private static Map<String, String> settings(LocalServer copy) throws IOException, InterruptedException {
-        final Map<String, String> settings = new LinkedHashMap<>();
+        final Map<String, String> settings =
+                new LinkedHashMap<>(ConfigFiles.of(copy).upgradeDefaults());
         settings.put("shared_preload_libraries", RecoverySettings.otherLibraries(copy));
         settings.put("pgraft.failover", "off");
         settings.put("pgraft.initial_cluster", "");

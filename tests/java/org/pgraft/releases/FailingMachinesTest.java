@@ -13,9 +13,7 @@ import org.pgraft.harness.Output;
 @Tag("cluster")
 @Tag("long")
 final class FailingMachinesTest extends ReleasesFixture {
-    /** Returns after the upgrade, when the command begins to wait for root. */
-    private static final String AS_POSTGRES =
-            "sed '/waiting until root/q' <(exec sudo -u postgres pgraft upgrade --yes %d 2>&1); kill $! || true";
+    private static final String AS_POSTGRES = "sudo -u postgres pgraft upgrade --yes %d 2>&1";
 
     @BeforeEach
     void createWith17() throws Exception {
@@ -91,9 +89,7 @@ final class FailingMachinesTest extends ReleasesFixture {
         failOver(17);
 
         startLoad();
-        assertContains(
-                primary().root(AS_POSTGRES.formatted(18)),
-                "waiting until root has run pgraft upgrade 18 on n1, n2, n3");
+        assertContains(primary().root(AS_POSTGRES.formatted(18)), "run pgraft upgrade 18 as root on n1, n2, n3");
         Host host = standbys().get(0);
         assertContains(host.refused("pgraft doctor"), "Debian still calls this server 17/main");
         assertContains(host.refused("apt-get purge --yes postgresql-17"), "is not complete");

@@ -102,7 +102,7 @@ final class MajorUpgradeTest extends UpgradeFixture {
             first.get();
         }
         ConfigFixture.assertFails(cluster.primary(), "55000", "is committed", "SELECT pgraft_cutover_order('cancel')");
-        assertContains(upgrades.await("done"), "updated extension citext");
+        assertContains(upgrades.await("done"), "will be updated: citext from 1.4 to", "updated extension citext");
         upgrades.awaitAllExcept();
     }
 

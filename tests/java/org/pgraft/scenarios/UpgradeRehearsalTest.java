@@ -66,11 +66,15 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
         primary.rows("SELECT pg_create_physical_replication_slot('outside')");
         primary.rows("SELECT pg_replication_origin_create('applier')");
         primary.rows("CREATE TABLE information_schema.skipped (n int)");
+        primary.rows("CREATE EXTENSION citext; UPDATE pg_extension SET extversion = '0.1' WHERE extname = 'citext'");
+        primary.rows("CREATE ROLE app; ALTER ROLE app SET session_preload_libraries = auto_explain, audit");
         primary.rows("BEGIN; INSERT INTO item DEFAULT VALUES; PREPARE TRANSACTION 'open'");
 
         assertContains(
                 rehearsal(),
                 "error: there are prepared transactions (1)",
+                "cannot update extension citext from 0.1 to",
+                "library \"audit\" in session_preload_libraries of role app is not installed",
                 "would lose replication origin \"applier\"",
                 "would lose the rows of tables in database \"postgres\": information_schema.skipped",
                 "replication slot \"unread\"",
@@ -81,6 +85,7 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
         primary.reload();
         primary.rows("SELECT pg_replication_origin_drop('applier')");
         primary.rows("DROP TABLE information_schema.skipped");
+        primary.rows("DROP EXTENSION citext; ALTER ROLE app SET session_preload_libraries = auto_explain");
         primary.rows("COMMIT PREPARED 'open'");
         primary.rows("SELECT pg_drop_replication_slot('unread')");
     }

@@ -297,7 +297,7 @@ final class DoctorTest {
     @Test
     void when_a_database_refuses_the_doctor_then_it_checks_the_libraries_of_the_others() throws Exception {
         server("n1", "");
-        answer("n1", "pg_database", row("datname quote_ident", "a", "a"), row("datname quote_ident", "b", "b"));
+        answer("n1", "pg_database WHERE", row("datname quote_ident", "a", "a"), row("datname quote_ident", "b", "b"));
         fail("n1a", "", "refused", null);
         answer("n1b", "pg_proc", row("probin", "postgis"));
         answer("n1", "pgraft_check_libraries", row("member library error", "2", "postgis", "no file"));

@@ -71,6 +71,21 @@ final class TakeOverTest {
     }
 
     @Test
+    void when_pgraft_is_removed_then_the_defaults_of_an_upgrade_stay_unless_they_were_replaced(@TempDir Path data)
+            throws Exception {
+        Files.writeString(data.resolve("pgraft.defaults"), "kept = '20'\nreplaced = '20'\n");
+        ConfigFiles files = new ConfigFiles(
+                Files.writeString(data.resolve("postgresql.conf"), "replaced = 30\n"),
+                data.resolve("postgresql.auto.conf"),
+                data.resolve("pg_hba.conf"),
+                data.resolve("pg_ident.conf"));
+
+        files.keepShared("");
+
+        assertEquals("{kept=20}", files.valuesIn("postgresql.auto.conf").toString());
+    }
+
+    @Test
     void when_settings_are_defaults_or_belong_to_the_machine_then_they_are_not_shared(@TempDir Path data)
             throws Exception {
         Path main = Files.writeString(data.resolve("postgresql.conf"), """
