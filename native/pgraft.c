@@ -20,6 +20,7 @@
 #include "failover/explain.h"
 #include "failover/guard.h"
 #include "failover/isolation.h"
+#include "failover/login.h"
 #include "failover/programs.h"
 #include "failover/server.h"
 #include "failover/sessions.h"
@@ -35,6 +36,7 @@
 #include "sql/create_tablespace.h"
 #include "sql/kv_lease.h"
 #include "worker/probe.h"
+#include "worker/role_repair.h"
 #include "worker/worker.h"
 
 PG_MODULE_MAGIC;
@@ -84,8 +86,11 @@ _PG_init(void)
 					  errhint("Set listen_addresses if this is not a temporary server.")));
 		return;
 	}
+	/* Its hook has to run before those that act for a member. */
+	pgraft_login_install();
 	if (pgraft_failover_enabled)
 	{
+		pgraft_role_repair_install();
 		pgraft_server_install();
 		pgraft_explain_install();
 		pgraft_tls_reload_install();

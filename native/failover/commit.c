@@ -53,6 +53,8 @@
 
 #define CHECK_US 20000L
 
+bool pgraft_commits_locally = false;
+
 /* True from the last check before the commit record until the commit is visible. */
 static volatile sig_atomic_t committing = false;
 
@@ -293,7 +295,7 @@ restore_synchronous_commit(void)
 bool
 pgraft_commits_user_data(void)
 {
-	return pgraft_is_client() || MyBackendType == B_BG_WORKER;
+	return pgraft_is_client() || (MyBackendType == B_BG_WORKER && !pgraft_commits_locally);
 }
 
 /*

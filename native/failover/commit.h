@@ -2,6 +2,9 @@
 #ifndef PGRAFT_COMMIT_H
 #define PGRAFT_COMMIT_H
 
+/* Set by a background worker whose commits may be lost.  They do not wait for the fence. */
+extern bool pgraft_commits_locally;
+
 extern void pgraft_commit_install(void);
 extern bool pgraft_commits_user_data(void);
 extern void pgraft_commit_await_result(void);

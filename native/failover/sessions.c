@@ -131,11 +131,6 @@ client_authentication(Port *port, int status)
 
 	if (previous_client_authentication)
 		previous_client_authentication(port, status);
-	/* The number of connections is limited, so this limits how fast anybody can guess a token or a member's password.
-	 */
-	if (status == STATUS_ERROR && (strncmp(port->user_name, "pgraft_token_", strlen("pgraft_token_")) == 0 ||
-								   strncmp(port->user_name, "pgraft_member_", strlen("pgraft_member_")) == 0))
-		pg_usleep(USECS_PER_SEC);
 	if (status == STATUS_OK && is_member(port))
 	{
 		pgraft_own_settings_use();

@@ -230,6 +230,10 @@ typedef struct PgraftFailover
 	/* BOOTTIME of the reload whose TLS files PostgreSQL uses; 0: the start.  See tls_reload.c. */
 	int64 tls_reload_ns;
 
+	/* BOOTTIME of the last change of a role, and of the start of the last complete repair; see role_repair.c. */
+	int64 roles_changed_ns;
+	int64 roles_checked_ns;
+
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char delayed_by[64];
 

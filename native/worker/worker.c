@@ -55,6 +55,7 @@
 #include "worker/process_limits.h"
 #include "worker/protect_buffers.h"
 #include "worker/restart_backoff.h"
+#include "worker/role_repair.h"
 #include "worker/signals.h"
 #include "worker/worker.h"
 
@@ -333,6 +334,7 @@ serve(void)
 			stable = true;
 			pgraft_backoff_reset();
 		}
+		pgraft_role_repair_start_if_due();
 		pgraft_doctor_start_if_wanted();
 		trim_memory(&trim_due);
 		pgraft_disk_reserve_keep();

@@ -87,6 +87,10 @@ public final class ConfigKeeper implements AutoCloseable {
         this.server = server;
         this.events = events;
         this.clock = clock;
+        if (settings.failover().enabled() && settings.credentialsDir().isPresent()) {
+            thread.scheduleWithFixedDelay(
+                    new MemberLines(settings, server)::keep, 0, MemberLines.INTERVAL_SECONDS, TimeUnit.SECONDS);
+        }
     }
 
     /** Sets what to call when {@link #follow} is due. */

@@ -26,6 +26,9 @@ import org.slf4j.LoggerFactory;
 final class Installer {
     private static final Logger LOG = LoggerFactory.getLogger(Installer.class);
 
+    /** PostgreSQL applies the value of the server to a login before the options of the client, and before any hook. */
+    private static final String TRANSACTION_TIMEOUT = "transaction_timeout";
+
     private final Settings settings;
     private final Map<String, ServerSetting> server;
     private final ManagedFiles files;
@@ -101,6 +104,15 @@ final class Installer {
         final Map<String, ServerSetting> next = tryChange(own(stored), values, changed);
         if (changed.contains(SharedSettings.TLS)) {
             checkTls(settings.withTls(next.get(SharedSettings.TLS).value()));
+        }
+        if (changed.contains(TRANSACTION_TIMEOUT)
+                && next.getOrDefault(TRANSACTION_TIMEOUT, ServerSetting.MISSING)
+                        .value()
+                        .matches("[1-9]\\d?(ms)?")) {
+            throw new ConfigException(
+                    "a transaction_timeout below 100 ms can end all logins, also those of members and superusers;"
+                            + " set it with ALTER ROLE or ALTER DATABASE",
+                    "");
         }
         for (String name : changed) {
             if (!values.containsKey(name) || SharedSettings.isFile(name)) {

@@ -99,7 +99,7 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
         return lines;
     }
 
-    private static String line(String name, String value) {
+    static String line(String name, String value) {
         return name + " = '" + escape(value) + "'";
     }
 

@@ -16,6 +16,12 @@ public enum Sharing {
     /** The end of each shared line in {@code pg_hba.conf} and {@code pg_ident.conf}. */
     public static final String MARK = "  # set by pgraft config";
 
+    /** The file with the settings of pgraft that {@code pgraft init} or {@code pgraft join} has chosen. */
+    public static final String OWN_FILE = "pgraft.conf";
+
+    /** The end of each line that these commands have added to other files. */
+    public static final String OWN_MARK = "  # pgraft";
+
     /** The line in {@code postgresql.conf} above the one that includes {@link #FILE}. */
     public static final String COMMENT =
             "# The settings of the cluster (pgraft config) replace those above. Lines below apply to this server.";

@@ -45,6 +45,16 @@ public record CredentialsDirectory(Path path) {
         return path.resolve("pgpass");
     }
 
+    /** One line with the role and the SCRAM secret for each accepted generation; see {@link RoleScripts}. */
+    public Path secrets() {
+        return path.resolve("secrets");
+    }
+
+    /** The lines for the members that {@code pg_hba.conf} last had. Missing if that was only {@link Roles#ACCESS}. */
+    public Path access() {
+        return path.resolve("access");
+    }
+
     public Path statusToken() {
         return path.resolve("status-token");
     }
@@ -78,6 +88,12 @@ public record CredentialsDirectory(Path path) {
                 credentials.accepted().stream()
                         .map(each -> "*:*:*:" + each.role() + ":" + each.password() + "\n")
                         .collect(Collectors.joining()));
+        update(
+                secrets(),
+                credentials.accepted().stream()
+                        .map(each -> each.role() + " " + each.scramSecret() + "\n")
+                        .collect(Collectors.joining()));
+        update(path.resolve("roles.sql"), RoleScripts.REPAIR);
         update(path.resolve("role"), credentials.used().role());
         update(statusToken(), credentials.used().statusToken() + "\n");
     }

@@ -1,11 +1,17 @@
 package org.pgraft.credentials;
 
 import java.util.List;
+import org.pgraft.config.AccessRule;
+import org.pgraft.config.Sharing;
 
 /** The roles that the program pgraft creates in the database, and that a restore creates again. */
 public final class Roles {
     /** The group of the members and tokens. */
     public static final String MEMBERS = "pgraft_members";
+
+    /** The line in {@code pg_hba.conf} that admits this group. */
+    public static final String ACCESS =
+            "hostssl  replication,all  +" + MEMBERS + "  all  scram-sha-256" + Sharing.OWN_MARK;
 
     public static final String POOLER_PREFIX = "pgraft_pooler_";
     public static final String POOLER_FUNCTIONS = "pgraft_pooler_poll, pgraft_pooler_password";
@@ -21,4 +27,9 @@ public final class Roles {
             "log_min_duration_statement = -1");
 
     private Roles() {}
+
+    /** Whether a rule is {@link #ACCESS}, or one by which the operator has replaced it. */
+    public static boolean isForMembers(AccessRule rule) {
+        return !rule.isShared() && rule.names(AccessRule.USER, "+" + MEMBERS);
+    }
 }

@@ -11,6 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.pgraft.credentials.CredentialsDirectory;
 import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.RoleScripts;
 import org.pgraft.credentials.Roles;
 import org.pgraft.cutover.work.Job;
 import org.pgraft.cutover.work.OwnServer;
@@ -128,11 +129,13 @@ final class ClusterObjects {
                     new CredentialsDirectory(directory.get()).read().accepted()) {
                 roles.put(
                         generation.role(),
-                        "LOGIN SUPERUSER REPLICATION PASSWORD '" + generation.password() + "' VALID UNTIL 'infinity'");
+                        "LOGIN SUPERUSER REPLICATION PASSWORD '" + generation.scramSecret()
+                                + "' VALID UNTIL 'infinity'");
                 statements.add("GRANT " + Roles.MEMBERS + " TO \"" + generation.role() + "\"");
             }
         }
-        statements.add(RETIRE.formatted("pgraft_(member|token)_", String.join(",", roles.keySet())));
+        statements.add(RoleScripts.revoke(
+                RoleScripts.RESERVED + " AND rolname <> ALL ('{" + String.join(",", roles.keySet()) + "}')"));
     }
 
     /** @param sameCluster if not, the poolers of the backup remain */

@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.pgraft.config.HostPort;
 import org.pgraft.credentials.Roles;
+import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
@@ -103,11 +104,26 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
         if (!primary.is("SELECT true FROM pg_roles WHERE rolname = $1", role)) {
             primary.command("CREATE ROLE %I LOGIN", role);
         }
-        primary.command("GRANT CONNECT ON DATABASE %I TO %I", options.database, role);
         primary.command("GRANT EXECUTE ON FUNCTION " + Roles.POOLER_FUNCTIONS + " TO %I", role);
         Roles.POOLER_SETTINGS.forEach(setting -> primary.command("ALTER ROLE %I SET " + setting, role));
-        primary.command("ALTER ROLE %I PASSWORD %L", role, primary.scramSecret(password));
+        // See check_password() in login.c.
+        primary.rows("SET LOCAL application_name = 'pgraft pooler setup'");
+        primary.command("ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL 'infinity'", role, primary.scramSecret(password));
         primary.rows("COMMIT");
+        // Any role can lock the privileges of a database, with a GRANT that has no effect.
+        primary.attempt("GRANT CONNECT ON DATABASE %I TO %I", options.database, role)
+                .ifPresent(reason -> checkConnect(primary, reason));
+    }
+
+    private void checkConnect(Session primary, String reason) {
+        final String message = "an open transaction prevents GRANT CONNECT for " + options.role();
+        if (!primary.is("SELECT has_database_privilege($1, $2, 'CONNECT')", options.role(), options.database)) {
+            throw ToolException.failed(
+                            message,
+                            "Find it in pg_stat_activity or pg_prepared_xacts, end it, and repeat the command.")
+                    .withDetail(reason);
+        }
+        Output.warn(message + "; repeat this command before you revoke this privilege from PUBLIC");
     }
 
     /**

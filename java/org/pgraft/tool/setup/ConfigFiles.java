@@ -22,6 +22,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.pgraft.config.AccessRule;
 import org.pgraft.config.Sharing;
+import org.pgraft.credentials.Roles;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.failover.offline.ServerFiles;
 import org.pgraft.tool.cli.Plan;
@@ -39,9 +40,9 @@ final class ConfigFiles {
     /** Stands for bytes that are not UTF-8. */
     static final String UNREADABLE = "\uFFFD";
 
-    private static final String ADDED = "  # pgraft";
+    private static final String ADDED = Sharing.OWN_MARK;
     private static final String REPLACED = "#pgraft# ";
-    private static final String OWN_FILE = "pgraft.conf";
+    private static final String OWN_FILE = Sharing.OWN_FILE;
     private static final Pattern INCLUDE =
             Pattern.compile("(?i)\\s*include(_if_exists|_dir)?[\\s=]*(?:'([^']+)'|([^\\s#']+)).*", Pattern.DOTALL);
 
@@ -147,8 +148,8 @@ final class ConfigFiles {
     /** The first matching line of {@code pg_hba.conf} counts, so that of the members is at the top. */
     void admitMembers() throws IOException {
         // The operator can have restricted its addresses.
-        if (draft(access).stream().noneMatch(line -> line.endsWith(ADDED) && line.contains(MemberRoles.GROUP))) {
-            draft(access).add(0, MemberRoles.ACCESS + ADDED);
+        if (AccessRule.parse(draft(access)).stream().noneMatch(Roles::isForMembers)) {
+            draft(access).add(0, Roles.ACCESS);
         }
     }
 

@@ -201,14 +201,9 @@ public final class LeaveCommand implements Action {
             // The earlier settings can name standbys that no longer exist.
             session.rows("SET synchronous_commit = local");
             new MemberRoles(session).dropAll();
-            try {
-                session.rows("DROP EXTENSION IF EXISTS pgraft");
-            } catch (ToolException e) {
-                if (!MemberRoles.DEPENDENT_OBJECTS.equals(e.sqlState())) {
-                    throw e;
-                }
-                Output.warn(e.getMessage() + ": " + e.detail());
-            }
+            session.attempt("DROP EXTENSION IF EXISTS pgraft")
+                    .ifPresent(reason ->
+                            Output.warn("the extension is in use, so run DROP EXTENSION pgraft later: " + reason));
         }
     }
 }

@@ -63,6 +63,12 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     /** Fails if an operator has configured pgraft on this server. */
     void refuseOwnSettings() throws IOException {
         if (node.isEmpty() && files.hasMemberData() && files.isMember()) {
+            if (Files.exists(credentials.shared())) {
+                throw ToolException.failed(
+                        "postgresql.conf no longer includes the settings of this member",
+                        "Add the line include_if_exists = 'pgraft.conf', on Debian include_dir = 'conf.d', and repeat"
+                                + " the command.");
+            }
             throw ToolException.failed(
                     "this server is a member of a cluster that was set up by settings",
                     "Add servers to it with pgraft add, or first remove pgraft as the guide \"Uninstall\" describes.");

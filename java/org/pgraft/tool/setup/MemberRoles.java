@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.RoleScripts;
 import org.pgraft.credentials.Roles;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -21,17 +22,19 @@ import org.pgraft.tool.sql.Session;
  * superusers can change such roles. All methods can be repeated.
  */
 record MemberRoles(Session session) {
-    static final String DEPENDENT_OBJECTS = "2BP01";
     static final String GROUP = Roles.MEMBERS;
-    static final String ACCESS = "hostssl  replication,all  +" + GROUP + "  all  scram-sha-256";
 
     /** The password identifies the server, so no certificate is verified, whatever the user's files contain. */
     static final String SECURITY =
             "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/nonexistent";
 
-    private static final String ROLES =
-            "FROM pg_roles r JOIN pg_auth_members m ON m.member = r.oid WHERE m.roleid = to_regrole($1) AND"
-                    + " r.rolname ~ '^pgraft_(member|token)_'";
+    private static final String ROLES = "FROM pg_roles WHERE " + RoleScripts.RESERVED;
+
+    /** Sessions outlive their role. */
+    private static final String END_SESSIONS = """
+    SELECT pg_terminate_backend(pid, 2000) FROM pg_stat_activity LEFT JOIN pg_roles r ON r.oid = usesysid
+     WHERE usesysid IS NOT NULL AND pid <> pg_backend_pid() AND (r.oid IS NULL OR starts_with(rolname, $1))
+    """;
 
     /** Complete it with {@link Endpoint#at}. */
     static Endpoint login(String role, String password) {
@@ -49,17 +52,27 @@ record MemberRoles(Session session) {
         }
     }
 
-    /** Lets the members log in with these credentials. */
-    void admit(Generation generation) {
-        create(generation.role(), generation.password(), "infinity");
+    /** Admits the credentials that the primary accepts, and no others. It would do so by itself a little later. */
+    void repair() {
+        session.rows(RoleScripts.REPAIR);
     }
 
     /** The clock of the server determines the expiry. */
     Token createToken(Duration validity) {
         checkCommits();
-        drop(names("SELECT rolname " + ROLES + " AND rolvaliduntil < now() - interval '30 days'"));
-        final Token token = Token.create(now().plus(validity));
-        create(token.role(), token.secret(), token.expiry().toString());
+        repair();
+        session.rows(RoleScripts.revoke(RoleScripts.RESERVED + " AND rolvaliduntil < now() - interval '30 days'"));
+        hideStatements();
+        final String draft = "pgraft_new_" + Generation.random(8);
+        session.rows("BEGIN");
+        session.command("CREATE ROLE %I LOGIN SUPERUSER REPLICATION IN ROLE %I", draft, GROUP);
+        final String role = session.text(RoleScripts.TOKEN_NAME, draft);
+        final Token token =
+                new Token(role.substring(Token.ROLE_PREFIX.length()), Generation.random(16), now().plus(validity));
+        session.command("ALTER ROLE %I RENAME TO %I", draft, role);
+        session.command(
+                "ALTER ROLE %I PASSWORD %L VALID UNTIL %L", role, session.scramSecret(token.secret()), token.expiry());
+        session.rows("COMMIT");
         return token;
     }
 
@@ -71,16 +84,18 @@ record MemberRoles(Session session) {
     List<Row> tokens() {
         return session.rows(
                 "SELECT split_part(rolname, '_', 3) AS id, rolvaliduntil AS expires " + ROLES
-                        + " AND starts_with(rolname, $2) AND rolcanlogin AND rolvaliduntil > now() ORDER BY 2",
-                GROUP,
+                        + " AND starts_with(rolname, $1) AND rolcanlogin AND rolvaliduntil > now() ORDER BY 2",
                 Token.ROLE_PREFIX);
     }
 
     /** Drops roles of members and tokens, and ends their sessions. Returns their number. */
-    int dropIf(Predicate<String> unwanted) {
-        final List<String> roles =
-                names("SELECT rolname " + ROLES).stream().filter(unwanted).toList();
-        drop(roles);
+    private int dropIf(Predicate<String> unwanted) {
+        final List<String> roles = session.rows("SELECT rolname " + ROLES).stream()
+                .map(row -> row.text("rolname"))
+                .filter(unwanted)
+                .toList();
+        // Reserved names need no quotes.
+        drop("rolname = ANY ('{" + String.join(",", roles) + "}')");
         return roles.size();
     }
 
@@ -128,27 +143,20 @@ record MemberRoles(Session session) {
             if (session.unfenced().is("SELECT pg_last_wal_replay_lsn() < $1", droppedAt)) {
                 throw ToolException.unknown("it has not replayed the change", null);
             }
-            session.rows("""
-    SELECT pg_terminate_backend(pid, 2000) FROM pg_stat_activity LEFT JOIN pg_roles r ON r.oid = usesysid
-     WHERE usesysid IS NOT NULL
-       AND (r.oid IS NULL OR rolname ~ '^pgraft_(member|token)_' AND NOT rolcanlogin)
-    """);
+            session.rows(END_SESSIONS, RoleScripts.REVOKED_PREFIX);
             return true;
         }
     }
 
     void dropAll() {
-        dropIf(role -> true);
-        if (exists(GROUP)) {
-            drop(List.of(GROUP));
-        }
+        drop(RoleScripts.RESERVED + " OR rolname = '" + GROUP + "'");
     }
 
     /** Returns an id that no node has had. The comment on the group records it, also after the node is removed. */
     int nextNodeId() {
         checkCommits();
         session.rows("BEGIN");
-        session.rows("LOCK pg_shdescription IN EXCLUSIVE MODE");
+        session.rows(RoleScripts.LOCK);
         final String id = session.text("""
     SELECT 1 + greatest((SELECT max(node_id) FROM pgraft_members()),
         substring(shobj_description(to_regrole($1), 'pg_authid') FROM '[0-9]{1,6}$')::integer)
@@ -174,12 +182,8 @@ record MemberRoles(Session session) {
         }
     }
 
-    private void create(String role, String password, String expiry) {
-        checkGroup();
-        if (!exists(GROUP)) {
-            session.command("CREATE ROLE %I SUPERUSER", GROUP);
-        }
-        // With the SCRAM secret, a reader of the log could pose as the cluster.
+    /** With the SCRAM secret, a reader of the log could pose as the cluster. */
+    private void hideStatements() {
         for (String setting : List.of(
                 "log_statement = none",
                 "log_min_duration_statement = -1",
@@ -190,43 +194,18 @@ record MemberRoles(Session session) {
                 "track_activities = off")) {
             session.rows("SET " + setting);
         }
-        session.rows("BEGIN");
-        if (!exists(role)) {
-            session.command("CREATE ROLE %I IN ROLE %I", role, GROUP);
-        } else if (!names("SELECT rolname " + ROLES).contains(role)) {
-            throw ToolException.failed(
-                    "the role " + role + " does not belong to " + GROUP, "Drop it, and repeat the command.");
-        }
-        session.command(
-                "ALTER ROLE %I LOGIN SUPERUSER REPLICATION PASSWORD %L VALID UNTIL %L",
-                role, session.scramSecret(password), expiry);
-        session.rows("COMMIT");
     }
 
-    private void drop(List<String> roles) {
-        for (String role : roles) {
-            session.command("ALTER ROLE %I NOLOGIN PASSWORD NULL", role);
-            // Sessions would outlive the role.
-            session.rows("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = $1", role);
-            try {
-                session.command("DROP ROLE IF EXISTS %I", role);
-            } catch (ToolException e) {
-                // Any user can grant something to the role.
-                if (!DEPENDENT_OBJECTS.equals(e.sqlState())) {
-                    throw e;
-                }
-                Output.warn("the role " + role + " is disabled, but not dropped: " + e.detail());
+    private void drop(String condition) {
+        final List<Row> roles = session.rows("SELECT oid, rolname FROM pg_roles WHERE " + condition);
+        session.rows(RoleScripts.revoke(condition));
+        session.rows(END_SESSIONS, RoleScripts.REVOKED_PREFIX);
+        for (Row role : roles) {
+            final String remaining = session.text("SELECT rolname FROM pg_roles WHERE oid = $1", role.text("oid"));
+            if (remaining != null) {
+                Output.warn("the role " + role.text("rolname") + " is disabled, but remains as " + remaining
+                        + ", because objects or open transactions refer to it");
             }
         }
-    }
-
-    private boolean exists(String role) {
-        return session.is("SELECT true FROM pg_roles WHERE rolname = $1", role);
-    }
-
-    private List<String> names(String query) {
-        return session.rows(query, GROUP).stream()
-                .map(row -> row.text("rolname"))
-                .toList();
     }
 }

@@ -116,7 +116,7 @@ public final class RotateCommand implements Action {
     private void admit(Generation generation) throws IOException, InterruptedException {
         final Primary primary = machine.primary();
         final String end = primary.ask(session -> {
-            new MemberRoles(session).admit(generation);
+            new MemberRoles(session).repair();
             return session.text("SELECT pg_current_wal_flush_lsn()");
         });
         primary.run(session -> {
@@ -124,7 +124,7 @@ public final class RotateCommand implements Action {
                 throw ToolException.failed("a failover has lost the new role", "Repeat the command.");
             }
             if (session.is(
-                    "SELECT true FROM pg_stat_replication WHERE usename ~ '^pgraft_member_' AND"
+                    "SELECT true FROM pg_stat_replication WHERE usename ~ '^pgraft_member_' IS NOT FALSE AND"
                             + " application_name ~ '^pgraft_' AND flush_lsn < $1",
                     end)) {
                 throw ToolException.unknown(

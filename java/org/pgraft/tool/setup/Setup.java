@@ -5,13 +5,11 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.config.HostPort;
 import org.pgraft.credentials.CredentialsDirectory;
-import org.pgraft.credentials.Generation;
+import org.pgraft.credentials.ImageCertificate;
 import org.pgraft.credentials.SharedCredentials;
 import org.pgraft.disk.DurableFile;
 import org.pgraft.tool.cli.Output;
@@ -124,8 +122,11 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
                 .noneMatch(List.of("*", node.host().contains(":") ? "::" : "0.0.0.0", node.host())::contains)) {
             config.set("listen_addresses", "*");
         }
-        if (server.setting("ssl").equals("off")) {
+        final boolean withoutTls = server.setting("ssl").equals("off");
+        if (withoutTls) {
             config.set("ssl", "on");
+        }
+        if (withoutTls || ImageCertificate.SNAKEOIL.isIn(server.data().resolve(server.setting("ssl_cert_file")))) {
             config.set("ssl_cert_file", certificate);
             config.set("ssl_key_file", certificate);
         }
@@ -182,19 +183,10 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
      */
     void open(Output out, Plan.Step last) throws IOException, InterruptedException {
         out.say("waiting for the primary");
-        final Set<String> current =
-                shared.accepted().stream().map(Generation::role).collect(Collectors.toSet());
         final Primary primary = machine.primary();
         primary.run(session -> {
             session.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");
-            final MemberRoles roles = new MemberRoles(session);
-            // The database can come from a backup, or from an earlier cluster.
-            if (!session.is(
-                    "SELECT true FROM pg_roles WHERE rolname = $1",
-                    shared.used().role())) {
-                roles.dropIf(role -> !current.contains(role));
-            }
-            roles.admit(shared.used());
+            new MemberRoles(session).repair();
         });
         DurableFile.replace(machine.credentials().formed(node.clusterId()), new byte[0], "rw-------");
         out.say(primary.ask(session -> session.text("SELECT coalesce(pgraft_primary(), $1)", node.name()))

@@ -9,7 +9,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.pgraft.config.HostPort;
-import org.pgraft.credentials.Generation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
@@ -29,10 +28,6 @@ record Token(String id, String secret, Instant expiry) {
 
     private static final Pattern FORMAT =
             Pattern.compile("([0-9a-f]{8})\\.([0-9a-f]{32})\\.([0-9a-f]{8,10})[0-9a-f]{4}");
-
-    static Token create(Instant expiry) {
-        return new Token(Generation.random(4), Generation.random(16), expiry);
-    }
 
     static Token parse(String text) {
         final Matcher parts = FORMAT.matcher(text.strip());

@@ -42,6 +42,8 @@ final class Libpq {
 
     static native Pointer PQsetNoticeReceiver(Pointer connection, NoticeReceiver receiver, Pointer argument);
 
+    static native int PQserverVersion(Pointer connection);
+
     static native int PQsocket(Pointer connection);
 
     static native int PQsendQueryParams(

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -49,11 +50,21 @@ public final class Session implements AutoCloseable {
                     "default_transaction_isolation=read\\ committed",
                     "synchronous_commit=on",
                     "DateStyle=ISO",
+                    "IntervalStyle=postgres",
+                    "extra_float_digits=1",
+                    "jit=off",
+                    "max_parallel_workers_per_gather=0",
+                    "temp_tablespaces=",
                     "local_preload_libraries=",
                     "client_min_messages=error");
 
     /** Time for the server to report that its own limit has passed. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
+
+    private static final int TRANSACTION_TIMEOUT_SINCE = 170000;
+
+    /** The SQLSTATEs for a lock that is not available, and for dependent objects. */
+    private static final List<String> IN_USE = List.of("55P03", "2BP01");
 
     private static final short POLLIN = 1;
 
@@ -88,12 +99,27 @@ public final class Session implements AutoCloseable {
         if (rootForbidden && Libpq.geteuid() == 0) {
             throw new IllegalStateException("a command must give up root before it connects to a server");
         }
+        final Session session = logIn(endpoint, OPTIONS);
+        // Older servers would refuse this setting in the options.
+        if (Libpq.PQserverVersion(session.connection) >= TRANSACTION_TIMEOUT_SINCE) {
+            try {
+                session.rows("SET transaction_timeout = 0");
+            } catch (ToolException ended) {
+                session.close();
+                // The limit can be too short even for that statement.
+                return logIn(endpoint, OPTIONS + " -c transaction_timeout=0").withWarnings();
+            }
+        }
+        return session.withWarnings();
+    }
+
+    private static Session logIn(Endpoint endpoint, String options) {
         final Map<String, String> parameters = new HashMap<>(endpoint.parameters());
         parameters.putIfAbsent("connect_timeout", System.getenv().getOrDefault("PGCONNECT_TIMEOUT", "5"));
         // The options of the operator come last, and take precedence.
         parameters.put(
                 "options",
-                OPTIONS + " "
+                options + " "
                         + parameters.getOrDefault("options", System.getenv().getOrDefault("PGOPTIONS", "")));
         parameters.put("client_encoding", "SQL_ASCII");
         parameters.put("fallback_application_name", "pgraft");
@@ -102,22 +128,34 @@ public final class Session implements AutoCloseable {
                 Memory values = CStrings.array(parameters.values())) {
             session = new Session(endpoint, Libpq.PQconnectdbParams(names, values, 0));
         }
-        try {
-            if (Libpq.PQstatus(session.connection) != Libpq.CONNECTION_OK) {
+        if (Libpq.PQstatus(session.connection) != Libpq.CONNECTION_OK) {
+            try (session) {
                 throw refused(session.lastError());
             }
-            Libpq.PQsetNoticeReceiver(session.connection, session.warnings, null);
-            // Warnings during the login could contain text of the owner of the database.
-            session.rows("SET client_min_messages = warning");
-            return session;
+        }
+        Libpq.PQsetNoticeReceiver(session.connection, session.warnings, null);
+        return session;
+    }
+
+    /** Warnings during the login could contain text of the owner of the database. */
+    private Session withWarnings() {
+        try {
+            rows("SET client_min_messages = warning");
+            return this;
         } catch (ToolException e) {
-            session.close();
+            close();
             throw e;
         }
     }
 
     /** libpq has no SQLSTATE for a failed connection. */
     private static ToolException refused(String message) {
+        if (message.contains("transaction timeout")) {
+            return ToolException.notAccepted(
+                    message,
+                    "The server's transaction_timeout is too short for a login. Remove it from postgresql.conf or"
+                            + " postgresql.auto.conf, and reload the server.");
+        }
         if (message.contains("session is read-only")) {
             return ToolException.notAccepted(
                     message,
@@ -234,6 +272,27 @@ public final class Session implements AutoCloseable {
                         .mapToObj(number -> "$" + number + "::text")
                         .collect(Collectors.joining(", ", "SELECT format(", ")")),
                 parameters.toArray()));
+    }
+
+    /**
+     * Runs a {@link #command} that locks or objects of applications can prevent. Call it outside of a transaction.
+     *
+     * @return the error if they have
+     */
+    public Optional<String> attempt(String format, Object... values) {
+        rows("BEGIN");
+        rows("SET LOCAL lock_timeout = '2s'");
+        try {
+            command(format, values);
+        } catch (ToolException e) {
+            if (e.sqlState() == null || !IN_USE.contains(e.sqlState())) {
+                throw e;
+            }
+            rows("ROLLBACK");
+            return Optional.of(e.getMessage() + (e.detail() == null ? "" : ": " + e.detail()));
+        }
+        rows("COMMIT");
+        return Optional.empty();
     }
 
     /** The SCRAM secret for {@code PASSWORD} in a command, so that the server never receives the password. */

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.FailoverCluster;
@@ -47,6 +48,29 @@ final class PoolerSetupTest extends ClusterTest {
                     assertEquals("later", session.text("SELECT current_database()"));
                 }
             }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void when_there_are_locks_defaults_and_old_dumps_then_the_pooler_works(FailoverCluster cluster) throws Exception {
+        try (TestPooler pooler = TestPooler.prepared(cluster);
+                Session admin = cluster.connect()) {
+            admin.run("BEGIN; SET LOCAL role = app; GRANT CONNECT ON DATABASE postgres TO app");
+            assertTrue(pooler.setUp().orFail("setup").text().contains("an open transaction"));
+            admin.run("ROLLBACK");
+
+            String change = "ALTER ROLE " + TestPooler.ROLE;
+            String secret = "SELECT quote_literal(rolpassword) FROM pg_authid WHERE rolname = ?";
+            admin.run(change + " PASSWORD " + admin.text(secret, TestPooler.ROLE));
+            assertEquals(
+                    "42939",
+                    admin.failure(change + " PASSWORD " + admin.text(secret, "app"))
+                            .getSQLState());
+            admin.run(change + " SET local_preload_libraries = missing");
+
+            pooler.run();
+            pooler.connect().close();
         }
     }
 

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.credentials.Roles;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
@@ -57,7 +58,7 @@ final class ConfigFilesTest {
         assertEquals("#pgraft# ssl = 'off'\n", read("postgresql.auto.conf"));
         assertEquals("pgraft.name = 'a''b\\\\'\n", read("conf.d/pgraft.conf"));
         assertTrue(read("postgresql.conf").endsWith("#pgraft# PGRAFT.name = late\n"));
-        assertEquals(MemberRoles.ACCESS + "  # pgraft\nhost all all all reject\n", read("pg_hba.conf"));
+        assertEquals(Roles.ACCESS + "\nhost all all all reject\n", read("pg_hba.conf"));
 
         edit(ConfigFiles::undo);
         for (Map.Entry<String, String> file : before.entrySet()) {

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.config.Sharing;
+import org.pgraft.credentials.Roles;
 
 /** What {@code pgraft init} shares, and what it removes afterwards. */
 final class TakeOverTest {
@@ -20,7 +21,7 @@ final class TakeOverTest {
 
     private static AccessLines access(String... rules) {
         return new AccessLines(
-                Stream.concat(Stream.of(MemberRoles.ACCESS), Stream.of(rules)).toList(), List.of(), "postgres");
+                Stream.concat(Stream.of(Roles.ACCESS), Stream.of(rules)).toList(), List.of(), "postgres");
     }
 
     @Test
