@@ -54,6 +54,11 @@ exec_as() {
 	exec env "${others[@]}" setsid --wait setpriv --reuid "$1" --regid "$(id -g "$1")" --init-groups "${@:2}"
 }
 
+# as_server COMMAND…: runs a command that reads from the servers, or from their files, which could be links
+as_server() {
+	(cd / && exec_as "$(server_user)" "$@") </dev/null 2>&1 | cat
+}
+
 port_in_use() { # port_in_use PORT: succeeds if a program on this machine listens on the port
 	(exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null
 }
