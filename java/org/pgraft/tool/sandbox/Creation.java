@@ -35,12 +35,7 @@ final class Creation {
             DurableFile.delete(sandbox.sockets());
         }
         NewSandbox.deleteAllExcept(directory.resolve(Sandbox.FILE));
-        DurableFile.deleteContent(directory);
-        if (Files.isWritable(directory.getParent())) {
-            Files.delete(directory);
-        } else {
-            RootHelper.call(SandboxSteps.REMOVE);
-        }
+        NewSandbox.remove(directory);
     }
 
     @Command(

@@ -81,9 +81,18 @@ final class NewSandbox {
     Sandbox prepare(boolean failover, Output out) throws IOException, InterruptedException {
         check();
         RootHelper.allow(SandboxSteps.class, option.directory());
+        final boolean created = Files.notExists(option.directory());
         final Path directory = claim(option.directory());
         // This runs programs, which can belong to the user of the servers.
-        final Installation installation = installation();
+        final Installation installation;
+        try {
+            installation = installation();
+        } catch (ToolException | IOException e) {
+            if (created) {
+                remove(directory);
+            }
+            throw e;
+        }
         final Path run = directory.resolve("run");
         final List<String> common = new ArrayList<>();
         // Two clusters must not have the same id.
@@ -130,6 +139,16 @@ final class NewSandbox {
     static void complete(Sandbox sandbox) throws IOException {
         sandbox.save();
         Files.delete(sandbox.directory().resolve(INCOMPLETE));
+    }
+
+    /** Deletes the directory of a sandbox. Its parent can belong to root. */
+    static void remove(Path directory) throws IOException, InterruptedException {
+        DurableFile.deleteContent(directory);
+        if (Files.isWritable(directory.getParent())) {
+            Files.delete(directory);
+        } else {
+            RootHelper.call(SandboxSteps.REMOVE);
+        }
     }
 
     static void deleteAllExcept(Path kept) throws IOException {

@@ -321,7 +321,7 @@ final class SandboxTest {
                 "--dsn",
                 "host=" + String.join(",", socket, socket, socket) + " port="
                         + tool().json(".nodes | map(.port | tostring) | join(\",\")", "sandbox", "status")
-                        + " user=postgres dbname=postgres");
+                        + " user=postgres dbname=postgres passfile=" + parent + "/cluster/pgpass");
 
         Await.until(
                 "the doctor finds no problems", () -> remote.text("doctor").equals("no problems found on n1 n2 n3"));
