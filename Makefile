@@ -98,6 +98,7 @@ install: all ## install pgraft into the PostgreSQL server, with links in prefix 
 
 # The links stay if they belong to another version of PostgreSQL.
 uninstall: ## undo install
+	$(if $(DESTDIR),,@tools/require_unused "$$($(PG_CONFIG) --bindir)" "$$($(PG_CONFIG) --pkglibdir)/pgraft.so")
 	$(PGXS_MAKE) uninstall
 	@for each in $(LINKS); do link='$(DESTDIR)$(prefix)'/$${each#*:}; [ -e "$$link" ] || rm -f "$$link"; done
 
@@ -191,7 +192,7 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 # Man pages must not cause warnings in man, nor in mandoc if it is installed.
 lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
-	shellcheck -x -P scripts scripts/* tools/pgraft tools/class_archive .ci/run packaging/container/entrypoint \
+	shellcheck -x -P scripts scripts/* $(filter-out %.md,$(wildcard tools/*)) .ci/run packaging/container/entrypoint \
 		$(addprefix tests/,analyze check coverage/run style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/releases/boot tests/releases/build \
 		$(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)

@@ -114,7 +114,7 @@ public final class ExistingCluster {
 
     /** What else an operator can do about {@link #describe}: the other member can belong to an earlier cluster. */
     public String hint() {
-        return isKnown() ? Errors.START_OVER : "";
+        return isKnown() ? Errors.FORM_AGAIN : "";
     }
 
     private String replaceCommand() {

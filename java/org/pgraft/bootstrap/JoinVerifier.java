@@ -32,6 +32,9 @@ import org.pgraft.peer.ConnectionFailure;
  * The monitor guards the responses and is not held while members are contacted.
  */
 public final class JoinVerifier {
+    private static final String LAST_MEMBER =
+            "If only this server still has the data, stop the others, and run pgraft recover here.";
+
     private final int self;
     private final IdentityFiles identity;
     private final PresentedDirectory shown;
@@ -218,7 +221,8 @@ public final class JoinVerifier {
         return Stream.concat(
                         Stream.of(
                                         silent.isEmpty() ? "" : "Start the servers that are down.",
-                                        foreign ? Errors.START_OVER : "")
+                                        foreign ? LAST_MEMBER : "",
+                                        foreign ? Errors.FORM_AGAIN : "")
                                 .filter(hint -> !hint.isEmpty()),
                         silent.values().stream()
                                 .flatMap(address -> handshakeClient.failure(address).stream())

@@ -23,9 +23,13 @@ public final class Errors {
                     + " pgraft.port, start it, and run pgraft_add_node() on a member. If pgraft init has"
                     + " created the cluster, only run pgraft join there.";
 
-    /** For new servers that find the pgraft directories of an earlier cluster. */
-    public static final String START_OVER =
-            "If all servers are new, follow \"Start over\" in the guide \"Set up failover\".";
+    /**
+     * For new servers that find the pgraft directories of an earlier cluster. It deletes nothing, because a server
+     * cannot know whether the others are new.
+     */
+    public static final String FORM_AGAIN =
+            "If all servers are new, stop them, move away their pgraft directories and the files pgraft.identity in"
+                    + " their data directories, and start them.";
 
     /** What to do about a server that runs, but does not take part in the cluster. */
     public static final String RUN_DOCTOR =

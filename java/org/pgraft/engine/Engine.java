@@ -401,7 +401,9 @@ public final class Engine {
         }
         return current.joinVerifier().waitReason().isPresent()
                 ? current.joinVerifier().waitHint()
-                : network.existing().hint();
+                : current.isMember()
+                        ? "Wait. This can take minutes on a slow disk."
+                        : network.existing().hint();
     }
 
     /** Why the engine failed. A failed engine has stopped participating. Empty if it has not failed. */

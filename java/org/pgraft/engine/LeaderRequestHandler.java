@@ -116,14 +116,14 @@ final class LeaderRequestHandler implements LeaderClient.Here {
             case REMOVE_NODE -> {
                 final AdminRequest.RemoveNode remove = (AdminRequest.RemoveNode) request;
                 final Supplier<CompletableFuture<Answer>> change = () -> membership.remove(remove.node(), timeoutNanos);
-                yield remove.force() ? change.get() : unlessPrimary(remove.node(), change);
+                yield unlessNeeded(remove.node(), remove.force(), change);
             }
             case REPLACE_NODE -> {
                 final AdminRequest.ReplaceNode replace = (AdminRequest.ReplaceNode) request;
                 final Supplier<CompletableFuture<Answer>> change = () ->
                         membership.replace(replace.old(), replace.node(), replace.host(), replace.port(), timeoutNanos);
                 // A member that is replaced by itself has lost its directory, or nothing changes.
-                yield replace.old() == replace.node() ? change.get() : unlessPrimary(replace.old(), change);
+                yield replace.old() == replace.node() ? change.get() : unlessNeeded(replace.old(), false, change);
             }
             case FAILOVER_ORDER, CUTOVER_ORDER -> order(request, timeoutNanos);
             case TRANSFER -> membership.transferLeadership(((AdminRequest.Transfer) request).node(), timeoutNanos);
@@ -131,9 +131,10 @@ final class LeaderRequestHandler implements LeaderClient.Here {
     }
 
     /** Carries out a change that removes a member, or refuses it. */
-    private CompletableFuture<Answer> unlessPrimary(int node, Supplier<CompletableFuture<Answer>> change) {
+    private CompletableFuture<Answer> unlessNeeded(
+            int node, boolean force, Supplier<CompletableFuture<Answer>> change) {
         return store.get()
-                .map(open -> operators.unlessPrimary(node, open, change))
+                .map(open -> operators.unlessNeeded(node, force, open, change))
                 .orElseGet(LeaderRequestHandler::notLeader);
     }
 

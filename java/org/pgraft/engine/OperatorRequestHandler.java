@@ -16,6 +16,7 @@ import org.pgraft.common.Errors;
 import org.pgraft.cutover.CutoverOrders;
 import org.pgraft.cutover.CutoverView;
 import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.MemberRemoval;
 import org.pgraft.failover.OperatorRequests;
 import org.pgraft.failover.Rules;
 import org.pgraft.failover.condition.Obstacle;
@@ -78,12 +79,13 @@ final class OperatorRequestHandler {
         return !enabled || failover.knowsServers();
     }
 
-    /** Carries out a change that removes a member, or refuses it because the member is the primary. */
-    CompletableFuture<Answer> unlessPrimary(int node, Store open, Supplier<CompletableFuture<Answer>> change) {
+    /** Carries out a change that removes a member, unless {@link MemberRemoval} refuses it. */
+    CompletableFuture<Answer> unlessNeeded(
+            int node, boolean force, Store open, Supplier<CompletableFuture<Answer>> change) {
         try {
             if (enabled) {
                 final FailoverState state = failover.stateOf(open);
-                requests.checkRemoval(node, state, failover.cluster(state));
+                new MemberRemoval(new Rules(), state, failover.cluster(state), names).check(node, force);
             }
             return change.get();
         } catch (PgraftException e) {

@@ -340,26 +340,6 @@ public final class OperatorRequests {
         return state.orders().withRestart(RollingRestart.begin(state.version() + 1, pendingOnly, running));
     }
 
-    /* ---------- removal of a member ---------- */
-
-    /**
-     * Checks that a member is not the primary. One that does not respond can be removed.
-     *
-     * @throws PgraftException if it is the primary
-     */
-    public void checkRemoval(int node, FailoverState state, Cluster cluster) throws PgraftException {
-        if (node == state.primary()
-                && hasPrimary(state, cluster)
-                && cluster.reports().containsKey(node)) {
-            throw refused(
-                    "server \"" + names.apply(node) + "\" is the primary",
-                    "Without it, nobody could write until another server takes over.",
-                    "Run SELECT pgraft_switchover() first. If the primary cannot hand over, stop it, or run SELECT"
-                            + " pgraft_remove_node("
-                            + node + ", force => true).");
-        }
-    }
-
     /* ---------- common checks ---------- */
 
     private static boolean hasPrimary(FailoverState state, Cluster cluster) {

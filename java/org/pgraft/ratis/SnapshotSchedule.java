@@ -1,5 +1,6 @@
 package org.pgraft.ratis;
 
+import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -90,7 +91,9 @@ final class SnapshotSchedule implements Snapshots {
 
     @Override
     public CompletableFuture<Long> now(Store store) {
-        return start(store);
+        return store.position().index() < 0
+                ? CompletableFuture.failedFuture(new IOException("no log entry has been applied yet"))
+                : start(store);
     }
 
     private CompletableFuture<Long> start(Store store) {

@@ -16,9 +16,8 @@ public final class NoLeader {
 
     private static final Obstacle NO_MEMBER = new Obstacle(
             "this server is not a member of a cluster yet",
-            "If pgraft join was interrupted, repeat it. Otherwise run pgraft_add_node() on a member, or"
-                    + " pgraft_replace_node() if this server was a member before. "
-                    + Errors.START_OVER);
+            "If it has just started, wait. If pgraft join was interrupted, repeat it. Otherwise run"
+                    + " pgraft_add_node() on a member, or pgraft_replace_node() if this server was a member before.");
 
     /** For a server that was removed while it ran. */
     public static final Obstacle REMOVED = new Obstacle(

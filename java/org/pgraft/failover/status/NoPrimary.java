@@ -217,7 +217,7 @@ public final class NoPrimary {
     private String withoutCandidate() {
         final boolean replaced = cluster.reports().keySet().containsAll(cluster.members())
                 && cluster.reports().values().stream().noneMatch(state::isCopy);
-        return replaced ? Errors.START_OVER : "No other server has a complete copy of the data.";
+        return replaced ? Errors.FORM_AGAIN : "No other server has a complete copy of the data.";
     }
 
     /**

@@ -53,7 +53,7 @@ public final class SnapshotWriter {
             DurableFile.sync(file);
             DurableFile.sync(scratch);
             final LogPosition position = position(file);
-            if (position.index() < Math.max(0, before.index())
+            if (position.index() < before.index()
                     || position.index() > store.position().index()) {
                 throw new StoreFailedException(
                         "the snapshot \"" + file + "\" has an unexpected log index: " + position.index());

@@ -117,6 +117,7 @@ public final class LeaveCommand implements Action {
         } else if (!onlyVoter && files.hasMemberData()) {
             plan.note("warning: the cluster is not changed; if the member " + node.name()
                     + " is gone, use pgraft remove");
+            plan.note("warning: if the cluster waits for this server, it loses the commits that no other member has");
         }
         return onlyVoter || (node.first() && !files.hasMemberData() && !files.isMember()) || hasOwnData(machine)
                 ? Outcome.ALONE

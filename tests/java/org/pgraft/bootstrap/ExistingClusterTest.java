@@ -59,7 +59,7 @@ final class ExistingClusterTest {
         assertEquals("", existing.hint());
         existing.foundMember(2);
         pass(60_000);
-        assertTrue(existing.hint().contains(Errors.START_OVER), "the other member can belong to an earlier cluster");
+        assertTrue(existing.hint().contains(Errors.FORM_AGAIN), "the other member can belong to an earlier cluster");
         assertEquals(
                 "cluster \"pgraft\" already exists",
                 existing.objection().orElseThrow().message());

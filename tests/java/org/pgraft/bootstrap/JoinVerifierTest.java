@@ -95,7 +95,10 @@ class JoinVerifierTest {
                         "waits for a majority of the members; these servers run, but are not members of its cluster:"
                                 + " n2, n3"),
                 verifier.status());
-        assertEquals(Errors.START_OVER, verifier.waitHint());
+        assertEquals(
+                "If only this server still has the data, stop the others, and run pgraft recover here. "
+                        + Errors.FORM_AGAIN,
+                verifier.waitHint());
     }
 
     @Test

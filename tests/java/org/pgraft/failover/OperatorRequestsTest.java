@@ -243,18 +243,52 @@ final class OperatorRequestsTest {
 
     @Test
     void when_a_member_is_removed_then_it_is_not_the_primary() throws PgraftException {
-        final Failure refused = assertThrows(PgraftException.class, () -> requests.checkRemoval(1, state, cluster()))
-                .failure();
+        final Failure refused =
+                assertThrows(PgraftException.class, () -> remove(1, false)).failure();
         assertEquals("server \"n1\" is the primary", refused.message());
         assertTrue(refused.hint().contains("SELECT pgraft_switchover()"), refused.hint());
         assertTrue(refused.hint().contains("SELECT pgraft_remove_node(1, force => true)"), refused.hint());
-        requests.checkRemoval(2, state, cluster());
+        remove(2, false);
 
         reports.remove(1);
-        requests.checkRemoval(1, state, cluster());
+        remove(1, false);
         losePrimary();
-        requests.checkRemoval(1, state, cluster());
-        requests.checkRemoval(1, FailoverState.INITIAL, cluster());
+        remove(1, false);
+        state = FailoverState.INITIAL;
+        remove(1, false);
+    }
+
+    @Test
+    void when_only_the_primary_has_the_last_commits_then_not_even_force_removes_it() throws PgraftException {
+        remove(1, true);
+        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0)));
+        assertLastCopy(1, "Retry when another server is the primary");
+        remove(2, false);
+
+        losePrimary();
+        standby(3, 501 * MB, 100);
+        assertLastCopy(1, "pgraft failover n3 --accept-data-loss");
+    }
+
+    @Test
+    void when_an_election_needs_a_standby_then_it_is_not_removed() {
+        losePrimary();
+        assertLastCopy(2, "Retry when another server is the primary");
+        reports.remove(2);
+        assertLastCopy(2, "pgraft failover n3 --accept-data-loss");
+        reports.remove(3);
+        assertLastCopy(2, "restore a backup");
+    }
+
+    private void assertLastCopy(int node, String hint) {
+        final Failure refused =
+                assertThrows(PgraftException.class, () -> remove(node, true)).failure();
+        assertEquals("server \"n" + node + "\" may have commits that no other server has", refused.message());
+        assertTrue(refused.hint().contains(hint), refused.hint());
+    }
+
+    private void remove(int node, boolean force) throws PgraftException {
+        new MemberRemoval(new Rules(), state, cluster(), id -> "n" + id).check(node, force);
     }
 
     @Test

@@ -211,13 +211,39 @@ final class FormationTest extends ClusterTest {
         for (TestNode node : first) {
             Await.until(
                     node + " names the remedy",
-                    () -> node.text("SHOW pgraft.problem").contains(Errors.START_OVER));
+                    () -> node.text("SHOW pgraft.problem").contains(Errors.FORM_AGAIN));
         }
 
         last.stop("fast");
         replace(cluster, last);
         last.startServer();
         cluster.awaitStreaming();
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_hint_for_new_servers_is_followed_although_one_has_data_then_the_data_stays() throws Exception {
+        FailoverCluster cluster = FailoverCluster.started(Map.of());
+        closeAfterTest(cluster.cluster());
+        TestNode last = cluster.primary();
+        last.rows("CREATE TABLE kept AS SELECT 1 AS id");
+        for (TestNode node : cluster.standbys()) {
+            node.stop("fast");
+            replace(cluster, node);
+        }
+        last.stop("fast");
+        cluster.startAll();
+        Await.until("there is a hint", () -> last.text("SHOW pgraft.problem").contains(Errors.FORM_AGAIN));
+
+        for (TestNode node : cluster.nodes()) {
+            node.stop("fast");
+            node.host()
+                    .run("rm", "-rf", node.engineData(), node.data() + "/pgraft.identity")
+                    .orFail("rm");
+        }
+        cluster.startAll();
+        cluster.awaitStreaming();
+        assertEquals(1, cluster.primary().number("TABLE kept"));
     }
 
     private static void replace(FailoverCluster cluster, TestNode node) {

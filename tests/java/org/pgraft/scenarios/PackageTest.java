@@ -111,7 +111,10 @@ final class PackageTest extends PackageFixture {
         assertEquals("no problems found on n1", root(machine, "pgraft doctor --dir /srv/tool"));
         root(machine, "pgraft sandbox destroy --dir /srv/tool --yes");
 
-        root(machine, "pg_ctlcluster 17 main stop && rm /etc/postgresql/17/main/conf.d/pgraft.conf");
+        root(machine, "pg_ctlcluster 17 main stop");
+        String refusal = root(machine, "! apt-get remove -qq -y " + PACKAGE + " 2>&1");
+        assertTrue(refusal.contains("would not start without pgraft"), refusal);
+        root(machine, "rm /etc/postgresql/17/main/conf.d/pgraft.conf");
         root(machine, "apt-get remove -qq -y " + PACKAGE + " && apt-get purge -qq -y " + POOLER);
         assertEquals(
                 "/var/lib/postgresql/17/main.pgraft",

@@ -79,6 +79,16 @@ final class SnapshotTest {
         assertEquals(store.hash(), installed.hash(), "the log brings it up to date");
     }
 
+    /** A rescue applies the whole log to such a copy, after a power failure before the first snapshot. */
+    @Test
+    void when_a_store_has_applied_nothing_then_it_can_be_copied() throws Exception {
+        try (Store empty = receiver.open(Optional.empty())) {
+            assertEquals(
+                    empty.position(),
+                    SnapshotWriter.write(empty, temporary.resolve("copy")).position());
+        }
+    }
+
     @Test
     void when_a_snapshot_fails_then_its_files_are_deleted() throws Exception {
         store.put("k", "a");

@@ -37,7 +37,8 @@ final class NoLeaderTest {
         assertFalse(withoutLeader(2, Map.of()).hint().isEmpty());
         final Obstacle added = NoLeader.explain(0, Map.of(), 0, node -> "n" + node);
         assertEquals("this server is not a member of a cluster yet", added.cause());
-        assertTrue(added.hint().contains("pgraft_add_node()") && added.hint().contains(Errors.START_OVER), added::hint);
+        assertTrue(
+                added.hint().contains("pgraft_add_node()") && !added.hint().contains(Errors.FORM_AGAIN), added::hint);
     }
 
     private static Obstacle withoutLeader(int leader, Map<Integer, Obstacle> silent) {

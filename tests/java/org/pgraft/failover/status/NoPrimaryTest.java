@@ -152,7 +152,7 @@ final class NoPrimaryTest {
         assertTrue(refused.getMessage().contains("may lack acknowledged commits"), refused::getMessage);
 
         replace(3);
-        assertTrue(obstacle().hint().endsWith(Errors.START_OVER), obstacle().hint());
+        assertTrue(obstacle().hint().endsWith(Errors.FORM_AGAIN), obstacle().hint());
     }
 
     @Test
