@@ -237,7 +237,7 @@ define_tls(void)
 	define_text("pgraft.credentials_dir", "Directory with the credentials that pgraft renews and replaces.",
 				"The commands pgraft init and pgraft join create it.", &pgraft_credentials_dir, "", PGC_POSTMASTER,
 				GUC_SUPERUSER_ONLY, NULL);
-	define_switch("pgraft.allow_insecure", "Allow connections between machines without TLS.", NULL, NULL, false,
+	define_switch("pgraft.allow_insecure", "Allow failover and remote members without TLS.", NULL, NULL, false,
 				  PGC_POSTMASTER, NULL);
 }
 

@@ -14,7 +14,7 @@ RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb \
- && install -d -o postgres -g postgres /etc/pgraft-pooler \
+ && install -d -o postgres -g postgres /etc/pgraft-pooler /var/lib/pgraft-certificates \
  && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 COPY entrypoint /usr/local/bin/pgraft-entrypoint
 

@@ -22,25 +22,25 @@ x-fauxdb: &fauxdb
 services:
   n1:
     <<: *member
-    volumes: ["n1:/var/lib/postgresql"]
+    volumes: ["n1:/var/lib/postgresql", "certificates:/var/lib/pgraft-certificates"]
     command: >-
       -c pgraft.failover=on -c pgraft.cluster_id=orders -c pgraft.name=n1
       -c pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001
-      -c pgraft.listen_address=* -c pgraft.allow_insecure=on
+      -c pgraft.listen_address=*
   n2:
     <<: *member
-    volumes: ["n2:/var/lib/postgresql"]
+    volumes: ["n2:/var/lib/postgresql", "certificates:/var/lib/pgraft-certificates"]
     command: >-
       -c pgraft.failover=on -c pgraft.cluster_id=orders -c pgraft.name=n2
       -c pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001
-      -c pgraft.listen_address=* -c pgraft.allow_insecure=on
+      -c pgraft.listen_address=*
   n3:
     <<: *member
-    volumes: ["n3:/var/lib/postgresql"]
+    volumes: ["n3:/var/lib/postgresql", "certificates:/var/lib/pgraft-certificates"]
     command: >-
       -c pgraft.failover=on -c pgraft.cluster_id=orders -c pgraft.name=n3
       -c pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001
-      -c pgraft.listen_address=* -c pgraft.allow_insecure=on
+      -c pgraft.listen_address=*
   # Applications connect to pooler:6432 for the primary, and to pooler:6433 for reads from standbys.
   pooler:
     image: pgraft
@@ -59,6 +59,8 @@ services:
     command: n3 member=f3:27017 members=f1:27017,f2:27017,f3:27017
 
 volumes:
+  # Mount it only in the members: its keys give access to all data.
+  certificates:
   n1:
   n2:
   n3:

@@ -54,8 +54,8 @@ public final class Settings {
         if (isInsecure() && !raw.on("allow_insecure")) {
             throw new ConfigException(
                     "the peer port would accept connections without TLS on " + listenHost(),
-                    "Set pgraft.tls_enabled to on. If only the members can reach the port, you can set"
-                            + " pgraft.allow_insecure to on instead.");
+                    "Set pgraft.tls_enabled to on. If you trust all users and programs that can reach the port,"
+                            + " you can set pgraft.allow_insecure to on instead.");
         }
     }
 
@@ -284,9 +284,15 @@ public final class Settings {
         return logLevel;
     }
 
-    /** Whether other machines can connect to the peer port without a certificate. */
+    /**
+     * Whether the peer port lacks TLS that it needs. With failover or managed credentials, a peer controls the server.
+     * So the port then needs protection from the other users of this machine, too.
+     */
     public boolean isInsecure() {
-        return tls.mode().acceptsPlaintext() && !isLoopback(listenHost());
+        return tls.mode().acceptsPlaintext()
+                && (!isLoopback(listenHost())
+                        || raw.on("failover")
+                        || credentialsDir().isPresent());
     }
 
     /** Whether this node listens on a loopback address only, but advertises another address to the other members. */

@@ -85,7 +85,7 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
 
     private String remedy(int node) {
         if (cluster.reports().containsKey(node)) {
-            return "Retry when another server is the primary. The command pgraft status shows what is missing for that.";
+            return "Retry when another server is the primary. Run pgraft status to see what is missing.";
         }
         return "Start it, and wait for a primary. If it is lost for good, first "
                 + copiesExcept(node).stream()

@@ -5,6 +5,7 @@ import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -58,11 +59,22 @@ final class SenderCheck {
         if (!header.get().getReplyId().equals(self)) {
             return Optional.of("message for another node");
         }
+        if (message instanceof InstallSnapshotRequestProto snapshot && !hasPlainId(snapshot.getSnapshotChunk())) {
+            return Optional.of("invalid id of a snapshot");
+        }
         final Optional<Integer> sender = nodeId(header.get().getRequestorId());
         sender.ifPresent(contacted::accept);
         final boolean accepted =
                 sender.isPresent() && (message instanceof RequestVoteRequestProto || members.test(sender.get()));
         return accepted ? Optional.empty() : Optional.of("the sender is not a member");
+    }
+
+    /**
+     * Works around Ratis 3.3.0: the id of a request becomes a part of a path, so a sender could replace any file of the
+     * server. Remove the check when Ratis checks the id, as it does the names of the files.
+     */
+    private static boolean hasPlainId(SnapshotChunkProto chunk) {
+        return chunk.getRequestId().matches("[\\w-]*");
     }
 
     private static Optional<RaftRpcRequestProto> header(Object message) {

@@ -46,9 +46,6 @@ final class NewSandbox {
             description = "Number of servers, 1 to 31. Default: 3.")
     private int count;
 
-    @Option(names = "--tls", description = "Create certificates, and encrypt the connections between the members.")
-    private boolean tls;
-
     @Option(
             names = "--pg-config",
             paramLabel = "FILE",
@@ -124,9 +121,7 @@ final class NewSandbox {
         if (sandbox.hasFailover()) {
             Nodes.write(directory.resolve("pgpass"), "*:*:*:postgres:" + password);
         }
-        if (tls) {
-            new NodeCertificates(sandbox).addAuthority();
-        }
+        new NodeCertificates(sandbox).addAuthority();
         for (int id = 1; id <= count; id++) {
             sandbox = Nodes.extended(sandbox, id, port, peerPort);
         }

@@ -25,14 +25,10 @@ final class NodeCertificates {
         authority = new AuthorityDirectory(sandbox.directory().resolve("certificates"));
     }
 
-    boolean exist() {
-        return Files.isDirectory(authority.path());
-    }
-
     /** Creates the authority that signs from now on. Older ones remain trusted. */
     void addAuthority() throws IOException {
         final Duration validity = Duration.ofDays(3650);
-        if (exist()) {
+        if (Files.isDirectory(authority.path())) {
             authority.renew(validity);
         } else {
             authority.create(validity);

@@ -164,11 +164,9 @@ final class Nodes {
                 "pgraft.name=" + node.name()));
         settings.addAll(identity);
         final NodeCertificates certificates = new NodeCertificates(sandbox);
-        if (certificates.exist()) {
-            settings.addAll(NodeCertificates.SETTINGS);
-            certificates.installAuthorities(node);
-            certificates.installNew(node);
-        }
+        settings.addAll(NodeCertificates.SETTINGS);
+        certificates.installAuthorities(node);
+        certificates.installNew(node);
         settings.addAll(sandbox.settings());
         Files.write(
                 data.resolve("postgresql.conf"),

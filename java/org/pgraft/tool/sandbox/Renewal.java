@@ -28,11 +28,6 @@ final class Renewal implements Action {
     public void run(Output out) throws IOException, InterruptedException {
         final Sandbox sandbox = option.open();
         final NodeCertificates certificates = new NodeCertificates(sandbox);
-        if (!certificates.exist()) {
-            throw ToolException.failed(
-                    "the sandbox in " + sandbox.directory() + " was created without --tls",
-                    "Create a new one with pgraft sandbox init --tls, or configure TLS as in docs/how-to/tls.md.");
-        }
         if (authority) {
             certificates.addAuthority();
         }

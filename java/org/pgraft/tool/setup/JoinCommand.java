@@ -178,7 +178,7 @@ public final class JoinCommand implements Action {
         if (machine.node().isPresent() && machine.files().hasMemberData()) {
             throw ToolException.failed(
                     "this server is the member " + machine.member().name() + " of another cluster",
-                    "It can have commits that no other server has. Save them before you replace it by an empty server.");
+                    "It can have commits that no other server has. Save them, then replace it by an empty server.");
         }
         try (Session session = machine.connect()) {
             // Any other copy can have commits that the primary lacks.

@@ -43,6 +43,18 @@ final class RefusedSettingsTest {
     }
 
     @Test
+    void when_peers_can_control_the_server_then_loopback_needs_tls_too() throws ConfigException {
+        assertContains(message("failover=on"), "127.0.0.1", "without TLS");
+        assertContains(message("credentials_dir=credentials"), "without TLS");
+        assertContains(
+                message("failover=on", "tls_enabled=prefer", "tls_cert_file=c", "tls_key_file=k", "tls_ca_file=a"),
+                "without TLS");
+
+        TestSettings.parse(List.of("failover=on", "allow_insecure=on"));
+        TestSettings.parse(List.of("failover=off"));
+    }
+
+    @Test
     void when_a_tls_file_is_not_set_then_the_message_names_it() {
         assertContains(message("tls_enabled=on", "tls_cert_file=c", "tls_key_file=k"), "pgraft.tls_ca_file is not set");
         assertContains(

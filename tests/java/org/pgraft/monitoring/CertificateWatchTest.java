@@ -106,7 +106,8 @@ final class CertificateWatchTest {
     void when_postgresql_rejects_new_files_before_or_after_they_are_read_then_the_warning_stays() throws Exception {
         final TestAuthority authority = new TestAuthority(root);
         final Path file = authority.sign("n1", 20, "IP:" + HOST).certificate();
-        final Settings settings = TestSettings.parse(List.of("failover=on", "server_certificate=" + file));
+        final Settings settings =
+                TestSettings.parse(List.of("failover=on", "allow_insecure=on", "server_certificate=" + file));
         final AtomicLong reloadInUse = new AtomicLong();
         final CertificateWatch watch = new CertificateWatch(TestAuthority.none(), reloadInUse::get);
         watch.read(settings);
@@ -128,7 +129,7 @@ final class CertificateWatchTest {
         final Path file = new TestAuthority(root).sign("n1", 20, "IP:" + HOST).certificate();
         final AtomicLong reloadInUse = new AtomicLong(2);
         final CertificateWatch watch = new CertificateWatch(TestAuthority.none(), reloadInUse::get);
-        watch.read(TestSettings.parse(List.of("failover=on", "server_certificate=" + file)));
+        watch.read(TestSettings.parse(List.of("failover=on", "allow_insecure=on", "server_certificate=" + file)));
         reloadInUse.set(1);
         assertEquals("the certificate in ssl_cert_file expires", cause(watch, 0));
     }
@@ -138,7 +139,7 @@ final class CertificateWatchTest {
     }
 
     private static CertificateWatch watchWith(String... settings) throws Exception {
-        final List<String> all = new ArrayList<>(List.of("failover=on"));
+        final List<String> all = new ArrayList<>(List.of("failover=on", "allow_insecure=on"));
         all.addAll(List.of(settings));
         final CertificateWatch watch = new CertificateWatch(TestAuthority.none(), () -> 0);
         watch.read(TestSettings.parse(all));

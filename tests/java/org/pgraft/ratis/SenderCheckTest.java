@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.UUID;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -60,6 +61,18 @@ class SenderCheckTest {
     @Test
     void when_the_message_type_is_unknown_then_it_is_rejected() {
         assertTrue(senders.rejection("hello").isPresent());
+    }
+
+    @Test
+    void when_a_snapshot_names_another_directory_then_it_is_rejected() {
+        assertTrue(senders.rejection(chunk(UUID.randomUUID().toString())).isEmpty());
+        assertTrue(senders.rejection(chunk("x/../../../../../main")).isPresent());
+    }
+
+    private static InstallSnapshotRequestProto chunk(String id) {
+        return snapshot(header("2", "1", CLUSTER)).toBuilder()
+                .setSnapshotChunk(SnapshotChunkProto.newBuilder().setRequestId(id))
+                .build();
     }
 
     private static AppendEntriesRequestProto append(RaftRpcRequestProto header) {

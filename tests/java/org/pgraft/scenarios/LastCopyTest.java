@@ -50,7 +50,9 @@ final class LastCopyTest extends MachinesFixture {
 
     @Test
     void when_a_member_is_slow_to_start_or_survives_a_power_failure_then_it_keeps_its_data() throws Exception {
-        TestNode n2 = joined(init());
+        String token = init();
+        TestNode n2 = joined(token);
+        joined(token, "--witness").kill();
         n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
         n1.put("key", "kept");
         Await.until("n2 has caught up", () -> n2.number("TABLE kept") == 1 && "kept".equals(n2.localGet("key")));

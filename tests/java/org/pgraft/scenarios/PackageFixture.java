@@ -1,5 +1,6 @@
 package org.pgraft.scenarios;
 
+import com.github.dockerjava.api.model.Bind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,11 +84,16 @@ abstract class PackageFixture {
     /** Starts three members, as in the documentation. */
     List<GenericContainer<?>> members(Network network, String failover) {
         List<GenericContainer<?>> members = new ArrayList<>();
+        String certificates = "pgraft-certificates-" + network.getId();
+        opened.add(() ->
+                Command.run(List.of("docker", "volume", "rm", certificates)).orFail("docker volume rm"));
         for (int i = 1; i <= 3; i++) {
             GenericContainer<?> member = container(image)
                     .withNetwork(network)
                     .withNetworkAliases("n" + i)
                     .withEnv("POSTGRES_PASSWORD", "sec:ret")
+                    .withCreateContainerCmdModifier(command -> command.getHostConfig()
+                            .withBinds(Bind.parse(certificates + ":/var/lib/pgraft-certificates")))
                     .withCommand(
                             "-c",
                             "pgraft.failover=" + failover,
@@ -98,9 +104,7 @@ abstract class PackageFixture {
                             "-c",
                             "pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001",
                             "-c",
-                            "pgraft.listen_address=*",
-                            "-c",
-                            "pgraft.allow_insecure=on")
+                            "pgraft.listen_address=*")
                     .waitingFor(Wait.forSuccessfulCommand("test -S /var/run/postgresql/.s.PGSQL.5432"));
             members.add(member);
         }

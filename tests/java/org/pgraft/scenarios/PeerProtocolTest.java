@@ -23,6 +23,8 @@ import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -221,6 +223,35 @@ final class PeerProtocolTest extends ClusterTest {
                                 .setTermIndex(last)
                                 .setDone(true))
                         .build());
+    }
+
+    @Test
+    void when_a_stranger_poses_as_a_member_then_its_snapshot_cannot_change_the_settings() throws Exception {
+        TestNode node = cluster(1, PeerPortAttack.SETTINGS).leader();
+        try (Connection connection = new Connection(node)) {
+            // The first request creates the directory at which the path of the second one begins.
+            for (String id : List.of("x", "x" + "/..".repeat(20) + node.data())) {
+                Responses<InstallSnapshotReplyProto> responses = new Responses<>();
+                StreamObserver<InstallSnapshotRequestProto> call = connection.stub.installSnapshot(responses);
+                call.onNext(InstallSnapshotRequestProto.newBuilder()
+                        .setServerRequest(header("1", node, GROUP))
+                        .setLeaderTerm(HUGE_TERM * id.length())
+                        .setSnapshotChunk(plantedSettings(id))
+                        .build());
+                call.onCompleted();
+                responses.status();
+            }
+        }
+        assertEquals(0, node.number("SELECT count(*) FROM pg_file_settings WHERE setting = 'planted'"));
+    }
+
+    private static SnapshotChunkProto.Builder plantedSettings(String id) {
+        return SnapshotChunkProto.newBuilder()
+                .setRequestId(id)
+                .setTermIndex(TermIndexProto.newBuilder().setTerm(HUGE_TERM).setIndex(1000))
+                .addFileChunks(FileChunkProto.newBuilder()
+                        .setFilename("sm/postgresql.auto.conf")
+                        .setData(ByteString.copyFromUtf8("archive_command = 'planted'")));
     }
 
     private static RaftRpcRequestProto header(String sender, TestNode receiver, RaftGroupId group) {

@@ -205,7 +205,7 @@ final class SandboxTest {
     @Test
     @Tag("long") // CertificatesToolTest and TlsTest cover the steps
     void when_a_cluster_uses_tls_then_its_certificates_can_be_renewed_without_restart() {
-        creator("cluster").text("sandbox", "init", "--tls", "--nodes", "3");
+        creator("cluster").text("sandbox", "init", "--nodes", "3");
         text("sandbox", "start");
         assertEquals("on", sql("n1", "SHOW pgraft.tls_enabled"));
         assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
