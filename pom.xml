@@ -423,6 +423,7 @@
                 <include>org/pgraft/credentials/**</include>
                 <include>org/pgraft/disk/**</include>
                 <include>org/pgraft/config/**</include>
+                <include>org/pgraft/requirements/**</include>
               </includes>
             </configuration>
           </execution>

@@ -240,16 +240,6 @@ $$),
                - restart_lsn) > 1e8
 $$),
 
-('the collations', failover, 5, $$
-    SELECT $1, $1 || ': the operating system may sort text differently than the indexes of '
-                  || string_agg(datname, ', ' ORDER BY datname),
-           'Use the same version of the operating system on all machines, or rebuild the indexes after a failover'
-           ' (REINDEX).'
-      FROM pg_database
-     WHERE datcollversion <> pg_database_collation_actual_version(oid)
-    HAVING count(*) > 0
-$$),
-
 ('the clock', failover, 5, $$
     SELECT $1, format('%s: the clock differs by %s seconds from that of the primary', $1, round(seconds)),
            'Correct the wrong one, and check the time synchronization of both machines. Otherwise, now() jumps at a'

@@ -1496,10 +1496,11 @@ LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_check_replication() IS
     'connect from this server to the others as standbys do; error is null if that works';
 
-CREATE FUNCTION pgraft_check_libraries(libraries text[]) RETURNS TABLE (member text, library text, error text)
-AS 'MODULE_PATHNAME', 'pgraft_check_libraries'
-LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
-COMMENT ON FUNCTION pgraft_check_libraries(text[]) IS 'libraries that standbys cannot load';
+CREATE FUNCTION pgraft_check_databases(standbys boolean DEFAULT true) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_check_databases'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pgraft_check_databases(boolean) IS
+    'look for missing locales and libraries now; pgraft.failover_status shows the result';
 
 CREATE FUNCTION pgraft_free_disk_space() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_free_disk_space'
@@ -1542,7 +1543,7 @@ REVOKE ALL ON FUNCTION
     pgraft_failover_history(),
     pgraft_check_port(text, integer),
     pgraft_check_replication(),
-    pgraft_check_libraries(text[]),
+    pgraft_check_databases(boolean),
     pgraft_overridden_settings(),
     pgraft_free_disk_space()
     FROM PUBLIC;

@@ -24,6 +24,26 @@ typedef struct PgraftDoctor
 	char findings[16384]; /* a line for each row, with tabs between the columns */
 } PgraftDoctor;
 
+/* The search for missing locales and libraries; see worker/database_check.c. */
+typedef struct PgraftDatabaseCheck
+{
+	/* Written by sessions that want a new result. */
+	pg_atomic_uint64 requests;
+
+	/* Written by the engine. */
+	int64 finished_requests;
+	int64 changed_ns; /* BOOTTIME of the last change of the results */
+	int64 steps;	  /* incremented when the next three fields describe a step */
+	int64 oid;		  /* of the database; 0: use its name */
+	char database[64];
+	char query[8192];
+
+	/* Written by the worker, and by the process that takes the step. */
+	int64 finished_steps;
+	char error[256]; /* empty: the rows are complete */
+	char rows[131072];
+} PgraftDatabaseCheck;
+
 /* Reloads and planned restarts; see failover/maintenance.c. */
 typedef struct PgraftMaintenance
 {
@@ -241,6 +261,7 @@ typedef struct PgraftFailover
 	char status_columns[PGRAFT_STATUS_COLUMNS_SIZE];
 
 	PgraftDoctor doctor;
+	PgraftDatabaseCheck database_check;
 	PgraftMaintenance maintenance;
 
 	/* Not used by the engine. */

@@ -204,14 +204,6 @@ describe_own(List *row, const char *detail, const char *hint)
 	return row;
 }
 
-char *
-pgraft_own_name(void)
-{
-	const char *name = GetConfigOption("pgraft.name", false, false);
-
-	return name[0] != '\0' ? pstrdup(name) : psprintf("%d", (int) pgraft_status()->node_id);
-}
-
 /*
  * Returns the rows without the leader.  A member that waits for a majority
  * after its start does not know the others.

@@ -8,6 +8,5 @@
 extern List *pgraft_other_servers(void);
 
 /* The name of this server, as the others see it. */
-extern char *pgraft_own_name(void);
 
 #endif /* PGRAFT_FAILOVER_FUNCS_H */

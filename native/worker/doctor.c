@@ -15,9 +15,7 @@
 #include "commands/extension.h"
 #include "executor/spi.h"
 #include "postmaster/bgworker.h"
-#include "tcop/tcopprot.h"
 #include "utils/snapmgr.h"
-#include "utils/timeout.h"
 #include "utils/timestamp.h"
 
 #include "failover/own_settings.h"
@@ -26,11 +24,9 @@
 #include "shmem/shared.h"
 #include "shmem/text.h"
 #include "worker/doctor.h"
+#include "worker/short_worker.h"
 
 #define INTERVAL_NS (60 * PGRAFT_NS_PER_S)
-
-/* DROP DATABASE waits 5 seconds for other sessions.  This also limits how long replay can wait for the snapshot. */
-#define LIFETIME_MS 4000
 
 /* Problems come first, because the end may not fit.  The texts contain no control characters. */
 #define QUERY \
@@ -46,34 +42,21 @@ static bool published = false;
 void
 pgraft_doctor_start_if_wanted(void)
 {
-	static BackgroundWorker worker = {.bgw_name = "pgraft doctor",
-									  .bgw_type = "pgraft doctor",
-									  .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-									  .bgw_start_time = BgWorkerStart_ConsistentState,
-									  .bgw_restart_time = BGW_NEVER_RESTART,
-									  .bgw_library_name = "pgraft",
-									  .bgw_function_name = "pgraft_doctor_main"};
 	static int64 started_ns = 0;
 	static TimestampTz reloaded = 0;
 	PgraftDoctor *page = &pgraft_failover()->doctor;
 
 	if (PGRAFT_READ(page->wanted) == 0 || pgraft_witness ||
-		pgraft_boottime() - started_ns < (reloaded == PgReloadTime ? INTERVAL_NS : LIFETIME_MS * PGRAFT_NS_PER_MS))
+		pgraft_boottime() - started_ns <
+			(reloaded == PgReloadTime ? INTERVAL_NS : PGRAFT_SHORT_WORKER_MS * PGRAFT_NS_PER_MS))
 		return;
 	page->wanted = 0;
 	/* Otherwise, workers would wait for their start, and use up max_worker_processes. */
-	if (!pgraft_server_accepts_connections() || !RegisterDynamicBackgroundWorker(&worker, NULL))
+	if (!pgraft_server_accepts_connections() ||
+		!pgraft_short_worker_start("pgraft doctor", "pgraft_doctor_main", (Datum) 0, NULL))
 		return;
 	started_ns = pgraft_boottime();
 	reloaded = PgReloadTime;
-}
-
-static void
-end_process(void)
-{
-	InterruptPending = true;
-	ProcDiePending = true;
-	SetLatch(MyLatch);
 }
 
 /* before_shmem_exit callback: after a failed check, the findings are unknown. */
@@ -103,10 +86,8 @@ void
 pgraft_doctor_main(Datum argument)
 {
 	pgraft_is_doctor_worker = true;
-	pqsignal(SIGTERM, die);
-	BackgroundWorkerUnblockSignals();
+	pgraft_short_worker_begin();
 	before_shmem_exit(at_exit, (Datum) 0);
-	enable_timeout_after(RegisterTimeout(USER_TIMEOUT, end_process), LIFETIME_MS);
 	BackgroundWorkerInitializeConnection("postgres", NULL, 0);
 	pgraft_own_settings_use();
 	SetCurrentStatementStartTimestamp();

@@ -45,6 +45,7 @@
 #include "store/store_release.h"
 #include "worker/crash_exit.h"
 #include "worker/data_directory.h"
+#include "worker/database_check.h"
 #include "worker/disk_reserve.h"
 #include "worker/doctor.h"
 #include "worker/engine_settings.h"
@@ -336,6 +337,7 @@ serve(void)
 		}
 		pgraft_role_repair_start_if_due();
 		pgraft_doctor_start_if_wanted();
+		urgent |= pgraft_database_check_round();
 		trim_memory(&trim_due);
 		pgraft_disk_reserve_keep();
 		MemoryContextReset(CurrentMemoryContext);

@@ -7,6 +7,7 @@ import org.pgraft.command.PgraftException;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
 import org.pgraft.proto.FailoverProtos.LeaderViewProto;
+import org.pgraft.requirements.Lacks;
 
 /**
  * The leader's answer to a {@link FailoverReport}. Immutable.
@@ -46,7 +47,7 @@ public record LeaderView(
      * @param diverged whether it needs other files before it can follow the primary
      * @param faulty whether it has a {@link ServerReport.Fault}, so that its promotion could fail
      */
-    public record Server(long end, boolean promotable, boolean diverged, boolean faulty, int priority) {}
+    public record Server(long end, boolean promotable, boolean diverged, boolean faulty, int priority, Lacks lacks) {}
 
     /**
      * What a server does.
@@ -63,6 +64,12 @@ public record LeaderView(
     public LeaderView {
         servers = Map.copyOf(servers);
         states = Map.copyOf(states);
+    }
+
+    /** Whether a server lacks something that can prevent a switchover to it. */
+    public boolean hasLackingServer() {
+        return servers.values().stream()
+                .anyMatch(server -> !server.lacks().essential().isEmpty());
     }
 
     /** Whether the servers and their states are those of another answer. */

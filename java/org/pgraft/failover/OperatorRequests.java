@@ -17,6 +17,7 @@ import org.pgraft.failover.Orders.Mode;
 import org.pgraft.failover.PrimaryDecision.Cluster;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.requirements.Lacks;
 
 /**
  * Decides whether the leader carries out what an operator orders, and chooses the server if the operator does not.
@@ -138,7 +139,7 @@ public final class OperatorRequests {
 
     /**
      * The standby with the highest priority, or the most advanced one of them. The primary sends all WAL before it
-     * stops. A standby whose replay is far behind is the last choice.
+     * stops. A standby whose replay is far behind, or that lacks a locale or a library, is the last choice.
      */
     private int successor(FailoverState state, Cluster cluster) throws PgraftException {
         final List<ServerReport> ready = new ArrayList<>();
@@ -156,6 +157,8 @@ public final class OperatorRequests {
         return ready.stream()
                 .max(Comparator.comparing((ServerReport server) ->
                                 !isFarBehind(server.end().position(), end))
+                        .thenComparing(server -> server.serving().fault() == ServerReport.Fault.NONE)
+                        .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.member().priority())
                         .thenComparing(ServerReport::end)
                         .thenComparing(server -> -server.node()))
@@ -181,6 +184,11 @@ public final class OperatorRequests {
         if (state.lossMax() == FailoverSettings.NO_LOSS
                 && state.quorums().stream().noneMatch(quorum -> quorum.servers().contains(node))) {
             return Optional.of("does not count for commits yet");
+        }
+        final List<String> lacking =
+                server.serving().lacks().beyond(primary.serving().lacks());
+        if (!lacking.isEmpty()) {
+            return Optional.of("lacks " + String.join(" and ", lacking) + ", which the databases need");
         }
         // Any role can block replay, so only the received WAL counts here. The primary continues until the successor
         // has caught up.

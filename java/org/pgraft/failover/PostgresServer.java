@@ -144,6 +144,12 @@ public interface PostgresServer {
     /** What the server needs help with. */
     Problem problem();
 
+    /**
+     * Sets whether a primary looks for missing locales and libraries, to compare itself with a standby. Normally only
+     * standbys do, because reading the catalog can write WAL on a primary.
+     */
+    void compareRequirements(boolean wanted);
+
     /** Problems that have no effect yet, such as a certificate that expires soon. */
     default List<Obstacle> warnings() {
         return List.of();

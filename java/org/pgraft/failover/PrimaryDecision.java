@@ -16,6 +16,7 @@ import org.pgraft.failover.ServerReport.Fault;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.requirements.Lacks;
 
 /**
  * Elects the primary. The Raft leader asks for the next change of the replicated state, and proposes it.
@@ -447,6 +448,8 @@ public final class PrimaryDecision {
                 .max(Comparator.comparing(ServerReport::end, this::compare)
                         .thenComparing(server -> server.node() == preferred)
                         .thenComparing(server -> -state.failedPromotions(server.node()))
+                        .thenComparing(server -> server.serving().fault() == Fault.NONE)
+                        .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.member().priority())
                         .thenComparing(server -> -server.node()))
                 .filter(winner -> servers.stream().allMatch(server -> rules.isAsAdvanced(winner.end(), server.end())));

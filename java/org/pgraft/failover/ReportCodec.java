@@ -18,6 +18,7 @@ import org.pgraft.failover.condition.ServerState;
 import org.pgraft.proto.FailoverProtos.FailoverReportProto;
 import org.pgraft.proto.FailoverProtos.FlushedEndProto;
 import org.pgraft.proto.FailoverProtos.FlushedWalProto;
+import org.pgraft.proto.FailoverProtos.LacksProto;
 import org.pgraft.proto.FailoverProtos.LastingStateProto;
 import org.pgraft.proto.FailoverProtos.LeaderViewProto;
 import org.pgraft.proto.FailoverProtos.ObstacleProto;
@@ -25,6 +26,7 @@ import org.pgraft.proto.FailoverProtos.RespondingServerProto;
 import org.pgraft.proto.FailoverProtos.ServerReportProto;
 import org.pgraft.proto.FailoverProtos.ServingProto;
 import org.pgraft.proto.FailoverProtos.StandbyProto;
+import org.pgraft.requirements.Lacks;
 
 /** Converts reports and the leader's answers to and from their messages in {@code failover.proto}. Stateless. */
 final class ReportCodec {
@@ -96,7 +98,8 @@ final class ReportCodec {
                 .setOldest(serving.oldest())
                 .setUnarchived(serving.unarchived())
                 .setAdmitted(serving.admitted())
-                .setFault(ServingProto.Fault.valueOf(serving.fault().name()));
+                .setFault(ServingProto.Fault.valueOf(serving.fault().name()))
+                .setLacks(write(serving.lacks()));
         serving.standbys()
                 .forEach((node, standby) -> out.addStandbys(StandbyProto.newBuilder()
                         .setNode(node)
@@ -116,7 +119,16 @@ final class ReportCodec {
                 in.getUnarchived(),
                 in.getAdmitted(),
                 standbys,
-                Fault.valueOf(in.getFault().name()));
+                Fault.valueOf(in.getFault().name()),
+                read(in.getLacks()));
+    }
+
+    private static LacksProto.Builder write(Lacks lacks) {
+        return LacksProto.newBuilder().addAllEssential(lacks.essential()).setOthers(lacks.others());
+    }
+
+    private static Lacks read(LacksProto in) {
+        return new Lacks(in.getEssentialList(), in.getOthers());
     }
 
     static LeaderViewProto.Builder write(LeaderView view) {
@@ -158,11 +170,18 @@ final class ReportCodec {
                 .setPromotable(server.promotable())
                 .setDiverged(server.diverged())
                 .setFaulty(server.faulty())
-                .setPriority(server.priority());
+                .setPriority(server.priority())
+                .setLacks(write(server.lacks()));
     }
 
     private static Server read(RespondingServerProto in) {
-        return new Server(in.getEnd(), in.getPromotable(), in.getDiverged(), in.getFaulty(), in.getPriority());
+        return new Server(
+                in.getEnd(),
+                in.getPromotable(),
+                in.getDiverged(),
+                in.getFaulty(),
+                in.getPriority(),
+                read(in.getLacks()));
     }
 
     private static LastingStateProto.Builder write(LastingState lasting) {

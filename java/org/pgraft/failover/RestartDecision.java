@@ -12,6 +12,7 @@ import org.pgraft.failover.RollingRestart.Prepared;
 import org.pgraft.failover.RollingRestart.Turn;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.requirements.Lacks;
 
 /**
  * Decides the next step of one server in a rolling restart. There is no coordinator: a server takes the turn by a
@@ -181,13 +182,23 @@ public record RestartDecision(
         if (candidates.isEmpty()) {
             return Step.propose(take(Method.IN_PLACE));
         }
-        return candidates.stream()
-                .filter(this::canTakeOver)
+        final List<Integer> ready =
+                candidates.stream().filter(this::canTakeOver).toList();
+        return ready.stream()
+                .filter(node -> seen.servers()
+                        .get(node)
+                        .lacks()
+                        .beyond(own.serving().lacks())
+                        .isEmpty())
                 .max(Comparator.comparing(
-                                (Integer node) -> seen.servers().get(node).priority())
+                                (Integer node) -> seen.servers().get(node).lacks(), Lacks.PREFERENCE)
+                        .thenComparing(node -> seen.servers().get(node).priority())
                         .thenComparing(node -> -node))
                 .map(successor -> Step.propose(take(Method.SWITCHOVER).withSuccessor(successor, false)))
-                .orElse(Step.waitFor("a standby that can take over"));
+                .orElse(Step.waitFor(
+                        ready.isEmpty()
+                                ? "a standby that can take over"
+                                : "a standby that has the locales and libraries of the databases"));
     }
 
     private Step primaryInTurn() {

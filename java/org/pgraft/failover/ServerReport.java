@@ -5,6 +5,7 @@ import org.pgraft.config.FailoverSettings;
 import org.pgraft.failover.condition.Activity;
 import org.pgraft.failover.condition.Condition;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.requirements.Lacks;
 
 /**
  * The state of a PostgreSQL server. Immutable.
@@ -138,7 +139,7 @@ public record ServerReport(
     }
 
     /**
-     * How far a server serves clients and standbys. On a standby, only {@code fault} is known.
+     * How far a server serves clients and standbys. On a standby, only {@code fault} and {@code lacks} are known.
      *
      * @param firstRecord position after the first record of its timeline, which ends the recovery
      * @param oldest start of the oldest WAL that the server still has
@@ -146,6 +147,7 @@ public record ServerReport(
      * @param admitted whether clients are admitted
      * @param standbys the standbys that respond
      * @param fault why clients cannot use the server
+     * @param lacks what the databases need, and its machine does not have
      */
     public record Serving(
             long firstRecord,
@@ -153,7 +155,8 @@ public record ServerReport(
             long unarchived,
             boolean admitted,
             Map<Integer, Standby> standbys,
-            Fault fault) {
+            Fault fault,
+            Lacks lacks) {
         /** The server is not a primary. */
         public static final Serving NONE = new Serving(0, 0, 0, false, Map.of());
 
@@ -164,11 +167,16 @@ public record ServerReport(
         /** A server without a fault. */
         public Serving(
                 long firstRecord, long oldest, long unarchived, boolean admitted, Map<Integer, Standby> standbys) {
-            this(firstRecord, oldest, unarchived, admitted, standbys, Fault.NONE);
+            this(firstRecord, oldest, unarchived, admitted, standbys, Fault.NONE, Lacks.NONE);
         }
 
         private Serving with(Fault found) {
-            return new Serving(firstRecord, oldest, unarchived, admitted, standbys, found);
+            return new Serving(firstRecord, oldest, unarchived, admitted, standbys, found, lacks);
+        }
+
+        /** The same for a server that lacks something. */
+        public Serving with(Lacks found) {
+            return new Serving(firstRecord, oldest, unarchived, admitted, standbys, fault, found);
         }
     }
 

@@ -68,6 +68,8 @@ public final class FailoverPage implements PostgresServer {
     private final int page;
     private volatile Obstacle certificateWarning = Obstacle.NONE;
     private final Runnable wakeWorker;
+    private final DatabaseCheckPage databases;
+    private volatile boolean comparesRequirements;
     private CommitQuorum quorum;
     private String standbyNames = "";
     private String upstream = "";
@@ -83,6 +85,7 @@ public final class FailoverPage implements PostgresServer {
         this.memory = memory;
         this.page = layout.failover();
         this.wakeWorker = wakeWorker;
+        this.databases = new DatabaseCheckPage(memory, page + PgraftFailover.DATABASE_CHECK);
     }
 
     private long read(int offset) {
@@ -126,7 +129,7 @@ public final class FailoverPage implements PostgresServer {
                         ? new ServerReport.Upstream(
                                 read(PgraftFailover.RECEIVING) != 0, read(PgraftFailover.ENDED_EPOCH))
                         : ServerReport.Upstream.NONE,
-                role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE,
+                (role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE).with(databases.lacks()),
                 Activity.STARTING.condition(),
                 role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0,
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
@@ -259,11 +262,21 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
+    public void compareRequirements(boolean wanted) {
+        comparesRequirements = wanted;
+    }
+
+    @Override
     public List<Obstacle> warnings() {
         final Obstacle slot = UnusedSlot.explain(
                 memory.readText(page + PgraftFailover.UNUSED_SLOT, PgraftFailover.UNUSED_SLOT_LENGTH));
         final boolean paused = memory.read(page + PgraftFailover.PAUSE_HOLDS_BACK_VACUUM) != 0;
-        return Stream.of(certificateWarning, slot, paused ? UnusedSlot.PAUSED_REPLAY : Obstacle.NONE)
+        return Stream.of(
+                        certificateWarning,
+                        slot,
+                        paused ? UnusedSlot.PAUSED_REPLAY : Obstacle.NONE,
+                        databases.missing(),
+                        databases.unchecked())
                 .filter(warning -> !warning.isNone())
                 .toList();
     }
@@ -341,7 +354,8 @@ public final class FailoverPage implements PostgresServer {
                 found = 31 * found + read(PgraftFailover.STANDBYS + i * PgraftStandby.SIZEOF + PgraftStandby.FLUSHED);
             }
         }
-        if (found != progress) {
+        final boolean regular = role() == Role.PRIMARY ? comparesRequirements : read(PgraftFailover.RECEIVING) != 0;
+        if (databases.tick(regular, nowNanos) || found != progress) {
             progress = found;
             progressed.run();
         }

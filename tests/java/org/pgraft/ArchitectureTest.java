@@ -35,6 +35,7 @@ final class ArchitectureTest {
             "metrics",
             "disk",
             "credentials",
+            "requirements",
             "store",
             "store.files",
             "common",

@@ -171,12 +171,12 @@ final class Explainer {
         final Problem problem = server.problem();
         // Most problems prevent only the next start or promotion.
         return problem == Problem.NONE
-                ? withWarnings(current)
+                ? current
                 : new Condition(problem.needsRestart() ? ServerState.WAITING : current.state(), problem.obstacle());
     }
 
-    /** Warnings do not replace the description of a server that waits or has failed. */
-    private Condition withWarnings(Condition current) {
+    /** Warnings do not replace the description of a server that waits or has failed. Any role can cause some. */
+    Condition withWarnings(Condition current) {
         final List<Obstacle> warnings = new ArrayList<>(server.warnings());
         warnings.addAll(connections.warnings());
         final boolean works = current.state().works() && current.state() != ServerState.DELAYED;
@@ -186,7 +186,8 @@ final class Explainer {
         return new Condition(
                 current.state(),
                 new Obstacle(
-                        warnings.stream().map(Obstacle::cause).collect(Collectors.joining("; ")),
+                        (current.obstacle().isNone() ? "" : current.obstacle().cause() + "; ")
+                                + warnings.stream().map(Obstacle::cause).collect(Collectors.joining("; ")),
                         warnings.stream().map(Obstacle::hint).collect(Collectors.joining(" "))));
     }
 

@@ -218,7 +218,8 @@ final class FailoverLeader {
                         server.promotable() && !server.outdated(),
                         state.hasDiverged(server),
                         server.serving().fault() != Fault.NONE,
-                        server.member().priority())));
+                        server.member().priority(),
+                        server.serving().lacks())));
         final ServerReport primary = fresh.get(state.primary());
         final boolean served = primary != null && primary.serving().admitted() && lease.isHeld(state, now);
         return new LeaderView(

@@ -304,8 +304,8 @@ public final class FailoverService {
         }
         connections.round(seen, seen.served() && !cutovers.isBusy(), clock.nanos());
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
-        final ServerReport described =
-                own.withCondition(cutovers.explain(restarts.explain(condition, self.node(), state)));
+        final ServerReport described = own.withCondition(
+                explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state))));
         report(described.withColumn("connections", connections.column()));
         coordinate(own);
         if (knowsServers()) {
@@ -345,6 +345,7 @@ public final class FailoverService {
         final FailoverState current = withoutFinishedCopy();
         control.withdrawRestart();
         primary.see(seen);
+        server.compareRequirements(seen.hasLackingServer());
         leader.learn(state, seen);
         // While this node leaves the group or stops, the members are unknown. Their slots must remain.
         if (!group.members().isEmpty()) {

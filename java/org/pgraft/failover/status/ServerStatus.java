@@ -178,10 +178,22 @@ public record ServerStatus(
                 final boolean connected =
                         primary != null && primary.serving().standbys().containsKey(server.node());
                 final Condition connecting = PostgresErrors.replication("", names.apply(state.primary()));
-                yield connected ? reported : found.isNone() ? connecting : new Condition(connecting.state(), found);
+                yield connected
+                        ? streaming(server, primary)
+                        : found.isNone() ? connecting : new Condition(connecting.state(), found);
             }
             default -> reported;
         };
+    }
+
+    /** Only the leader knows whether the primary has what a standby lacks. {@code pgraft status} reads this text. */
+    private static Condition streaming(ServerReport server, ServerReport primary) {
+        final Obstacle found = server.condition().obstacle();
+        return server.serving().lacks().beyond(primary.serving().lacks()).isEmpty()
+                ? server.condition()
+                : new Condition(
+                        ServerState.STREAMING,
+                        new Obstacle("could not serve all databases: " + found.cause(), found.hint()));
     }
 
     private static Obstacle paused(Orders orders, Obstacle found) {

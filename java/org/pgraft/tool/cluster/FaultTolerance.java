@@ -95,6 +95,11 @@ public record FaultTolerance(Boolean survives, String message) {
         if (successors == 0) {
             return cannot("no standby can take over", "Wait until one has caught up, or add one with pgraft join.");
         }
+        // A failover chooses such a server if it has the most data.
+        final List<String> lacking = servers.names(server -> server.eligible() && server.isLacking());
+        if (!lacking.isEmpty()) {
+            return cannot(String.join(", ", lacking) + " could not serve all databases", DOCTOR);
+        }
         final long counting = voters.stream()
                 .filter(voter -> !servers.named(voter.name()).is("voting"))
                 .map(voter -> servers.named(voter.name()))

@@ -37,6 +37,11 @@ public record Servers(List<Server> all) {
             return Stream.of("running", "streaming", "delayed", "voting").anyMatch(this::is);
         }
 
+        /** Whether it lacks a locale or a library that the primary has. SQL shows that only in this text. */
+        boolean isLacking() {
+            return detail != null && detail.startsWith("could not serve all databases");
+        }
+
         boolean isInRestart() {
             return "waiting".equals(restart) || "restarting".equals(restart);
         }

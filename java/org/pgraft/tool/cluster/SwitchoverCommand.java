@@ -34,17 +34,22 @@ public final class SwitchoverCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
+        checkDatabases();
         final String old;
         final String successor;
         try (Session session = target.connect()) {
             final Members members = Members.read(session);
             final Members.Member wanted = name == null ? null : members.named(Members.resolve(target, name));
-            old = Servers.current(session).primary().orElse(null);
+            final Servers servers = Servers.current(session);
+            old = servers.primary().orElse(null);
             successor = wanted != null && wanted.name().equals(old)
                     ? old
                     : members.named(session.text(
                                     "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName(session)))
                             .name();
+            if (!successor.equals(old) && servers.named(successor).hint() != null) {
+                Output.warn(successor + ": " + servers.named(successor).detail());
+            }
         }
         out.field("primary", successor);
         out.field("old_primary", old);
@@ -56,6 +61,19 @@ public final class SwitchoverCommand implements Action {
                     "the primary has changed while the switchover was ordered", "Check the result with pgraft status.");
         } else {
             follow(old, successor, out);
+        }
+    }
+
+    /** A database can be newer than the last regular check. If this check fails, the result of that one counts. */
+    private void checkDatabases() throws IOException, InterruptedException {
+        try (Session session = target.connect()) {
+            try {
+                if (session.isSuperuser()) {
+                    session.rows("SELECT pgraft_check_databases()");
+                }
+            } catch (ToolException e) {
+                Output.warn("could not check the locales and libraries again: " + e.getMessage());
+            }
         }
     }
 

@@ -185,6 +185,11 @@ final class Doctor {
 
     /** Returns all findings, each once. */
     List<Finding> check() throws InterruptedException {
+        // The leader knows where the standbys are.
+        informed()
+                .filter(server -> server.hasFailover() && server.isSuperuser())
+                .ifPresent(server -> jobs.start("the databases", new ServerChecks(queries, server)::refreshDatabases));
+        findings.addAll(jobs.finish());
         final Map<String, List<String>> poolers = new ConcurrentSkipListMap<>();
         for (Server server : servers.values()) {
             final ServerChecks checks = new ServerChecks(queries, server);
@@ -200,10 +205,6 @@ final class Doctor {
                 });
             }
         }
-        // The leader knows where the standbys are.
-        informed()
-                .filter(server -> server.hasFailover() && server.isSuperuser())
-                .ifPresent(server -> jobs.start("the libraries", new ServerChecks(queries, server)::libraries));
         informed()
                 .filter(Server::isSuperuser)
                 .ifPresent(server -> jobs.start("the indexes", new IndexCheck(queries, server)::run));

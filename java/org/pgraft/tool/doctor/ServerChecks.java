@@ -4,11 +4,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pgraft.tool.cli.ToolException;
@@ -100,47 +97,15 @@ record ServerChecks(Queries queries, Server server) {
         }
     }
 
-    /** After a failover, statements fail if the new primary lacks a library. All servers have the same catalogs. */
-    List<Finding> libraries() {
-        final List<Finding> found = new ArrayList<>();
-        final Set<String> libraries = new TreeSet<>();
-        final List<String> refused = new ArrayList<>();
-        final long deadline = System.nanoTime() + Queries.LONG.toNanos();
-        for (Row database : ask("SELECT datname, quote_ident(datname) FROM pg_database WHERE datallowconn")) {
-            if (System.nanoTime() - deadline > 0) {
-                refused.add(database.text("quote_ident"));
-                continue;
-            }
-            try {
-                queries.rows(
-                                server.endpoint().with("dbname", database.text("datname")),
-                                Queries.SHORT,
-                                "SELECT DISTINCT probin FROM pg_proc WHERE probin IS NOT NULL")
-                        .forEach(row -> libraries.add(row.text("probin")));
-            } catch (ToolException e) {
-                // The owner of the database can choose the text of the error.
-                refused.add(database.text("quote_ident"));
+    /** Lets all servers look for missing locales and libraries now. The results become part of {@link #own}. */
+    List<Finding> refreshDatabases() {
+        try {
+            queries.rows(server.endpoint(), Queries.LONG, "SELECT pgraft_check_databases()");
+        } catch (ToolException e) {
+            if (!lacksExtension(e)) {
+                throw e;
             }
         }
-        if (!refused.isEmpty()) {
-            found.add(Finding.on(
-                    server.name(),
-                    "the libraries of these databases were not checked: " + String.join(" ", refused),
-                    "Connect to one of them to see the error."));
-        }
-        for (Row row : queries.rows(
-                server.endpoint(),
-                Queries.LONG,
-                "SELECT * FROM pgraft_check_libraries(string_to_array($1, chr(10)))",
-                String.join("\n", libraries))) {
-            final String member = row.text("member").replaceFirst("^\\d+$", "n$0");
-            found.add(Finding.on(
-                    member,
-                    "the databases use the library " + row.text("library") + ", which cannot be loaded",
-                    "Install its package on " + member
-                            + ". Otherwise, statements fail when it is the primary. The error is: "
-                            + row.text("error").strip().replaceAll("\\s+", " ")));
-        }
-        return found;
+        return List.of();
     }
 }

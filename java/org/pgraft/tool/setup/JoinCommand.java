@@ -198,6 +198,9 @@ public final class JoinCommand implements Action {
                                                 .orElse(", with initdb."))
                         .withDetail("It has the " + object.get() + ".");
             }
+            if (!witness) {
+                MachineRequirements.check(session, primary);
+            }
         }
     }
 

@@ -50,6 +50,7 @@ import org.pgraft.peer.KnownPeers;
 import org.pgraft.peer.PeerMessage;
 import org.pgraft.proto.PeerProtos.ClusterStatusProto;
 import org.pgraft.proto.PeerProtos.MemberStatusProto;
+import org.pgraft.requirements.Lacks;
 
 /** The protobuf messages: complete, from a later version, and malformed. */
 final class MessagesTest {
@@ -267,11 +268,15 @@ final class MessagesTest {
                 flag(),
                 end(),
                 new Upstream(flag(), number()),
-                new Serving(number(), number(), number(), flag(), standbys, any(Fault.values())),
+                new Serving(number(), number(), number(), flag(), standbys, any(Fault.values()), lacks()),
                 new Condition(any(ServerState.values()), new Obstacle(text(), text())),
                 number(),
                 new Flushed(number(), flag()),
                 text());
+    }
+
+    private Lacks lacks() {
+        return new Lacks(List.of(text()), id());
     }
 
     private LeaderView view() {
@@ -283,7 +288,7 @@ final class MessagesTest {
                 number(),
                 new Obstacle(text(), text()),
                 flag(),
-                Map.of(id(), new LeaderView.Server(number(), flag(), flag(), flag(), id())),
+                Map.of(id(), new LeaderView.Server(number(), flag(), flag(), flag(), id(), lacks())),
                 Map.of(
                         id(),
                         new LeaderView.LastingState(any(ServerState.values()), number(), any(ServerState.values()))),

@@ -34,6 +34,7 @@ import org.pgraft.failover.status.FailoverOverview;
 import org.pgraft.failover.status.NoPrimary;
 import org.pgraft.failover.status.ServerHealth;
 import org.pgraft.failover.status.ServerStatus;
+import org.pgraft.requirements.Lacks;
 
 /** What operators may order, and what they see. Three servers; n1 is the primary. */
 final class OperatorRequestsTest {
@@ -115,6 +116,25 @@ final class OperatorRequestsTest {
         assertEquals(
                 "a switchover to server \"n3\" is in progress",
                 refuse(Kind.SWITCHOVER, "n2", false).message());
+    }
+
+    @Test
+    void when_a_standby_lacks_a_locale_then_it_takes_over_only_if_the_primary_lacks_it_too() throws PgraftException {
+        final Lacks locale = new Lacks(List.of("the locale"), 0);
+        report(2, Role.STANDBY, 500 * MB, 100, Serving.NONE.with(locale));
+        assertEquals(
+                "It lacks the locale, which the databases need.",
+                refuse(Kind.SWITCHOVER, "n2", false).detail());
+
+        report(1, Role.PRIMARY, 500 * MB, 100, reports.get(1).serving().with(locale));
+        assertEquals(2, accept(Kind.SWITCHOVER, "n2", false));
+    }
+
+    @Test
+    void when_standbys_lack_what_any_role_can_create_then_the_one_that_lacks_least_is_chosen() throws PgraftException {
+        report(2, Role.STANDBY, 500 * MB, 200, Serving.NONE.with(new Lacks(List.of(), 2)));
+        report(3, Role.STANDBY, 500 * MB, 100, Serving.NONE.with(new Lacks(List.of(), 1)));
+        assertEquals(3, accept(Kind.SWITCHOVER, "", false));
     }
 
     @Test

@@ -13,6 +13,7 @@ import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.ServerReport.Serving;
 import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.requirements.Lacks;
 
 /** Three servers, their reports, and the decisions that follow from them. Node 1 is the first primary. */
 abstract class PrimaryDecisionFixture {
@@ -35,6 +36,9 @@ abstract class PrimaryDecisionFixture {
 
     /** Servers that have replayed all of their WAL, but need more to be consistent. */
     final Set<Integer> incomplete = new HashSet<>();
+
+    /** What the machines of the servers lack. */
+    final Map<Integer, Lacks> lacks = new HashMap<>();
 
     @BeforeEach
     void createCluster() {
@@ -60,7 +64,7 @@ abstract class PrimaryDecisionFixture {
                         !incomplete.contains(node),
                         end,
                         upstream,
-                        Serving.NONE));
+                        Serving.NONE.with(lacks.getOrDefault(node, Lacks.NONE))));
     }
 
     PrimaryDecision.Cluster cluster() {

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.failover.ServerReport.Role;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.requirements.Lacks;
 
 /** Servers take random steps of a rolling restart with delayed copies of the state, while others crash and return. */
 final class RestartSimulationTest {
@@ -176,7 +177,7 @@ final class RestartSimulationTest {
             servers.forEach((node, server) -> {
                 states.put(node, new LeaderView.LastingState(server.state, 0, ServerState.UNKNOWN));
                 if (server.state != ServerState.UNREACHABLE) {
-                    responding.put(node, new LeaderView.Server(server.replayed, true, false, false, 100));
+                    responding.put(node, new LeaderView.Server(server.replayed, true, false, false, 100, Lacks.NONE));
                 }
             });
             return new LeaderView(

@@ -10,6 +10,9 @@ import org.pgraft.tool.cli.Action;
 /** A server that pgraft does not control. */
 public final class UnmanagedServer implements PostgresServer {
     @Override
+    public void compareRequirements(boolean wanted) {}
+
+    @Override
     public ServerMaintenance maintenance() {
         throw new UnsupportedOperationException("pgraft does not control this server");
     }

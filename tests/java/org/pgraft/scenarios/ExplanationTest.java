@@ -222,15 +222,20 @@ final class ExplanationTest extends ClusterTest {
         String found = Await.value(
                 "the doctor has time for all checks",
                 () -> Tool.through(primary).run("doctor").text(),
-                text -> !text.contains("took longer") && text.contains("use the library only_here"));
+                text -> !text.contains("took longer") && text.split("needs the library", -1).length > 3);
         for (TestNode standby : cluster.standbys()) {
             assertTrue(
                     found.contains(
-                            standby.name() + ": the databases use the library only_here, which cannot be loaded"),
+                            standby.name() + " (streaming): database \"postgres\" needs the library \"only_here\""),
                     found);
         }
         assertFalse(found.contains("plpgsql"), found);
         primary.rows("DROP FUNCTION only_here()");
+        Await.until(
+                "the reports have ended",
+                () -> primary.truth("SELECT pgraft_check_databases()")
+                        && primary.number("SELECT count(*) FROM pgraft.failover_status WHERE detail ~ 'only_here'")
+                                == 0);
     }
 
     @Test

@@ -103,9 +103,9 @@ final class HostileRoleTest extends ClusterTest {
                 "the doctor has time for all checks",
                 () -> tool.run("doctor").text(),
                 text -> !text.contains("took longer")
-                        && !text.contains("not checked")
-                        && text.contains("use the library lost_library")
-                        && icu == text.contains("may sort text differently"));
+                        && !text.contains("could not check")
+                        && text.contains("needs the library \"lost_library\"")
+                        && icu == text.contains("another version of the collation"));
         assertFalse(Files.exists(created), "a name was run as a command");
         for (String forged : List.of("\u001b", "rm -r")) {
             assertFalse(findings.contains(forged), findings);
@@ -113,6 +113,7 @@ final class HostileRoleTest extends ClusterTest {
         for (String name : names) {
             mallory.run("template1", "DROP DATABASE " + quoted(name));
         }
+        Await.value("the reports have ended", () -> tool.run("doctor").text(), text -> !text.contains("\" needs "));
     }
 
     private static String quoted(String name) {

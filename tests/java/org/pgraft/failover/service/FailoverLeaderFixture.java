@@ -25,6 +25,7 @@ import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.requirements.Lacks;
 
 /** A leader with a simulated clock. Node 1 is the primary of epoch 2. Times are in milliseconds. */
 abstract class FailoverLeaderFixture {
@@ -173,7 +174,7 @@ abstract class FailoverLeaderFixture {
                         0,
                         Obstacle.NONE,
                         false,
-                        Map.of(1, new LeaderView.Server(500, true, false, false, 100)),
+                        Map.of(1, new LeaderView.Server(500, true, false, false, 100, Lacks.NONE)),
                         Map.of(),
                         FlushedWal.NONE));
     }

@@ -34,6 +34,7 @@ import org.pgraft.failover.ServerReport.Upstream;
 import org.pgraft.failover.ServerReport.UserData;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Obstacle;
+import org.pgraft.requirements.Lacks;
 
 /** Which standbys the primary counts. Node 1 is the primary and counts alone. Node 2 streams from it. */
 final class FailoverPrimaryTest {
@@ -88,7 +89,7 @@ final class FailoverPrimaryTest {
                 0,
                 Obstacle.NONE,
                 false,
-                Map.of(2, new LeaderView.Server(1000, true, false, false, priority)),
+                Map.of(2, new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE)),
                 Map.of(),
                 FlushedWal.NONE);
         final FailoverSettings settings =
@@ -138,8 +139,8 @@ final class FailoverPrimaryTest {
                 Upstream.NONE,
                 new Serving(200, 0, 0, true, Map.of(2, current, 3, current)));
         final Map<Integer, LeaderView.Server> servers = Map.of(
-                2, new LeaderView.Server(end - second, true, false, faulty.contains(2), 100),
-                3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100));
+                2, new LeaderView.Server(end - second, true, false, faulty.contains(2), 100, Lacks.NONE),
+                3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100, Lacks.NONE));
         final FailoverSettings settings =
                 new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
         final FailoverPrimary primary =
@@ -190,9 +191,9 @@ final class FailoverPrimaryTest {
                     new Serving(200, 0, 0, true, Map.of(3, new Standby(1000, 0))));
             final Map<Integer, LeaderView.Server> servers = Map.of(
                     2,
-                    new LeaderView.Server(1000, true, diverged, false, 100),
+                    new LeaderView.Server(1000, true, diverged, false, 100, Lacks.NONE),
                     3,
-                    new LeaderView.Server(1000, true, false, false, 100));
+                    new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE));
             final FailoverSettings settings = new FailoverSettings(
                     true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
             final FailoverPrimary primary =
@@ -251,7 +252,7 @@ final class FailoverPrimaryTest {
                     0,
                     Obstacle.NONE,
                     false,
-                    Map.of(3, new LeaderView.Server(0, true, false, false, -1)),
+                    Map.of(3, new LeaderView.Server(0, true, false, false, -1, Lacks.NONE)),
                     Map.of(),
                     FlushedWal.NONE);
             assertEquals(
@@ -336,9 +337,9 @@ final class FailoverPrimaryTest {
                 new WalEnd(2, 1000),
                 Upstream.NONE,
                 new Serving(200, 0, 0, true, Map.of()));
-        final LeaderView.Server other = new LeaderView.Server(1000, true, false, false, priority);
+        final LeaderView.Server other = new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE);
         final Map<Integer, LeaderView.Server> servers =
-                Map.of(1, new LeaderView.Server(1000, true, false, false, 100), 2, other, 3, other);
+                Map.of(1, new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE), 2, other, 3, other);
         final LeaderView seen =
                 new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of(), FlushedWal.NONE);
         final FailoverSettings settings =

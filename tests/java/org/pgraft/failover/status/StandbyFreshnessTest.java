@@ -15,6 +15,7 @@ import org.pgraft.failover.ThreeServers;
 import org.pgraft.failover.WalEnd;
 import org.pgraft.failover.condition.Obstacle;
 import org.pgraft.failover.condition.ServerState;
+import org.pgraft.requirements.Lacks;
 
 /** A standby that has restarted, and whose store still shows it in the quorum. */
 final class StandbyFreshnessTest {
@@ -64,7 +65,7 @@ final class StandbyFreshnessTest {
                 0,
                 Obstacle.NONE,
                 false,
-                Map.of(1, new LeaderView.Server(PRIMARY_END, true, false, false, 100)),
+                Map.of(1, new LeaderView.Server(PRIMARY_END, true, false, false, 100, Lacks.NONE)),
                 Map.of(),
                 FlushedWal.NONE);
     }

@@ -1,7 +1,6 @@
 package org.pgraft.tool.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,10 +9,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -31,11 +28,9 @@ final class DoctorTest {
     /** By host, or by host and database: a part of a query, and its result. Other queries return no rows. */
     private final Map<String, Map<String, Supplier<List<Row>>>> answers = new HashMap<>();
 
-    private final Queue<Object> parameters = new ConcurrentLinkedQueue<>();
     private final Doctor doctor = new Doctor(this::rows, new Jobs(running -> {}));
 
-    private List<Row> rows(Endpoint server, Duration unusedLimit, String query, Object... values) {
-        parameters.addAll(List.of(values));
+    private List<Row> rows(Endpoint server, Duration unusedLimit, String query, Object... unusedValues) {
         return answers
                 .get(server.parameters().get("host") + server.parameters().getOrDefault("dbname", ""))
                 .entrySet()
@@ -292,22 +287,6 @@ final class DoctorTest {
     n2 does not respond: FATAL:  password authentication failed
       Correct the password in ~/.pgpass. If the standbys use the same role, do so on all machines.
     """, examine("n1", "n2"));
-    }
-
-    @Test
-    void when_a_database_refuses_the_doctor_then_it_checks_the_libraries_of_the_others() throws Exception {
-        server("n1", "");
-        answer("n1", "pg_database WHERE", row("datname quote_ident", "a", "a"), row("datname quote_ident", "b", "b"));
-        fail("n1a", "", "refused", null);
-        answer("n1b", "pg_proc", row("probin", "postgis"));
-        answer("n1", "pgraft_check_libraries", row("member library error", "2", "postgis", "no file"));
-        assertEquals("""
-    n1: the libraries of these databases were not checked: a
-      Connect to one of them to see the error.
-    n2: the databases use the library postgis, which cannot be loaded
-      Install its package on n2. Otherwise, statements fail when it is the primary. The error is: no file
-    """, examine("n1"));
-        assertTrue(parameters.contains("postgis"));
     }
 
     @Test
