@@ -18,8 +18,8 @@ import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.RootHelper;
 
 /**
- * Controls the service of a server, and creates the directories next to its data. The arguments of a step are the data
- * directory, and the service or the new directory. They must belong to the user.
+ * Controls the service of a server, and creates or removes the directories next to its data. The arguments of a step
+ * are the data directory, and the service or the other directory. They must belong to the user.
  */
 public final class ServerSteps implements RootHelper.Steps {
     public static final String STOP = "stop the service";
@@ -27,6 +27,7 @@ public final class ServerSteps implements RootHelper.Steps {
     public static final String ADD_SETTINGS = "add the settings of the service";
     public static final String REMOVE_SETTINGS = "remove the settings of the service";
     public static final String CREATE_DIRECTORY = "create a directory";
+    public static final String REMOVE_DIRECTORY = "remove an empty directory";
     public static final Path UNITS = Path.of("/etc/systemd/system");
 
     private static final int PATH_MAX = 4096;
@@ -72,6 +73,9 @@ public final class ServerSteps implements RootHelper.Steps {
         }
         if (step.equals(CREATE_DIRECTORY)) {
             return createDirectory(data, Path.of(arguments.get(1)));
+        }
+        if (step.equals(REMOVE_DIRECTORY)) {
+            return removeDirectory(data, Path.of(arguments.get(1)));
         }
         final String unit = arguments.get(1);
         if (!accepted.contains(unit) && !belongsToUser(unit, data)) {
@@ -128,11 +132,22 @@ public final class ServerSteps implements RootHelper.Steps {
                 && Files.getAttribute(directory, "unix:uid").equals(user.uid());
     }
 
+    private boolean isNextTo(Path data, Path directory) throws IOException {
+        return List.of(data + ".pgraft", data + ".credentials").contains(directory.toString())
+                && PathTrust.of(directory.getParent()).isOnlyForRoot()
+                && owns(data);
+    }
+
+    private String removeDirectory(Path data, Path directory) throws IOException, InterruptedException {
+        final String hint = "It is empty now. Delete it yourself.";
+        if (!isNextTo(data, directory) || !owns(directory)) {
+            throw RootHelper.refusal("to delete " + directory).withHint(hint);
+        }
+        return Programs.run("rmdir", directory).orFail("could not delete " + directory, hint);
+    }
+
     private String createDirectory(Path data, Path directory) throws IOException, InterruptedException {
-        if (!List.of(data + ".pgraft", data + ".credentials").contains(directory.toString())
-                || !PathTrust.of(directory.getParent()).isOnlyForRoot()
-                || !owns(data)
-                || Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
+        if (!isNextTo(data, directory) || Files.exists(directory, LinkOption.NOFOLLOW_LINKS)) {
             throw RootHelper.refusal("to create " + directory)
                     .withHint("Create it for the user " + user.name() + " with the mode 0700, and repeat the command.");
         }

@@ -74,9 +74,7 @@ public final class LeaveCommand implements Action {
             machine.files().planRetirement(plan);
         }
         service.planRemoval(plan);
-        plan.add(
-                "delete " + machine.credentials().path(),
-                () -> DurableFile.delete(machine.credentials().path()));
+        plan.add("delete " + machine.credentials().path(), machine::deleteCredentials);
         if (plan.carryOut(out, confirmation, "Make these changes?")) {
             out.say(
                     outcome == Outcome.ALONE

@@ -136,6 +136,15 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
         return ConfigFiles.of(server);
     }
 
+    void deleteCredentials() throws IOException, InterruptedException {
+        if (Files.isWritable(credentials.path().getParent())) {
+            DurableFile.delete(credentials.path());
+        } else {
+            DurableFile.deleteContent(credentials.path());
+            RootHelper.call(ServerSteps.REMOVE_DIRECTORY, server.data(), credentials.path());
+        }
+    }
+
     /** Creates the directories next to the data directory. Its parent can belong to root. */
     void createDirectories() throws IOException, InterruptedException {
         for (Path directory : List.of(credentials.path(), files.directory())) {

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.tool.cli.ToolException;
@@ -53,6 +54,20 @@ final class StepsTest {
         assertRefused(ofOwner, ServerSteps.CREATE_DIRECTORY, data, data + ".credentials");
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxr-x"));
         assertRefused(ofOwner, ServerSteps.CREATE_DIRECTORY, data, data + ".pgraft");
+    }
+
+    @Test
+    void when_the_parent_of_the_data_belongs_to_root_then_root_creates_and_removes_the_directory() throws Exception {
+        Assumptions.assumeTrue(Account.isRoot(), "the tests run as root");
+        Path data = Files.setAttribute(Files.createDirectory(directory.resolve("data")), "unix:uid", user.uid());
+        Path credentials = Path.of(data + ".credentials");
+        ServerSteps steps = new ServerSteps(user, List.of());
+        steps.run(ServerSteps.CREATE_DIRECTORY, List.of(data.toString(), credentials.toString()));
+        assertEquals(user.uid(), Account.ownerOf(credentials).uid());
+
+        assertRefused(steps, ServerSteps.REMOVE_DIRECTORY, data, data);
+        steps.run(ServerSteps.REMOVE_DIRECTORY, List.of(data.toString(), credentials.toString()));
+        assertTrue(Files.notExists(credentials));
     }
 
     @Test
