@@ -30,6 +30,7 @@
 #include "guc.h"
 #include "shmem/shared.h"
 #include "worker/role_repair.h"
+#include "worker/short_worker.h"
 
 #define INTERVAL_NS (60 * PGRAFT_NS_PER_S)
 #define RETRY_NS	(5 * PGRAFT_NS_PER_S)
@@ -94,13 +95,6 @@ is_due(int64 started_ns)
 void
 pgraft_role_repair_start_if_due(void)
 {
-	static BackgroundWorker worker = {.bgw_name = "pgraft role repair",
-									  .bgw_type = "pgraft role repair",
-									  .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-									  .bgw_start_time = BgWorkerStart_ConsistentState,
-									  .bgw_restart_time = BGW_NEVER_RESTART,
-									  .bgw_library_name = "pgraft",
-									  .bgw_function_name = "pgraft_role_repair_main"};
 	static BackgroundWorkerHandle *last = NULL;
 	static int64 started_ns = 0;
 	int64 now = pgraft_boottime();
@@ -119,7 +113,7 @@ pgraft_role_repair_start_if_due(void)
 	}
 	/* While queries use all of max_worker_processes, each round tries again. */
 	caller = MemoryContextSwitchTo(TopMemoryContext);
-	if (RegisterDynamicBackgroundWorker(&worker, &last))
+	if (pgraft_short_worker_start("pgraft role repair", "pgraft_role_repair_main", (Datum) 0, &last))
 		started_ns = now;
 	MemoryContextSwitchTo(caller);
 }

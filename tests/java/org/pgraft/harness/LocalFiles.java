@@ -1,5 +1,6 @@
 package org.pgraft.harness;
 
+import java.io.IOException;
 import java.util.List;
 
 /** A locale and a library that only some servers have, also if all of them run on one machine. */
@@ -35,6 +36,14 @@ public final class LocalFiles {
 
     public static void removeLibrary(TestNode node) {
         node.host().run("rm", "-f", path(node)).orFail("rm");
+    }
+
+    /** Returns a path that is valid on all servers. A switchover would refuse one that lacks the library. */
+    public static String compileEverywhere(FailoverCluster cluster, String source, String name) throws IOException {
+        for (TestNode node : cluster.nodes()) {
+            node.compileLibrary(source, name);
+        }
+        return "../" + name;
     }
 
     private static void copyLibrary(TestNode node, String source) throws Exception {

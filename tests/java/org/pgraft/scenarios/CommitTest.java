@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.LocalFiles;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
@@ -116,7 +117,7 @@ final class CommitTest extends CommitFixture {
      * @return the stopped WAL receivers
      */
     private static List<Long> startWorkers() throws Exception {
-        String library = primary.compileLibrary("tests/workers/writer.c", "writer.so");
+        String library = LocalFiles.compileEverywhere(cluster, "tests/workers/writer.c", "writer.so");
         primary.rows("CREATE OR REPLACE FUNCTION start_writer(text, bool, text) RETURNS bool LANGUAGE c AS '" + library
                 + "'");
         List<Long> receivers = receivers();
@@ -183,7 +184,7 @@ final class CommitTest extends CommitFixture {
     @Test
     void when_an_extension_replaces_the_signal_handlers_then_its_session_can_still_be_canceled_and_ended()
             throws Exception {
-        String library = primary.compileLibrary("tests/workers/handlers.c", "handlers.so");
+        String library = LocalFiles.compileEverywhere(cluster, "tests/workers/handlers.c", "handlers.so");
         primary.rows("CREATE OR REPLACE PROCEDURE run_with_handlers(text) LANGUAGE c AS '" + library + "'");
         primary.rows("CREATE OR REPLACE FUNCTION cancels() RETURNS int LANGUAGE c AS '" + library + "'");
         try (Session session = primary.connect()) {

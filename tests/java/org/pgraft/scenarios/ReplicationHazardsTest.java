@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.LocalFiles;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.PausedReceivers;
@@ -359,7 +360,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         TestNode standby = cluster.standbys().get(0);
         String slot = "pgraft_" + standby.name();
         String isActive = "SELECT active FROM pg_replication_slots WHERE slot_name = ?";
-        String library = primary.compileLibrary("tests/workers/sender.c", "sender.so");
+        String library = LocalFiles.compileEverywhere(cluster, "tests/workers/sender.c", "sender.so");
         primary.rows("CREATE FUNCTION hang_as_sender(text) RETURNS bool LANGUAGE c AS '" + library + "'");
         cluster.stop(standby, "fast");
         Await.until("the slot is free", () -> !primary.truth(isActive, slot));
