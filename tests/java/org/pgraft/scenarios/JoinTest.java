@@ -47,7 +47,7 @@ final class JoinTest extends MachinesFixture {
 
         assertEquals(before, configuration(n1), "nothing changes on the other machines");
         assertEquals(1, n3.number("TABLE earlier"));
-        assertEquals(2, n1.number("SELECT count(*) FROM pg_stat_replication WHERE usename ~ '^pgraft_member_'"));
+        assertEquals(2, n1.number("SELECT count(sent_lsn) FROM pg_stat_replication WHERE usename ~ '^pgraft_member_'"));
         assertNull(n1.text("SELECT rolpassword FROM pg_authid WHERE rolname = 'postgres'"));
 
         pgraft(n3, "config", "set", "work_mem=8MB", "pg_hba.conf=host all,replication all all trust");

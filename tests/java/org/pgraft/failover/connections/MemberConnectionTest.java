@@ -3,6 +3,7 @@ package org.pgraft.failover.connections;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -80,6 +81,17 @@ final class MemberConnectionTest {
         assertEquals(Map.of(3, false, 4, true, 5, false), needsServer(1, servers));
         assertEquals(Map.of(), needsServer(2, servers));
         assertEquals(Map.of(1, false, 3, false, 4, false), needsServer(5, servers));
+    }
+
+    @Test
+    void when_a_host_name_cannot_be_resolved_then_the_hint_says_so() throws InterruptedException {
+        // Java rejects this name without asking a name server.
+        InetSocketAddress unknown = InetSocketAddress.createUnresolved("[n2", 7001);
+        ConnectionProbe probe = new NewConnections(null, () -> Map.of(2, unknown), null, null, null);
+
+        String text = probe.test(member, true).obstacle().of("n1").text();
+
+        assertTrue(text.endsWith("Correct the name resolution on n1."), text);
     }
 
     /** Node 4 is a learner. */
