@@ -70,7 +70,8 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         }
         if (kind != Kind.ROLLBACK && state.origin().kept() != 0) {
             throw refused(
-                    server(state.origin().kept()) + " keeps the old release", "Run pgraft upgrade --finish first.");
+                    server(state.origin().kept()) + " keeps the old release",
+                    "Run pgraft upgrade --finish first. Afterwards, a rollback is impossible.");
         }
         requireNoOrders();
         return Cutover.begin(state.version() + 1, kind, options, roles, checking);

@@ -22,7 +22,8 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
      * Checks a removal.
      *
      * @param force whether a primary that responds may be removed
-     * @throws PgraftException if the member is such a primary, or may have the only copy of a commit
+     * @throws PgraftException if the member is such a primary, is needed for a rollback, or may have the only copy of a
+     *     commit
      */
     public void check(int node, boolean force) throws PgraftException {
         final String server = "server \"" + names.apply(node) + "\"";
@@ -33,6 +34,13 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
                     "Without it, nobody could write until another server takes over.",
                     "Run SELECT pgraft_switchover() first. If the primary cannot hand over, stop it, or run SELECT"
                             + " pgraft_remove_node(" + node + ", force => true).");
+        }
+        if (node == state.origin().kept() && cluster.members().contains(node)) {
+            throw new PgraftException(
+                    SqlState.WRONG_STATE,
+                    server + " keeps the old release",
+                    "No other server has the data from before the upgrade.",
+                    "To give up the rollback, run pgraft upgrade --finish first.");
         }
         if (mayHaveCommits(node) && !haveAllCommits(copiesExcept(node))) {
             throw new PgraftException(
@@ -65,14 +73,14 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
                 .toList();
     }
 
-    /** With asynchronous replication, they may lack as much as in an election. */
+    /** If an asynchronous primary is removed by force, they may lack as much as in the election that follows. */
     private boolean haveAllCommits(List<ServerReport> copies) {
         final List<ServerReport> current =
                 copies.stream().filter(server -> !server.outdated()).toList();
         if (current.stream().anyMatch(server -> server.node() == state.primary())) {
             return true;
         }
-        if (state.lossMax() == FailoverSettings.NO_LOSS) {
+        if (state.lossMax() == FailoverSettings.NO_LOSS || !hasPrimary()) {
             return rules.mayGrant(
                     state.quorums(), current.stream().map(ServerReport::node).collect(Collectors.toSet()));
         }

@@ -7,8 +7,10 @@ public final class TlsAlerts {
 
     /** What to do about {@link #OTHER_AUTHORITY}. */
     public static final String OTHER_AUTHORITY_HINT =
-            "If a member was off during pgraft rotate, run pgraft join there with a new token. With your own"
-                    + " authority, install the new ca.crt, and a certificate and key that belong to it.";
+            "If a member was off during pgraft rotate, run pgraft join there with a new token. If there is no"
+                    + " primary, instead copy the file \"shared\" in pgraft.credentials_dir to it from a member that"
+                    + " was on, and reload. With your own authority, install the new ca.crt, and a certificate and"
+                    + " key that belong to it.";
 
     public static final String ANY = "Received fatal alert: (\\w+)";
 

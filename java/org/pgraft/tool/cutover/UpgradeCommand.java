@@ -84,7 +84,9 @@ public final class UpgradeCommand implements Action {
     @Option(names = "--cancel", description = "Cancel the upgrade or the rollback, unless it is committed.")
     private boolean cancel;
 
-    @Option(names = "--finish", description = "Upgrade the standby that has kept the old release.")
+    @Option(
+            names = "--finish",
+            description = "Upgrade the standby that has kept the old release, and give up the rollback.")
     private boolean finish;
 
     @Option(names = "--rollback", description = "Return to this standby. All commits since the upgrade are lost.")
@@ -242,13 +244,17 @@ public final class UpgradeCommand implements Action {
         out.field("upgraded", upgraded);
     }
 
-    private static void finish(CutoverRun run, Output out) throws InterruptedException {
+    private void finish(CutoverRun run, Output out) throws InterruptedException {
         final String kept = run.state().kept();
         out.field("finished", kept);
         if (kept == null) {
             out.say("no server keeps the old release");
             return;
         }
+        confirmation.approve(
+                out,
+                List.of("upgrade " + kept + ", the only server with the data from before the upgrade"),
+                "Afterwards, a rollback is impossible. Continue?");
         run.order(now -> now.kept() == null, "finish", List.of());
         run.awaitMembers();
         out.say("the upgrade is finished");

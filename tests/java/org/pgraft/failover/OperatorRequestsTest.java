@@ -48,6 +48,7 @@ final class OperatorRequestsTest {
     private final Set<Integer> connected = new HashSet<>(Set.of(2, 3));
     private FailoverState state;
     private boolean primaryExpired;
+    private WalEnd written = WalEnd.EMPTY;
 
     @BeforeEach
     void createCluster() {
@@ -91,7 +92,7 @@ final class OperatorRequestsTest {
     }
 
     private PrimaryDecision.Cluster cluster() {
-        return new PrimaryDecision.Cluster(ALL, reports, primaryExpired, 0, Map.of(), WalEnd.EMPTY, 0);
+        return new PrimaryDecision.Cluster(ALL, reports, primaryExpired, 0, Map.of(), written, 0);
     }
 
     private int accept(Kind kind, String server, boolean acceptLoss) throws PgraftException {
@@ -298,6 +299,28 @@ final class OperatorRequestsTest {
         assertLastCopy(2, "pgraft failover n3 --accept-data-loss");
         reports.remove(3);
         assertLastCopy(2, "restore a backup");
+    }
+
+    @Test
+    void when_replication_is_asynchronous_then_a_small_loss_must_be_accepted_too() throws PgraftException {
+        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(MB);
+        written = new WalEnd(2, 500 * MB + 1);
+        remove(2, false);
+        remove(1, true);
+
+        losePrimary();
+        assertLastCopy(1, "--accept-data-loss");
+    }
+
+    @Test
+    void when_a_standby_keeps_the_old_release_then_it_is_not_removed() throws PgraftException {
+        state = state.with(new Origin(1, Cutover.Kind.UPGRADE, 2, NewData.NONE, "", 2, 3, Set.of()));
+        final Failure refused =
+                assertThrows(PgraftException.class, () -> remove(3, true)).failure();
+        assertTrue(refused.hint().contains("pgraft upgrade --finish"), refused.hint());
+
+        state = state.with(state.origin().withoutKept());
+        remove(3, false);
     }
 
     private void assertLastCopy(int node, String hint) {

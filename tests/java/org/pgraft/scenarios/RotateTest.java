@@ -16,6 +16,7 @@ import java.sql.DriverManager;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.credentials.Certificates;
 import org.pgraft.credentials.CertifiedKey;
@@ -66,6 +67,25 @@ final class RotateTest extends MachinesFixture {
         assertRefused("revoked", n2, join(n2, n1, token));
         assertContains(pgraft(n2, join(n2, n1, token(pgraft(n1, "token")))), "n2 streams");
         pgraft(n1, "switchover");
+        awaitWrite(n2);
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_primary_fails_before_a_member_has_the_new_credentials_then_the_hint_helps() throws Exception {
+        String token = init();
+        TestNode n2 = joined(token);
+        TestNode witness = joined(token, "--witness");
+        witness.kill();
+        pgraft(n1, "rotate", "--yes");
+        machines.database().awaitQuorumOf(n1, n2);
+        n1.kill();
+        witness.startServer();
+
+        Await.value("the hint", () -> n2.text("SHOW pgraft.problem"), shown -> shown.contains("the file \"shared\""));
+        witness.write(credentials(witness) + "/shared", file(n2, "shared") + "\n");
+        witness.reload();
+
         awaitWrite(n2);
     }
 

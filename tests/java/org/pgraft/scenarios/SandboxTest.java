@@ -407,7 +407,7 @@ final class SandboxTest {
 
         text("sandbox", "stop");
         text("sandbox", "start");
-        assertEquals("[]", tool().json(".pending", "upgrade", "--finish"));
+        assertEquals("[]", tool().json(".pending", "upgrade", "--finish", "--yes"));
         text("sandbox", "add");
 
         assertEquals(

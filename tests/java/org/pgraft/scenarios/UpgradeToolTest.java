@@ -160,6 +160,8 @@ class UpgradeToolTest extends ClusterTest {
         assertContains(tool.text(next.upgrade("--yes", "--keep", kept.name())), kept.name() + " keeps the old release");
         database.primary().rows("CREATE TABLE later ()");
 
+        assertContains(tool.run("remove", kept.name()).text(), "keeps the old release");
+        assertContains(tool.run("upgrade", "--finish").text(), "the only server with the data", "Use --yes");
         assertContains(tool.run("upgrade", "--rollback", old).text(), "will be lost", "Use --yes");
         assertTrue(database.primary().truth("SELECT to_regclass('later') IS NOT NULL"));
         assertEquals("[]", tool.json(".pending", "upgrade", "--rollback", old, "--yes"));
@@ -201,7 +203,7 @@ class UpgradeToolTest extends ClusterTest {
         assertContains(tool.text("config", "show", "archive_command"), old, fresh);
         assertContains(tool.text("status"), " runs on " + kept + "\nPostgreSQL " + next.number() + " runs on ");
 
-        tool.text("upgrade", "--finish");
+        tool.text("upgrade", "--finish", "--yes");
         assertEquals(archive, "--archive-command=" + tool.json(".settings.archive_command", "config", "show"));
         assertEquals(restore, "--restore-command=" + tool.json(".settings.restore_command", "config", "show"));
     }
