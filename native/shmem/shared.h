@@ -152,7 +152,7 @@ typedef struct PgraftStatus
 	int64 members_asof_ns; /* 0: not measured yet */
 	int64 accepting_ns;	   /* last time that the server accepted
 							* connections, 0: it does not now */
-	char message[512];	   /* UTF-8, NUL-terminated */
+	char message[1024];	   /* UTF-8, NUL-terminated */
 	char cluster_id[128];
 	char metrics_message[256];
 } PgraftStatus;

@@ -171,8 +171,8 @@ public final class Errors {
 
     /** How to replace a member whose pgraft directory is lost, or was restored from an old copy. */
     public static String replaceLostDirectory(int node) {
-        return "If the directory is lost, run pgraft join --replace NAME. Without pgraft init, stop this"
-                + " server, delete its pgraft directory and the file pgraft.identity"
+        return "If the directory is lost, run pgraft join --replace NAME. Without pgraft init or without a primary,"
+                + " stop this server, delete its pgraft directory and the file pgraft.identity"
                 + " in its data directory, start it, and run pgraft_replace_node(" + node + ", " + node
                 + ", address, port) on another member.";
     }

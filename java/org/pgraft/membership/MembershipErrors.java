@@ -75,7 +75,7 @@ final class MembershipErrors {
                 "node " + node + " is a member, but its server at " + address + " has another pgraft directory",
                 "The votes and the log of the member are in its original directory.",
                 "Restore the original directory. If it is lost, run pgraft join --replace NAME there. Without"
-                        + " pgraft init, run "
+                        + " pgraft init or without a primary, run "
                         + Errors.replaceCommand(node, address) + ".");
     }
 

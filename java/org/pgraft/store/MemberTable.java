@@ -169,8 +169,8 @@ final class MemberTable {
     }
 
     private static String replaceLost(MemberRecord known) {
-        return "If it is lost, run pgraft join --replace NAME. Without pgraft init, start the node with an"
-                + " empty pgraft directory and run pgraft_replace_node("
+        return "If it is lost, run pgraft join --replace NAME. Without pgraft init or without a primary, start"
+                + " the node with an empty pgraft directory and run pgraft_replace_node("
                 + known.node() + ", " + known.node() + ", '" + known.host() + "', " + known.port()
                 + ") on another member.";
     }

@@ -145,6 +145,7 @@ class IdentityFilesTest {
         final EngineException failure = assertThrows(EngineException.class, () -> claim("c", 1));
         assertTrue(failure.getMessage().contains("is lost"), failure.getMessage());
         assertTrue(failure.hint().contains("pgraft_replace_node(1, 1, "), failure.hint());
+        assertTrue(failure.hint().contains("without a primary"), "pgraft join needs one: " + failure.hint());
     }
 
     @Test

@@ -186,9 +186,9 @@ final class StatusPageTest {
 
     @Test
     void when_a_text_just_fits_then_it_is_complete_and_ends_with_nul() {
-        page.state(PgraftWorkerState.ERROR, "x".repeat(511));
+        page.state(PgraftWorkerState.ERROR, "x".repeat(1023));
 
-        assertEquals("x".repeat(511), area.statusText("message"));
+        assertEquals("x".repeat(1023), area.statusText("message"));
     }
 
     @Test
@@ -196,12 +196,12 @@ final class StatusPageTest {
         page.engine(status("cluster", List.of(), 99));
         for (String character : List.of("x", "é", "€", "😀")) {
             for (int shift = 0; shift < 4; shift++) {
-                page.state(PgraftWorkerState.ERROR, "a".repeat(shift) + character.repeat(600));
+                page.state(PgraftWorkerState.ERROR, "a".repeat(shift) + character.repeat(1100));
 
                 final String shown = area.statusText("message");
                 assertEquals("", shown.substring(shift).replace(character, ""), "half of a " + character);
                 final int bytes = shown.getBytes(StandardCharsets.UTF_8).length;
-                assertTrue(bytes <= 511 && bytes > 507, bytes + " bytes of " + character);
+                assertTrue(bytes <= 1023 && bytes > 1019, bytes + " bytes of " + character);
                 assertEquals("cluster", area.statusText("cluster_id"), "wrote past the end of the message");
             }
         }
