@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.pgraft.harness.Machines.pgraft;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
+import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -124,7 +125,7 @@ final class RestoreCasesTest extends BackupFixture {
         final TestNode observer = cluster.standbys().get(0);
         final String id = prepare(time);
         shell("touch " + gate);
-        observer.rows("SELECT pgraft_cutover_order('begin', ?)", id);
+        begin(observer, id);
         Await.until(
                 "the promotion has begun",
                 () -> shell("ls " + first.data() + "/pgsql_tmp_pgraft/pgsql_tmp/*")
@@ -137,7 +138,7 @@ final class RestoreCasesTest extends BackupFixture {
 
         final TestNode second = cluster.primary();
         final TestNode other = cluster.standbys().get(0);
-        other.rows("SELECT pgraft_cutover_order('begin', ?)", prepare(time));
+        begin(other, prepare(time));
         awaitPhase(other, "starting|finishing|done");
         cluster.kill(second);
         cluster.start(second);
@@ -264,6 +265,15 @@ final class RestoreCasesTest extends BackupFixture {
                 primary.number("SELECT pgraft_cutover_order('restore', ?, ?)", "backup=" + backups, time.substring(2));
         awaitPhase(primary, "prepared");
         return "id=" + id;
+    }
+
+    /** The order can move the leadership before it is answered. The caller waits for its effect. */
+    private static void begin(TestNode node, String id) throws SQLException {
+        try {
+            node.rows("SELECT pgraft_cutover_order('begin', ?)", id);
+        } catch (SQLException e) {
+            assertContains(e.getMessage(), "the outcome of the request is unknown");
+        }
     }
 
     private static void awaitPhase(TestNode node, String phases) throws InterruptedException {
