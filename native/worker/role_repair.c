@@ -45,13 +45,33 @@ static ProcessUtility_hook_type next_process_utility = NULL;
 /* Whether this session has changed a role since its last commit. */
 static bool roles_changed = false;
 
+/* The creator of such a role could keep it locked, and so block each repair and each revocation. */
+static void
+check_new_name(const char *name)
+{
+	static const char *const reserved[] = {"pgraft_member", "pgraft_token_", "pgraft_revoked_", "pgraft_pooler"};
+
+	for (int i = 0; i < (int) lengthof(reserved); i++)
+	{
+		if (strncmp(name, reserved[i], strlen(reserved[i])) == 0 && !superuser())
+			ereport(ERROR, (errcode(ERRCODE_RESERVED_NAME), errmsg("role name \"%s\" is reserved", name),
+							errdetail("Only superusers can use role names that begin with \"%s\".", reserved[i]),
+							errhint("Choose another name.")));
+	}
+}
+
 static void
 see_statement(PlannedStmt *statement, const char *text, bool read_only_tree, ProcessUtilityContext context,
 			  ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver,
 			  QueryCompletion *completion)
 {
-	CommandTag tag = CreateCommandTag(statement->utilityStmt);
+	Node *command = statement->utilityStmt;
+	CommandTag tag = CreateCommandTag(command);
 
+	if (IsA(command, CreateRoleStmt))
+		check_new_name(castNode(CreateRoleStmt, command)->role);
+	else if (IsA(command, RenameStmt) && tag == CMDTAG_ALTER_ROLE)
+		check_new_name(castNode(RenameStmt, command)->newname);
 	/* Other roles cannot change these roles, and must not postpone the repair. */
 	if ((tag == CMDTAG_CREATE_ROLE || tag == CMDTAG_ALTER_ROLE || tag == CMDTAG_DROP_ROLE ||
 		 tag == CMDTAG_REVOKE_ROLE) &&

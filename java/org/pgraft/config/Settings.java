@@ -51,7 +51,7 @@ public final class Settings {
                     "pgraft.cluster_id must be between 1 and " + CLUSTER_ID_BYTES_MAX + " bytes long",
                     "Use the same name on all members.");
         }
-        if (isInsecure() && !raw.on("allow_insecure")) {
+        if (isInsecure() && !allowsInsecure()) {
             throw new ConfigException(
                     "the peer port would accept connections without TLS on " + listenHost(),
                     "Set pgraft.tls_enabled to on. If you trust all users and programs that can reach the port,"
@@ -293,6 +293,16 @@ public final class Settings {
                 && (!isLoopback(listenHost())
                         || raw.on("failover")
                         || credentialsDir().isPresent());
+    }
+
+    /** Whether other users of this machine can use the peer port, although the operator has not said to trust them. */
+    public boolean admitsStrangers() {
+        return tls.mode().acceptsPlaintext() && !allowsInsecure();
+    }
+
+    /** Whether the operator trusts all who can reach the peer port. */
+    public boolean allowsInsecure() {
+        return raw.on("allow_insecure");
     }
 
     /** Whether this node listens on a loopback address only, but advertises another address to the other members. */

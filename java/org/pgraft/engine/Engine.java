@@ -19,6 +19,7 @@ import org.pgraft.bootstrap.ExistingCluster;
 import org.pgraft.bootstrap.HandshakeClient;
 import org.pgraft.bootstrap.HandshakeOnlyServer;
 import org.pgraft.bootstrap.JoinVerifier;
+import org.pgraft.bootstrap.OpenPort;
 import org.pgraft.bootstrap.RemovedException;
 import org.pgraft.bootstrap.StartFailure;
 import org.pgraft.clusterconfig.ConfigKeeper;
@@ -160,6 +161,7 @@ public final class Engine {
         final GroupStorage storage = new GroupFiles(files, cluster, identity, sync);
         try {
             storage.confirm();
+            OpenPort.check(settings, identity.identity().member());
         } catch (IOException e) {
             throw StartFailure.of(e, settings, files.root());
         }

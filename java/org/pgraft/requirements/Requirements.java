@@ -17,13 +17,15 @@ package org.pgraft.requirements;
 public final class Requirements {
     /**
      * What a login needs, for all databases. A role with CREATEDB chooses the locale of its databases, and can give
-     * them to the roles of which it is a member.
+     * them to the roles of which it is a member. If it also has CREATEROLE, it can end that membership afterwards.
      */
     public static final String OF_LOGINS = """
         WITH databases AS (
             SELECT oid, datname, datcollate, datctype, datlocprovider,
                    NOT EXISTS (SELECT FROM pg_roles r
-                                WHERE rolcreatedb AND NOT rolsuper AND pg_has_role(r.oid, datdba, 'MEMBER')) essential
+                                WHERE rolcreatedb AND NOT rolsuper
+                                  AND (pg_has_role(r.oid, datdba, 'MEMBER') OR rolcreaterole
+                                       AND datdba NOT IN (SELECT oid FROM pg_roles WHERE rolsuper))) essential
               FROM pg_database WHERE datallowconn AND datconnlimit <> -2
         )
         SELECT 'LOCALE' AS kind, locale AS name, essential, datname AS database, oid, test, test AS test_elsewhere

@@ -17,10 +17,15 @@ final class LoginTriggers {
     private static final String TRIGGERS =
             "SELECT 1 FROM pg_event_trigger WHERE evtevent = 'login' AND evtenabled IN ('O', 'A')";
 
-    /** No superusers: with the defaults of the database, its owner could make them run other functions. */
+    /**
+     * No roles that can reach files or programs, also through SET ROLE. With the defaults of the database, its owner
+     * could make them run other functions.
+     */
     private static final String ROLES = """
-        SELECT encode(namesend(rolname), 'hex') FROM pg_roles
-        WHERE rolcanlogin AND NOT rolsuper AND rolconnlimit <> 0 AND rolname !~ '^pgraft_'
+        SELECT encode(namesend(rolname), 'hex') FROM pg_roles r
+        WHERE rolcanlogin AND rolconnlimit <> 0 AND rolname !~ '^pgraft_'
+          AND NOT EXISTS (SELECT FROM pg_roles mighty WHERE pg_has_role(r.oid, mighty.oid, 'MEMBER')
+                          AND (rolsuper OR rolreplication OR rolname ~ '^pg_(read|write|execute)_server_'))
           AND has_database_privilege(oid, current_database(), 'CONNECT')
         ORDER BY EXISTS (SELECT FROM pg_stat_activity WHERE usename = rolname AND datname = current_database()) DESC,
                  oid
@@ -52,7 +57,7 @@ final class LoginTriggers {
                 final List<String> roles = database.rows(ROLES);
                 roles.forEach(role -> logins.add(new Login(role, database)));
                 if (roles.isEmpty()) {
-                    unknown(database, "only superusers can log in");
+                    unknown(database, "only privileged roles can log in");
                 }
             }
         }

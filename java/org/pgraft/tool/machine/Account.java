@@ -107,6 +107,8 @@ public record Account(String name, int uid, int gid, String home) {
         Libc.checked(Libc.prctl(PR_SET_DUMPABLE, new NativeLong(0)), "protect this process");
         // for libpq
         Libc.setenv("HOME", home, 1);
+        // The service file of this user could make libpq load a library.
+        Libc.setenv("PGSERVICEFILE", "/dev/null", 0);
     }
 
     /** Lets root open a file with only the permissions of this user. The process keeps the groups of this user. */

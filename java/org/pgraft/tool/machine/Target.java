@@ -197,6 +197,14 @@ public final class Target {
         }
         final Endpoint login =
                 Endpoint.parse(session.text("SHOW pgraft.replication_options")).with("dbname", "postgres");
+        // With a colon, sslkey names a library. It would run in this process, which has the terminal of root.
+        if (Account.startedByRoot()
+                && (login.parameters().getOrDefault("sslkey", "").contains(":")
+                        || login.parameters().containsKey("service"))) {
+            throw ToolException.failed(
+                    "root does not use an SSL engine or a service from pgraft.replication_options",
+                    "Run this command as the user " + Account.current().name() + ".");
+        }
         final String directory = session.text("SHOW pgraft.credentials_dir");
         try {
             return directory.isEmpty()

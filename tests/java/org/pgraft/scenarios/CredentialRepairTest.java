@@ -195,6 +195,23 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
+    @Tag("long")
+    void when_a_user_can_create_roles_then_it_gets_none_for_which_a_rotation_would_wait() throws Exception {
+        init();
+        n1.rows("CREATE ROLE mallory LOGIN CREATEROLE");
+        try (Session mallory = n1.connect("mallory")) {
+            mallory.run("CREATE ROLE pgraft_reader");
+            for (String statement : List.of(
+                    "CREATE USER pgraft_token_0123abcd", "ALTER ROLE pgraft_reader RENAME TO pgraft_member_0123abcd")) {
+                assertContains(
+                        assertThrows(SQLException.class, () -> mallory.run(statement))
+                                .getMessage(),
+                        "is reserved");
+            }
+        }
+    }
+
+    @Test
     void when_the_defaults_are_for_applications_then_the_commands_work() throws Exception {
         List<String> defaults = new ArrayList<>(List.of(
                 "statement_timeout = 1",

@@ -141,6 +141,20 @@ final class RequirementsTest extends ClusterTest {
 
     @Test
     @Tag("long")
+    void when_a_role_hides_that_it_has_created_a_database_then_it_cannot_prevent_a_switchover() throws Exception {
+        n1.rows("CREATE ROLE mallory CREATEDB CREATEROLE");
+        try (Session session = n1.connectTo("postgres")) {
+            session.run("SET SESSION AUTHORIZATION mallory; CREATE ROLE helper CREATEDB CREATEROLE");
+            session.run("SET SESSION AUTHORIZATION helper; CREATE ROLE keeper ROLE helper");
+            session.run(CREATE_SHOP + " OWNER keeper");
+            session.run("REVOKE keeper FROM helper; SET SESSION AUTHORIZATION mallory; DROP ROLE helper");
+        }
+
+        assertContains(check("switchover", "n2"), NEEDS_LOCALE, "n2 is the primary");
+    }
+
+    @Test
+    @Tag("long")
     void when_a_catalog_stays_locked_then_the_result_is_unknown_and_a_switchover_is_allowed() throws Exception {
         n1.rows("CREATE DATABASE notes");
         try (Session session = n1.connectTo("notes")) {

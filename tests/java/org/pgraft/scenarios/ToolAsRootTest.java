@@ -18,10 +18,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.harness.Build;
 import org.pgraft.harness.Command;
+import org.pgraft.harness.Ports;
 import org.pgraft.harness.Tool;
 
-/** The user postgres attacks the commands of root. Needs the program, but no server. */
+/** The user postgres attacks the commands of root. Most tests need the program, but no server. */
 @Tag("cluster")
 @Tag("processes")
 final class ToolAsRootTest {
@@ -115,6 +117,20 @@ final class ToolAsRootTest {
         shell("sed -i s,/sandbox,/other, other/cluster.conf; ln -s ../other sandbox/link");
         assertContains(shell("! pgraft sandbox psql --dir sandbox/link n1"), "Choose another directory");
         assertEquals("nobody", shell("pgraft sandbox psql --dir other n1"));
+    }
+
+    @Test
+    @Tag("long")
+    void when_postgres_names_a_library_as_the_key_of_the_members_then_root_refuses_it() throws Exception {
+        shell("pgraft sandbox init --dir real --nodes 1 --failover --port " + Ports.take() + " --raft-port "
+                + Ports.take() + " --pg-config " + Build.plain().binaries()
+                + "/pg_config --set pgraft.replication_options=sslkey=/planted.so:key");
+        try {
+            shell("pgraft sandbox start --dir real");
+            assertContains(shell("! pgraft restore --check --latest --dir real"), "root does not use an SSL engine");
+        } finally {
+            shell("pgraft sandbox destroy --yes --dir real");
+        }
     }
 
     @Test

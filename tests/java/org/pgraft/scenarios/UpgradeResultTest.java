@@ -217,4 +217,20 @@ final class UpgradeResultTest extends UpgradeFixture {
         assertContains(tool.text(next.upgrade("--yes")), "could not rehearse the login triggers");
         primary.connect("app").close();
     }
+
+    @Test
+    @Tag("long")
+    void when_a_role_can_become_a_superuser_then_the_rehearsal_fires_no_trigger_as_this_role() throws Exception {
+        create(1, Map.of());
+        startWith(0);
+        assumeTrue(primary.number("SHOW server_version_num") >= 170000, "needs login triggers");
+        primary.rows("""
+            CREATE ROLE admin LOGIN IN ROLE postgres;
+            REVOKE CONNECT ON DATABASE postgres FROM PUBLIC;
+            CREATE FUNCTION greet() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+            CREATE EVENT TRIGGER greet ON login EXECUTE FUNCTION greet()
+            """);
+
+        assertContains(tool.text(next.upgrade("--check")), "only privileged roles can log in");
+    }
 }
