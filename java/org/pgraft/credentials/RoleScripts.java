@@ -10,8 +10,33 @@ package org.pgraft.credentials;
  * OID of its role, which a dump does not restore. {@code native/failover/login.c} applies the same rule to each login.
  */
 public final class RoleScripts {
-    /** Lets one transaction of pgraft at a time change roles. It conflicts with no other change of a role. */
-    public static final String LOCK = "LOCK pg_authid IN SHARE UPDATE EXCLUSIVE MODE";
+    private static final String CATALOG_LOCKS = "LOCK pg_authid IN SHARE UPDATE EXCLUSIVE MODE;"
+            + " LOCK pg_auth_members, pg_db_role_setting, pg_shdepend, pg_shdescription IN ROW EXCLUSIVE MODE";
+
+    /**
+     * Lets one transaction of pgraft at a time change roles. It conflicts with no other change of a role.
+     *
+     * <p>Some statements, such as CREATE TRIGGER, wait for a strong lock on a catalog before they check privileges. All
+     * later requests would wait behind them, so their sessions are ended.
+     */
+    public static final String LOCK = """
+    DO $lock$ BEGIN
+        SET LOCAL lock_timeout = '200ms';
+        FOR attempt IN 1..10 LOOP
+            BEGIN
+                %1$s;
+                EXIT;
+            EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+                PERFORM pg_stat_clear_snapshot();
+                PERFORM pg_terminate_backend(pid)
+                   FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_roles r ON r.oid = usesysid
+                  WHERE locktype = 'relation' AND database = 0 AND NOT granted AND NOT rolsuper
+                    AND mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock');
+            END;
+        END LOOP;
+        SET LOCAL lock_timeout TO DEFAULT;
+        %1$s;
+    END $lock$""".formatted(CATALOG_LOCKS);
 
     /** A condition on {@code pg_roles}: the name is reserved for members and tokens. */
     public static final String RESERVED = "rolname ~ '^pgraft_(member|token)_[0-9a-f]{8}$'";

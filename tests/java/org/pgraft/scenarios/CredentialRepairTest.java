@@ -13,6 +13,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -192,6 +193,24 @@ final class CredentialRepairTest extends MachinesFixture {
             pgraft(joined(token(pgraft(n1, "token"))), "leave", "--yes");
         }
         assertContains(pgraft(n1, "leave", "--yes"), "DROP EXTENSION pgraft", "continues without pgraft");
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_user_waits_for_a_lock_on_the_roles_then_a_rotation_ends_that_session() throws Exception {
+        Login token = Login.ofToken(init());
+        n1.rows("CREATE ROLE mallory LOGIN");
+        try (Session holder = n1.connect("mallory");
+                Session waiter = n1.connect("mallory")) {
+            holder.run("BEGIN; ALTER ROLE mallory PASSWORD 'busy'");
+            CompletableFuture<SQLException> ended = CompletableFuture.supplyAsync(
+                    () -> waiter.failure("CREATE TRIGGER t AFTER INSERT ON pg_authid EXECUTE FUNCTION f()"));
+            Await.until("it waits", () -> ended.isDone() || n1.truth("SELECT bool_or(NOT granted) FROM pg_locks"));
+
+            pgraft(n1, "rotate", "--yes");
+            token.assertRefusedBy(n1);
+            assertContains(ended.get().getMessage(), "terminating connection");
+        }
     }
 
     @Test
