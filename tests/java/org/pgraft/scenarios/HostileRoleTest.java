@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,8 @@ final class HostileRoleTest extends ClusterTest {
         // Options in the connection string do not remove those of the tool.
         new Tool("--dsn", tool.options().get(1) + " options='-c work_mem=8MB'").text("status");
 
+        // Started by root, the tool continues as another user.
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwxrwx"));
         Path created = directory.resolve("x");
         String command = "x\n\\echo `touch " + created + "`";
         List<String> names = List.of(command, "host=missing dbname=x", "-\u001b[2J'\"\\\nreplaced|/\n");

@@ -40,6 +40,7 @@ final class RequirementsTest extends ClusterTest {
         LocalFiles.installLocale(n1);
         cluster.form();
         cluster.makePrimary(n1);
+        cluster.awaitRecordedQuorum();
         tool = Tool.through(n1);
     }
 
