@@ -61,6 +61,8 @@ final class WarningsTest extends ClusterTest {
     @Test
     void when_the_certificate_of_a_standby_expires_within_30_days_then_the_doctor_shows_it_on_the_primary(
             FailoverCluster cluster) throws Exception {
+        // Otherwise the leadership moves there during the test, which causes another alarm for a moment.
+        cluster.makeLeader(cluster.primary());
         TestNode standby = cluster.standbys().get(0);
         TestAuthority authority = new TestAuthority(directory);
         install(standby, authority.sign("short", 29, "IP:127.0.0.1"), "server");
