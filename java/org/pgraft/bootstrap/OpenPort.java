@@ -8,7 +8,7 @@ import org.pgraft.config.Settings;
 import org.pgraft.disk.DurableFile;
 
 /**
- * Remembers that strangers could write to the log of this node. They can store a configuration or a restore there. That
+ * Remembers that all users could write to the log of this node. They can store a configuration or a restore there. That
  * does nothing at first, but would run their programs when failover is turned on, even with TLS.
  */
 public final class OpenPort {
@@ -18,7 +18,7 @@ public final class OpenPort {
      * Call it before the peer port opens.
      *
      * @param member whether this node has a log
-     * @throws EngineException if failover would use a log that strangers could write
+     * @throws EngineException if failover would use a log that all users could write
      */
     public static void check(Settings settings, boolean member) throws IOException, EngineException {
         final Path marker = settings.dataDir().resolve("open_port");

@@ -43,7 +43,7 @@ public final class Requirements {
 
     /**
      * What the current database needs. Objects of initdb have an OID below 16384. Those of a trusted extension belong
-     * to a superuser, whoever has created the extension.
+     * to a superuser, even if another role has created the extension.
      *
      * <p>Another version of a collation is never essential, because a switchover is the way to a new operating system.
      * The first two numbers of a version are the same for all locales.

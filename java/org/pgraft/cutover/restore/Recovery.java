@@ -138,7 +138,7 @@ record Recovery(Settings settings, String name) {
         progress.accept("restoring the backup");
         copy(route.backup(), locations);
         final Map<String, String> values = new TreeMap<>(target);
-        // The promotion uses the WAL that is already in the folder, so it ends where the operator was told.
+        // The promotion uses the WAL that is already in the folder, so it ends at the reported position.
         values.put(
                 "restore_command",
                 "case %f in *.history) ;; *) [ -z \"$PGRAFT_RECOVERY_TIMELINE\" ] || exit 1;; esac; "

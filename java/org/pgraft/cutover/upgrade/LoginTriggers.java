@@ -24,7 +24,7 @@ final class LoginTriggers {
     private static final String ROLES = """
         SELECT encode(namesend(rolname), 'hex') FROM pg_roles r
         WHERE rolcanlogin AND rolconnlimit <> 0 AND rolname !~ '^pgraft_'
-          AND NOT EXISTS (SELECT FROM pg_roles mighty WHERE pg_has_role(r.oid, mighty.oid, 'MEMBER')
+          AND NOT EXISTS (SELECT FROM pg_roles granted WHERE pg_has_role(r.oid, granted.oid, 'MEMBER')
                           AND (rolsuper OR rolreplication OR rolname ~ '^pg_(read|write|execute)_server_'))
           AND has_database_privilege(oid, current_database(), 'CONNECT')
         ORDER BY EXISTS (SELECT FROM pg_stat_activity WHERE usename = rolname AND datname = current_database()) DESC,

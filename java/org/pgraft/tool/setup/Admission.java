@@ -114,7 +114,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         }
     }
 
-    /** The leader cannot tell a server that is down from one that does not reach it. */
+    /** The leader cannot distinguish a server that is down from one that does not reach it. */
     private String hint(Member own) {
         if (own != null && own.state().equals("unreachable") && service.isRunning()) {
             return "PostgreSQL runs, but the leader does not hear from it. Check the addresses in pgraft status, and"
