@@ -47,7 +47,7 @@ final class DocumentedSqlTest {
 
     /** Extensions of files whose names look like settings. */
     private static final Set<String> FILES =
-            Set.of("so", "jsa", "jar", "crt", "key", "conf", "control", "identity", "classlist");
+            Set.of("so", "jsa", "jar", "crt", "key", "conf", "control", "identity", "classlist", "defaults", "reindex");
 
     private static final Transcript.Prompt NO_PROMPT = new Transcript.Prompt("nobody", "nowhere", "/");
 
