@@ -3,7 +3,7 @@
  *	  Settings of pgraft.
  *
  * PostgreSQL checks types, units and ranges. The engine checks at its start
- * whether the settings are consistent (org.pgraft.config). It receives all of
+ * whether the settings are consistent (org.pgraft.node.settings). It receives all of
  * them; see worker/engine_settings.c.
  *
  * Threads: the main thread of any process.  Locks: none.

@@ -3,7 +3,7 @@
  *	  The database to which other members connect.
  *
  * This is "postgres", unless it was dropped.  Sessions in template1 would prevent
- * CREATE DATABASE.  org.pgraft.failover.offline.SourceServer uses the same rule.
+ * CREATE DATABASE.  org.pgraft.database.datadir.SourceServer uses the same rule.
  *
  * Threads: sessions, and the slot sync worker.  Locks: that of pg_database.
  */

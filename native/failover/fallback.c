@@ -5,7 +5,7 @@
  * The engine runs in the server, so a server that does not start would never receive a
  * correction.  While new settings wait for a restart, the engine keeps a file with the
  * values that have worked.  It deletes that file when the server has started with the
- * new ones; see org.pgraft.clusterconfig.Fallback.
+ * new ones; see org.pgraft.database.config.Fallback.
  *
  * After an error, the server falls back at once.  A crash leaves no chance to do so,
  * and can have other causes.  So the attempts are counted in a file.

@@ -2,7 +2,7 @@
  * maintenance.c
  *	  Reloads and restarts that the engine requests for the configuration of the cluster.
  *
- * The engine writes the files (org.pgraft.clusterconfig), and decides when a server
+ * The engine writes the files (org.pgraft.database.config), and decides when a server
  * restarts.  A standby first lets the poolers finish their transactions.  A primary
  * restarts in hand_over.c.
  *

@@ -4,7 +4,7 @@
  *
  * The engine records a plan in the data directory when the server shall use a
  * copy of the primary, or shall be rewound.  At the next start,
- * org.pgraft.failover.offline.Offline carries it out in a separate Java process.
+ * org.pgraft.database.datadir.Offline carries it out in a separate Java process.
  * After a crash in the middle, the start after that continues.  After an error, for
  * example because the disk is full, this start tries again.
  *
@@ -52,7 +52,7 @@ execute_program(void)
 						 "-Djdk.lang.Process.launchMechanism=FORK", /* see jvm_options.c */
 						 "-cp",
 						 class_path,
-						 "org.pgraft.failover.offline.Offline",
+						 "org.pgraft.database.datadir.Offline",
 						 programs,
 						 NULL};
 	sigset_t none;

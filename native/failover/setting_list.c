@@ -2,7 +2,7 @@
  * setting_list.c
  *	  Lists all settings of this server for the engine, which has no SQL connection.
  *
- * org.pgraft.clusterconfig.ServerSetting reads the list.  It contains values that
+ * org.pgraft.database.config.ServerSetting reads the list.  It contains values that
  * PostgreSQL hides from most roles; sql/config_funcs.c hides them, too.
  *
  * Threads: the worker's main thread, or a trial start.  Locks: none.

@@ -4,7 +4,7 @@
  *
  * The WAL contains the location of a new tablespace on the primary.  The library
  * replaces it before PostgreSQL replays the record, according to
- * pgraft.tablespace_mapping.  org.pgraft.failover.rebuild.TablespaceMapping does the
+ * pgraft.tablespace_mapping.  org.pgraft.database.datadir.TablespaceMapping does the
  * same for copies of the primary.
  *
  * Threads: the startup process, and sessions for pgraft_tablespace_map().
@@ -90,7 +90,7 @@ pgraft_tablespace_map(const char *location)
 	return pstrdup(location);
 }
 
-/* A temporary server must not use the files of the running one; see org.pgraft.failover.offline.Tablespaces. */
+/* A temporary server must not use the files of the running one; see org.pgraft.database.datadir.Tablespaces. */
 static char *
 own_directory(char *location)
 {

@@ -154,7 +154,7 @@ pgraft_restart_cancel(PG_FUNCTION_ARGS)
 
 /* ---------- status ---------- */
 
-/* Asks the leader.  Returns rows; see org.pgraft.failover.status.ServerStatus. */
+/* Asks the leader.  Returns rows; see org.pgraft.database.status.ServerStatus. */
 static List *
 read_servers(int flags)
 {

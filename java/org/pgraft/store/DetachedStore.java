@@ -7,7 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.node.runtime.StoreFailedException;
+import org.pgraft.shared.os.DurableFile;
 
 /**
  * Copies of a store that no running engine uses: the content of a backup, or the initial state of a restored cluster.

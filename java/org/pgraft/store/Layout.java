@@ -1,6 +1,6 @@
 package org.pgraft.store;
 
-import org.pgraft.command.FeatureLevel;
+import org.pgraft.node.protocol.FeatureLevel;
 
 /**
  * The layout of the environment; docs/architecture.md describes it. C code also reads it (native/store/store_layout.c),

@@ -8,14 +8,14 @@ import java.util.TreeMap;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Incarnations;
-import org.pgraft.command.Messages;
-import org.pgraft.command.Op;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
-import org.pgraft.proto.MemberProtos.MemberRecordProto;
+import org.pgraft.node.proto.MemberProtos.MemberRecordProto;
+import org.pgraft.node.protocol.Incarnations;
+import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * All current and former members. Also decides whether a node that starts may participate: it must have its own

@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * A {@link VersionedRecord} in the table "meta": version (8) and state. The store does not interpret the state.

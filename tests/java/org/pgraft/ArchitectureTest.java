@@ -21,51 +21,50 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.pgraft.engine.Engine;
+import org.pgraft.worker.engine.Engine;
 
 /** The dependencies between packages and their sizes, as docs/architecture.md has them. */
 final class ArchitectureTest {
     /** A package uses only packages before it. */
     private static final List<String> PACKAGES = List.of(
-            "pooler",
-            "proto",
-            "command",
-            "config",
-            "tls",
-            "metrics",
-            "disk",
-            "credentials",
-            "requirements",
+            "shared.os",
+            "shared.postgres",
+            "shared.credentials",
+            "node.proto",
+            "node.protocol",
+            "node.settings",
+            "node.runtime",
+            "node.identity",
+            "node.tls",
             "store",
             "store.files",
-            "common",
-            "identity",
-            "raft",
-            "peer",
-            "lease",
-            "bootstrap",
-            "proposal",
-            "membership",
-            "backup",
-            "failover.condition",
-            "failover",
-            "failover.status",
-            "failover.offline",
-            "failover.connections",
-            "failover.rebuild",
-            "clusterconfig",
-            "cutover.work",
-            "cutover.upgrade",
-            "cutover.restore",
-            "cutover",
-            "failover.service",
-            "ratis.storage",
-            "ratis.transport",
-            "ratis",
-            "engine",
-            "shmem",
-            "monitoring",
+            "consensus.group",
+            "consensus.peer",
+            "consensus.lease",
+            "consensus.bootstrap",
+            "consensus.proposal",
+            "consensus.membership",
+            "consensus.backup",
+            "consensus.ratis.storage",
+            "consensus.ratis.transport",
+            "consensus.ratis",
+            "database.requirements",
+            "database.condition",
+            "database.rules",
+            "database.status",
+            "database.datadir",
+            "database.connections",
+            "database.config",
+            "database.cutover.work",
+            "database.cutover.upgrade",
+            "database.cutover.restore",
+            "database.cutover",
+            "database.service",
+            "worker.engine",
+            "worker.shmem",
+            "worker.http",
             "worker",
+            "pooler",
             "tool.cli",
             "tool.sql",
             "tool.machine",
@@ -116,21 +115,21 @@ final class ArchitectureTest {
     void when_a_class_uses_ratis_then_it_belongs_to_that_package() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("org.pgraft.ratis..")
+                .resideOutsideOfPackage("org.pgraft.consensus.ratis..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.ratis..")
                         .and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
                 .check(PRODUCT);
         noClasses()
                 .that()
-                .resideOutsideOfPackage("org.pgraft.ratis..")
+                .resideOutsideOfPackage("org.pgraft.consensus.ratis..")
                 .and()
-                .doNotHaveFullyQualifiedName("org.pgraft.engine.Engine")
+                .doNotHaveFullyQualifiedName("org.pgraft.worker.engine.Engine")
                 .and()
-                .doNotHaveFullyQualifiedName("org.pgraft.engine.Replica")
+                .doNotHaveFullyQualifiedName("org.pgraft.worker.engine.Replica")
                 .should()
                 .dependOnClassesThat()
-                .resideInAPackage("org.pgraft.ratis..")
+                .resideInAPackage("org.pgraft.consensus.ratis..")
                 .check(PRODUCT);
     }
 

@@ -17,10 +17,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.config.HostPort;
-import org.pgraft.credentials.Certificates;
-import org.pgraft.credentials.CertifiedKey;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.credentials.Certificates;
+import org.pgraft.shared.credentials.CertifiedKey;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.PathTrust;
 

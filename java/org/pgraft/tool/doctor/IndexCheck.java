@@ -3,7 +3,7 @@ package org.pgraft.tool.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.pgraft.failover.offline.ServerFiles;
+import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Row;
 

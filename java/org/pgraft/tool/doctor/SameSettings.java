@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.config.Sharing;
+import org.pgraft.shared.postgres.Sharing;
 
 /** Compares the settings of the servers. */
 final class SameSettings {

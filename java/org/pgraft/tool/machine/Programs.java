@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.ToolException;
 
 /** Runs other programs as the present user, without a shell. */

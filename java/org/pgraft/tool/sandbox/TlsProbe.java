@@ -24,7 +24,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
-import org.pgraft.credentials.CertifiedKey;
+import org.pgraft.shared.credentials.CertifiedKey;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Sandbox.Node;
 

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.pgraft.config.HostPort;
-import org.pgraft.credentials.Generation;
+import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.Programs;
 

@@ -14,13 +14,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.engine.Engine;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ProcessUsage;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.worker.engine.Engine;
 
 /** The class data sharing archive that the installation creates for the JVM of the worker. */
 final class ClassArchiveTest extends ClusterTest {
@@ -92,10 +92,10 @@ final class ClassArchiveTest extends ClusterTest {
             all = files.map(file -> classes.relativize(file).toString())
                     .filter(name -> name.endsWith(".class") && !name.endsWith("package-info.class"))
                     // these run in a process of their own, without the archive
-                    .filter(name ->
-                            !name.matches("org/pgraft/(failover/offline/|pooler/|tool/|credentials/Certificates).*"))
+                    .filter(name -> !name.matches(
+                            "org/pgraft/(database/datadir/|pooler/|tool/|shared/credentials/Certificates).*"))
                     // most of these only have constants, which the compiler copies
-                    .filter(name -> !name.startsWith("org/pgraft/shmem/Headers"))
+                    .filter(name -> !name.startsWith("org/pgraft/worker/shmem/Headers"))
                     .map(name -> name.substring(0, name.length() - ".class".length()))
                     .toList();
         }

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.common.Errors;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.FailoverCluster;
@@ -19,6 +18,7 @@ import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.UnusualDefaults;
+import org.pgraft.node.runtime.Errors;
 import org.pgraft.tool.setup.UnloggedTables;
 
 /** Servers that were created separately become one cluster, and no data of users is lost. */

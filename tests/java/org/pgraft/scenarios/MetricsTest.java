@@ -28,7 +28,7 @@ import org.pgraft.harness.Ports;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** The metrics page and the load balancer pages of real servers. */
 class MetricsTest extends ClusterTest {

@@ -25,7 +25,7 @@ import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** One call restarts all servers. */
 final class RollingRestartTest extends ConfigFixture {

@@ -18,14 +18,14 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.credentials.Certificates;
-import org.pgraft.credentials.CertifiedKey;
-import org.pgraft.credentials.SharedCredentials;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Ports;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
+import org.pgraft.shared.credentials.Certificates;
+import org.pgraft.shared.credentials.CertifiedKey;
+import org.pgraft.shared.credentials.SharedCredentials;
 
 /** The credentials of a cluster that {@code pgraft init} has created. */
 final class RotateTest extends MachinesFixture {

@@ -26,7 +26,7 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 import org.pgraft.harness.UnknownClient;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** TLS between members: a new cluster, a rolling change to TLS, and certificate renewal. */
 final class TlsTest extends ClusterTest {

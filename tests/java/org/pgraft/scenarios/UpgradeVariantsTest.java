@@ -21,7 +21,7 @@ import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 import org.pgraft.harness.UnusualDefaults;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** Major upgrades of clusters with other members, settings and users than the usual ones. */
 @Tag("long")

@@ -17,7 +17,7 @@ import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** The alarms and the doctor warn of problems that have no effect yet. */
 final class WarningsTest extends ClusterTest {

@@ -8,11 +8,11 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.lmdbjava.Txn;
-import org.pgraft.command.FeatureLevel;
-import org.pgraft.command.Op;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.FeatureLevel;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
 
 /**
  * Members with different versions. Level 0 stands for a version that knows no operation of this one.
