@@ -15,8 +15,8 @@
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
 
-#include "failover/explain.h"
-#include "failover/tablespace.h"
+#include "failover/fence/explain.h"
+#include "failover/wal/tablespace.h"
 #include "guc.h"
 #include "guc_check.h"
 

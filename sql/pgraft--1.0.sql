@@ -174,7 +174,7 @@ COMMENT ON FUNCTION pgraft_init(text) IS 'create a cluster from a backup, with t
  * C functions read the shared memory, and functions in SQL show the same values in other
  * forms.  These run with the rights of their owner, so that EXECUTE on one of them is
  * enough.  Each of their queries calls a function of pgraft and reads no table, so they
- * also work on a fenced server; see native/failover/sessions.c.
+ * also work on a fenced server; see native/failover/fence/sessions.c.
  */
 
 CREATE FUNCTION pgraft_is_leader() RETURNS boolean

@@ -44,7 +44,7 @@ typedef struct PgraftDatabaseCheck
 	char rows[131072];
 } PgraftDatabaseCheck;
 
-/* Reloads and planned restarts; see failover/maintenance.c. */
+/* Reloads and planned restarts; see failover/restart/maintenance.c. */
 typedef struct PgraftMaintenance
 {
 	/* Written by the engine. */

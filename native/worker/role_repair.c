@@ -25,8 +25,8 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "failover/commit.h"
-#include "failover/own_settings.h"
+#include "failover/fence/commit.h"
+#include "failover/settings/own_settings.h"
 #include "guc.h"
 #include "shmem/shared.h"
 #include "worker/role_repair.h"

@@ -7,7 +7,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The files with which {@code native/failover/fallback.c} returns to settings that have worked. The methods block.
+ * The files with which {@code native/failover/restart/fallback.c} returns to settings that have worked. The methods
+ * block.
  *
  * @param data the data directory
  */

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A setting of this server, as {@code native/failover/setting_list.c} lists it. Immutable.
+ * A setting of this server, as {@code native/failover/settings/setting_list.c} lists it. Immutable.
  *
  * @param value the value in use
  * @param source what determines the value, now or after a restart

@@ -14,7 +14,7 @@ import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.ConfigException;
 
 /**
- * Lets PostgreSQL try to start with other configuration files; see {@code native/failover/start_check.c}.
+ * Lets PostgreSQL try to start with other configuration files; see {@code native/failover/restart/start_check.c}.
  *
  * <p>Blocks for up to 30 seconds. Only one trial may run at a time.
  */

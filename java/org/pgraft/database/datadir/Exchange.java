@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Moves the files of the server to a folder and back. Both methods can be repeated after a crash in the middle.
- * Meanwhile, the server does not start without pgraft ({@code native/failover/guard.c}).
+ * Meanwhile, the server does not start without pgraft ({@code native/failover/settings/guard.c}).
  *
  * <p>{@code PG_VERSION} and {@code global/pg_control} are always in place. Without them, PostgreSQL would exit before
  * it loads pgraft, and nothing could finish the exchange.

@@ -8,7 +8,7 @@ import java.util.List;
 import org.pgraft.shared.os.FreeSpace;
 
 /**
- * Where this server stores the primary's tablespaces. {@code native/failover/tablespace.c} does the same for new
+ * Where this server stores the primary's tablespaces. {@code native/failover/wal/tablespace.c} does the same for new
  * tablespaces.
  *
  * @param entries directories of other members, and those of this server

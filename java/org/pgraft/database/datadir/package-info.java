@@ -1,7 +1,7 @@
 /**
  * Exchanges the files of a server while it is stopped. Runs in a separate Java process, which the postmaster starts
- * before it reads the data ({@code native/failover/offline.c}). The engine uses the classes that record what shall be
- * done.
+ * before it reads the data ({@code native/failover/restart/offline.c}). The engine uses the classes that record what
+ * shall be done.
  *
  * <p>Uses {@code disk} and {@code failover}.
  *

@@ -3,7 +3,7 @@ package org.pgraft.database.status;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.SlotName;
 
-/** Describes a replication slot that holds back VACUUM; see {@code native/failover/unused_slots.c}. */
+/** Describes a replication slot that holds back VACUUM; see {@code native/failover/wal/unused_slots.c}. */
 public final class UnusedSlot {
     /** The slot of this standby does not advance on the primary. */
     public static final Obstacle PAUSED_REPLAY = new Obstacle(

@@ -245,12 +245,12 @@ public final class Settings {
         return raw.number("config_version");
     }
 
-    /** With failover: all settings of the server, see {@code native/failover/setting_list.c}. */
+    /** With failover: all settings of the server, see {@code native/failover/settings/setting_list.c}. */
     public List<String> serverSettings() {
         return fields(raw.text("server_settings"));
     }
 
-    /** With failover: the command line of a trial start, see {@code native/failover/start_check.c}. */
+    /** With failover: the command line of a trial start, see {@code native/failover/restart/start_check.c}. */
     public List<String> trialCommand() {
         return fields(raw.text("server_trial"));
     }

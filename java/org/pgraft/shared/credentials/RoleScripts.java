@@ -7,7 +7,8 @@ package org.pgraft.shared.credentials;
  *
  * <p>A dump can bring back any role, so the catalog does not decide which ones are current. The roles of the members
  * are those in {@link CredentialsDirectory#secrets}. The name of a token is a hash of a line in this file, and of the
- * OID of its role, which a dump does not restore. {@code native/failover/login.c} applies the same rule to each login.
+ * OID of its role, which a dump does not restore. {@code native/failover/fence/login.c} applies the same rule to each
+ * login.
  */
 public final class RoleScripts {
     private static final String CATALOG_LOCKS = "LOCK pg_authid IN SHARE UPDATE EXCLUSIVE MODE;"

@@ -44,7 +44,7 @@ public enum Sharing {
     | pgraft\\.(failover | cluster_id | replication_options | tls_allowed_names | allow_insecure)
     """);
 
-    /** See {@code native/failover/settings.c}. */
+    /** See {@code native/failover/settings/settings.c}. */
     private static final Pattern CONTROLLED = Pattern.compile("(?x)" + """
     synchronous_standby_names | synchronized_standby_slots | primary_conninfo | primary_slot_name
     | recovery_target\\w* | promote_trigger_file | wal_receiver_create_temp_slot | pgraft\\.config_version

@@ -431,7 +431,7 @@ public final class FailoverPage implements PostgresServer {
         }
     }
 
-    /** As in {@code native/failover/fence.c}. */
+    /** As in {@code native/failover/fence/fence.c}. */
     @Override
     public synchronized boolean serves(long epoch, long waitNanos, long nowNanos) {
         final long expiry = read(PgraftFailover.LEASE_EXPIRY_NS);
