@@ -461,7 +461,7 @@
               <goal>copy-dependencies</goal>
             </goals>
             <configuration>
-              <!-- tools/pgraft has the same list -->
+              <!-- packaging/installed/pgraft has the same list -->
               <includeArtifactIds>
                 picocli,gson,ascii-table,jna,bcpkix-jdk18on,bcprov-jdk18on,bcutil-jdk18on
               </includeArtifactIds>

@@ -29,10 +29,10 @@ install-engine:
 	cat $(SCRIPT_PARTS) >'$(INSTALLED_SCRIPT).new'
 	chmod 644 '$(INSTALLED_SCRIPT).new'
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(ENGINE).so.new'
-	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(ENGINE)/new/'
-	$(INSTALL_SCRIPT) tools/class_archive '$(ENGINE)/new/'
+	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar packaging/installed/pgraft.classlist '$(ENGINE)/new/'
+	$(INSTALL_SCRIPT) packaging/installed/class_archive '$(ENGINE)/new/'
 	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(ENGINE)/new/tool/'
-	$(INSTALL_SCRIPT) tools/pgraft '$(ENGINE)/new/tool/'
+	$(INSTALL_SCRIPT) packaging/installed/pgraft '$(ENGINE)/new/tool/'
 	cd '$(ENGINE)' && for file in *.jsa tool/*.jsa *.jar tool/*.jar; do \
 		[ -e "new/$$file" ] || rm -f "$$file" || exit; done
 	cd '$(ENGINE)' && mv -f new/tool/* tool && rmdir new/tool && mv -f new/* . && rmdir new

@@ -114,7 +114,7 @@ pgraft_programs_install(void)
 		if (pg_str_endswith(entry->d_name, ".jar"))
 			map_jar(psprintf("%s/%s", directory, entry->d_name));
 	FreeDir(dir);
-	/* The class archive is valid only for the order with which it was created (tools/class_archive). */
+	/* The class archive is valid only for the order with which it was created (packaging/installed/class_archive). */
 	list_sort(jars, by_path);
 	MemoryContextSwitchTo(before);
 }

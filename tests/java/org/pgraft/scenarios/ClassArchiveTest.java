@@ -66,7 +66,7 @@ final class ClassArchiveTest extends ClusterTest {
 
     @Test
     void when_classes_are_listed_for_the_archive_then_they_exist() throws Exception {
-        List<String> listed = Files.readAllLines(Path.of("native/pgraft.classlist")).stream()
+        List<String> listed = Files.readAllLines(Path.of("packaging/installed/pgraft.classlist")).stream()
                 .filter(line -> line.startsWith("org/pgraft/"))
                 .map(line -> line.split(" ")[0])
                 .toList();
@@ -82,7 +82,7 @@ final class ClassArchiveTest extends ClusterTest {
     @Test
     void when_classes_are_added_to_the_engine_then_the_list_has_most_of_them() throws Exception {
         Set<String> listed = new HashSet<>();
-        for (String line : Files.readAllLines(Path.of("native/pgraft.classlist"))) {
+        for (String line : Files.readAllLines(Path.of("packaging/installed/pgraft.classlist"))) {
             listed.add(line.split(" ")[0]);
         }
         List<String> all;
