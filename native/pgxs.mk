@@ -3,9 +3,10 @@
 
 EXTENSION = pgraft
 DATA = $(wildcard sql/pgraft--*--*.sql)
-# The script of CREATE EXTENSION consists of these files.
-SCRIPT_PARTS = sql/pgraft--1.0.sql sql/config.sql sql/cutover.sql sql/doctor.sql
-INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/$(notdir $(firstword $(SCRIPT_PARTS)))
+# The script of CREATE EXTENSION consists of these files, in this order.
+SCRIPT_PARTS = $(patsubst %,sql/%.sql,schema cluster backup status log keys views leases locks events key_grants \
+	failover poolers config cutover doctor)
+INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/pgraft--1.0.sql
 TESTS = $(sort $(wildcard tests/regress/sql/*.sql))
 REGRESS = $(patsubst tests/regress/sql/%.sql,%,$(TESTS))
 REGRESS_OPTS = --inputdir=tests/regress --outputdir=$(TARGET)/regress

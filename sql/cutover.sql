@@ -1,7 +1,5 @@
 /* ---------- major upgrades and restores ---------- */
 
--- "make install" appends this file to the script of the extension.
-
 CREATE FUNCTION pgraft_cutover_order(action text, VARIADIC options text[] DEFAULT '{}') RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_cutover_order'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;

@@ -47,15 +47,19 @@ final class ObstacleTest {
 
     @Test
     void when_a_hint_names_a_function_then_it_exists() throws IOException {
-        final String sql =
-                Files.readString(Path.of("sql/pgraft--1.0.sql")) + Files.readString(Path.of("sql/cutover.sql"));
+        final StringBuilder sql = new StringBuilder();
+        try (Stream<Path> topics = Files.list(Path.of("sql"))) {
+            for (Path topic : topics.toList()) {
+                sql.append(Files.readString(topic));
+            }
+        }
         try (Stream<Path> sources = Files.walk(Path.of("java/org/pgraft/database"))) {
             for (Path source : sources.filter(Files::isRegularFile).toList()) {
                 CALL.matcher(Files.readString(source))
                         .results()
                         .map(found -> found.group())
                         .forEach(name -> assertTrue(
-                                sql.contains("CREATE FUNCTION " + name + "("), () -> name + " in " + source));
+                                sql.indexOf("CREATE FUNCTION " + name + "(") >= 0, () -> name + " in " + source));
             }
         }
     }

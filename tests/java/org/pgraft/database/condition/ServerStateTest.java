@@ -31,7 +31,7 @@ final class ServerStateTest {
 
     @Test
     void when_a_state_exists_then_sql_and_the_reference_describe_it() throws IOException {
-        final String comment = found("sql/pgraft--1.0.sql", "COLUMN pgraft\\.failover_status\\.state IS\\s+'([^;]+)';")
+        final String comment = found("sql/failover.sql", "COLUMN pgraft\\.failover_status\\.state IS\\s+'([^;]+)';")
                 .iterator()
                 .next()
                 .replaceAll("'\\s+'", "");

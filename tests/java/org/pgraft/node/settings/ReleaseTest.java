@@ -20,7 +20,7 @@ final class ReleaseTest {
         assertEquals(version, first("CHANGELOG.md", "## (\\S+)"));
         assertEquals(version, first("SECURITY.md", "Version (\\S+)"));
         assertEquals(version + ".0", first("packaging/debian/changelog", "pgraft \\((.*?)\\)"));
-        assertTrue(Files.exists(Path.of("sql/pgraft--" + version + ".sql")));
+        assertEquals(version, first("native/pgxs.mk", "extension/pgraft--(.*)\\.sql"));
 
         final String meta = Files.readString(Path.of("META.json"));
         final Matcher versions =
@@ -31,7 +31,7 @@ final class ReleaseTest {
             count++;
         }
         assertEquals(2, count, "versions of the distribution and of the extension");
-        assertTrue(meta.contains("\"file\": \"sql/pgraft--" + version + ".sql\""));
+        assertTrue(Files.exists(Path.of(first("META.json", "\"file\": \"(.*)\""))));
     }
 
     @Test
