@@ -135,6 +135,28 @@ oldest_wal(void)
 	return (int64) (oldest * wal_segment_size);
 }
 
+/*
+ * Checks the configuration files for the next reload or start.  After a syntax error or
+ * an unknown name, PostgreSQL ignores all settings, and a new primary could not change
+ * its quorum; see quorum.c.  "error" is set only for PGRAFT_PROBLEM_PREVENTS_START.
+ */
+static PgraftServerProblem
+find_config_problem(const char **error)
+{
+	ConfigVariable *settings;
+
+	if (!pgraft_config_read(&settings))
+		return PGRAFT_PROBLEM_INVALID_FILES;
+	for (ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
+		if (strchr(setting->name, '.') == NULL && GetConfigOptionFlags(setting->name, true) == 0 &&
+			GetConfigOption(setting->name, true, false) == NULL)
+			return PGRAFT_PROBLEM_INVALID_FILES;
+	if (!pgraft_guard_accepts(settings))
+		return PGRAFT_PROBLEM_NO_FAILOVER;
+	*error = pgraft_start_check(settings);
+	return *error == NULL ? PGRAFT_PROBLEM_NONE : PGRAFT_PROBLEM_PREVENTS_START;
+}
+
 /* Reads the configuration files once per second, and when a trial start has ended. */
 static PgraftServerProblem
 find_problem(bool standby, bool restarting)
@@ -146,9 +168,9 @@ find_problem(bool standby, bool restarting)
 	if (pgraft_start_check_round(restarting) || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
-		const char *error;
+		const char *error = "";
 
-		found = pgraft_config_check(&error);
+		found = find_config_problem(&error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
 		if (found == PGRAFT_PROBLEM_INVALID_FILES && before != found)
 			ereport(

@@ -9,9 +9,7 @@
 #include "utils/guc.h"
 
 #include "failover/settings/config_files.h"
-#include "failover/settings/guard.h"
 #include "failover/settings/settings.h"
-#include "failover/restart/start_check.h"
 
 /* PostgreSQL logs each missing file of include_if_exists, although it is not an error. */
 static void
@@ -48,26 +46,4 @@ pgraft_config_restore_command(void)
 	const char *command = pgraft_config_read(&settings) ? pgraft_settings_find(settings, "restore_command") : NULL;
 
 	return command == NULL ? "" : command;
-}
-
-/*
- * Checks the configuration files for the next reload or start.  After a syntax error or
- * an unknown name, PostgreSQL ignores all settings, and a new primary could not change
- * its quorum; see quorum.c.  "error" is set only for PGRAFT_PROBLEM_PREVENTS_START.
- */
-PgraftServerProblem
-pgraft_config_check(const char **error)
-{
-	ConfigVariable *settings;
-
-	if (!pgraft_config_read(&settings))
-		return PGRAFT_PROBLEM_INVALID_FILES;
-	for (ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
-		if (strchr(setting->name, '.') == NULL && GetConfigOptionFlags(setting->name, true) == 0 &&
-			GetConfigOption(setting->name, true, false) == NULL)
-			return PGRAFT_PROBLEM_INVALID_FILES;
-	if (!pgraft_guard_accepts(settings))
-		return PGRAFT_PROBLEM_NO_FAILOVER;
-	*error = pgraft_start_check(settings);
-	return *error == NULL ? PGRAFT_PROBLEM_NONE : PGRAFT_PROBLEM_PREVENTS_START;
 }

@@ -4,10 +4,7 @@
 
 #include "utils/guc.h"
 
-#include "shmem/shared.h"
-
 extern bool pgraft_config_read(ConfigVariable **settings);
-extern PgraftServerProblem pgraft_config_check(const char **error);
 extern const char *pgraft_config_restore_command(void);
 
 #endif /* PGRAFT_CONFIG_FILES_H */

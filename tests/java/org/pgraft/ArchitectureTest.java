@@ -11,7 +11,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -81,12 +83,22 @@ final class ArchitectureTest {
             "tool");
 
     /** The same for the folders of C. */
-    private static final List<String> FOLDERS = List.of("shmem", "store", "failover", "worker", "notifier", "sql");
+    private static final List<String> FOLDERS = List.of(
+            "shmem",
+            "store",
+            "failover/settings",
+            "failover/fence",
+            "failover/restart",
+            "failover/wal",
+            "failover",
+            "worker",
+            "notifier",
+            "sql");
 
     /** Constants are copied by the compiler, so that only the import shows where they come from. */
     private static final Pattern IMPORT = Pattern.compile("(?m)^import (?:static )?org\\.pgraft\\.([a-z.]+)\\.[A-Z]");
 
-    private static final Pattern INCLUDE = Pattern.compile("(?m)^#include \"([a-z]+)/\\w+\\.h\"");
+    private static final Pattern INCLUDE = Pattern.compile("(?m)^#include \"([a-z/]+)/\\w+\\.h\"");
 
     private static final JavaClasses PRODUCT = new ClassFileImporter()
             .importUrl(Engine.class.getProtectionDomain().getCodeSource().getLocation());
@@ -140,8 +152,8 @@ final class ArchitectureTest {
     }
 
     @Test
-    void when_a_c_file_includes_another_then_that_does_not_include_it() throws IOException {
-        Pattern include = Pattern.compile("(?m)^#include \"(\\w+/\\w+)\\.h\"");
+    void when_a_c_file_includes_another_then_no_chain_of_includes_leads_back() throws IOException {
+        Pattern include = Pattern.compile("(?m)^#include \"([\\w/]+)\\.h\"");
         Map<String, Set<String>> included = new TreeMap<>();
         for (String folder : FOLDERS) {
             for (Path file : files(Path.of("native", folder))) {
@@ -157,10 +169,21 @@ final class ArchitectureTest {
         assertEquals(
                 List.of(),
                 included.keySet().stream()
-                        .filter(name -> included.get(name).stream()
-                                .anyMatch(other ->
-                                        included.getOrDefault(other, Set.of()).contains(name)))
+                        .filter(name -> reachable(included, name).contains(name))
                         .toList());
+    }
+
+    private static Set<String> reachable(Map<String, Set<String>> included, String from) {
+        Set<String> reached = new TreeSet<>();
+        Deque<String> open = new ArrayDeque<>(List.of(from));
+        while (!open.isEmpty()) {
+            for (String next : included.getOrDefault(open.remove(), Set.of())) {
+                if (reached.add(next)) {
+                    open.add(next);
+                }
+            }
+        }
+        return reached;
     }
 
     /**
