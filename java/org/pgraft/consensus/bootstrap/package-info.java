@@ -1,8 +1,7 @@
 /**
  * The start of a member: the handshakes that a node must complete before it may vote.
  *
- * <p>Uses {@code identity}, {@code peer} and {@code lease}. A node opens neither log nor store before the other members
- * have accepted its identity.
+ * <p>A node opens neither log nor store before the other members have accepted its identity.
  *
  * <p>Threads: {@link org.pgraft.consensus.bootstrap.Bootstrap} runs once, on the thread that starts the engine.
  * Handshakes of others are answered on gRPC's threads.

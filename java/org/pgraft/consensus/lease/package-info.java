@@ -1,7 +1,7 @@
 /**
  * The leader lease, which makes {@code pgraft_is_leader()} true on at most one node, and leadership transfer.
  *
- * <p>Uses {@code peer}, {@code raft} and {@code store}. For TTL leases of keys, see {@code engine.Lessor}.
+ * <p>For TTL leases of keys, see {@code Lessor}.
  *
  * <p>Threads: the event loop of the log sends heartbeats and renews the lease. Another thread sends lease requests.
  * State is guarded by the monitor of {@link org.pgraft.consensus.lease.LeaderLease}.

@@ -1,12 +1,12 @@
 /**
- * Exchanges the files of a server while it is stopped. Runs in a separate Java process, which the postmaster starts
- * before it reads the data ({@code native/failover/restart/offline.c}). The engine uses the classes that record what
- * shall be done.
+ * Replaces the files of a server. While the server runs, the engine copies the primary or prepares a rewind, and
+ * records a plan. At the next start, a separate Java process carries it out
+ * ({@code native/failover/restart/offline.c}).
  *
- * <p>Uses {@code disk} and {@code failover}.
+ * <p>Threads: one in the engine, which blocks on PostgreSQL's programs and on the disk. The separate process has its
+ * main thread, and a shutdown hook that ends these programs.
  *
- * <p>Threads: the main thread, and a shutdown hook that ends the programs of PostgreSQL.
- *
- * <p>Start reading at {@link org.pgraft.database.datadir.Offline}.
+ * <p>Start reading at {@link org.pgraft.database.datadir.ServerRebuild}, then
+ * {@link org.pgraft.database.datadir.Offline}.
  */
 package org.pgraft.database.datadir;

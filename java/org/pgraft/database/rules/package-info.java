@@ -6,8 +6,6 @@
  * them in every order of events, so change the model first when the protocol changes. {@code docs/architecture.md}
  * describes the protocol.
  *
- * <p>Uses {@code failover.condition}, {@code command}, {@code proto} and {@code config}.
- *
  * <p>Threads: any; everything is immutable.
  */
 package org.pgraft.database.rules;

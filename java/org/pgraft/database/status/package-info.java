@@ -2,8 +2,6 @@
  * Explains the state of failover to operators and load balancers: what each server does, and why there is no primary or
  * no leader. {@link org.pgraft.database.rules} decides without these classes.
  *
- * <p>Uses {@code failover}, {@code failover.condition}, {@code common}, {@code config} and {@code command}.
- *
  * <p>Threads: any; everything is immutable.
  *
  * <p>Start reading at {@link org.pgraft.database.status.ServerStatus}, which is a row of

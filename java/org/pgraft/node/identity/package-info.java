@@ -1,7 +1,7 @@
 /**
  * The identity of this node, bound to its data directory, and the recorded directories of the other members.
  *
- * <p>Uses {@code common}. {@code bootstrap} has the handshake in which members compare identities.
+ * <p>{@code bootstrap} has the handshake in which members compare identities.
  *
  * <p>Threads: any; the files are written under the monitor of {@link org.pgraft.node.identity.IdentityFiles}.
  *

@@ -1,9 +1,7 @@
 /**
- * Durable changes of files and directories, the speed of the disk, and the exception for corrupted files.
+ * The operating system: durable changes of files, speed and free space of disks, other programs, and addresses.
  *
- * <p>Uses no other package of the engine.
- *
- * <p>Threads: any. Methods that access files block on the disk.
+ * <p>Threads: any. Methods that access files or run programs block.
  *
  * <p>Start reading at {@link org.pgraft.shared.os.DurableFile}.
  */

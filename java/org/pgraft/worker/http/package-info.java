@@ -1,12 +1,11 @@
 /**
- * The content of the HTTP pages: metrics, health checks and the data of the status page. {@link org.pgraft.worker.http}
- * serves them. This package also watches the expiry of certificates, for a metric and a warning.
+ * The metrics page for Prometheus, the health checks for load balancers, and the status page for people. This package
+ * also watches the expiry of certificates, for a metric and a warning.
  *
- * <p>Uses {@code shmem}, {@code engine}, {@code metrics}, {@code tls} and the packages below them.
+ * <p>Threads: the worker's main thread opens the port and reloads the settings. One thread serves the connections and
+ * the health checks, and a pool the other pages.
  *
- * <p>Threads: the worker's main thread opens the port and reloads the settings. The threads of the metrics server
- * compute the content.
- *
- * <p>Start reading at {@link org.pgraft.worker.http.HttpPages}.
+ * <p>Start reading at {@link org.pgraft.worker.http.HttpPages} for the content, and at
+ * {@link org.pgraft.worker.http.MetricsServer} for the port.
  */
 package org.pgraft.worker.http;
