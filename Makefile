@@ -41,7 +41,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit regress it guard long chaos assertions mutations bench panels check \
 	check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom dist clean \
-	help FORCE require-server require-jdk
+	headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -178,6 +178,9 @@ check-all: ## the same, and all that a change must pass: unit, regress, it, guar
 check-release: ## the additional tests before a release: long, matrix, assertions, chaos and mutations; several hours
 	@tests/check --release
 
+headers: all ## compile the C code for each version of PostgreSQL whose headers are available
+	@tests/matrix/compile
+
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" tests/matrix/run
 
@@ -197,8 +200,8 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint tests/*/run tests/assertions/server \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused) tests/with_servers tests/patched_build \
 		$(addprefix tests/,analyze check style docs/answer docs/servers docs/systemctl pooler/pgbench) \
-		$(addprefix tests/container/,build package images.sh) tests/releases/boot tests/releases/build \
-		$(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
+		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
+		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
 		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*
 	@for page in $(TARGET)/tool/pgraft.1 fauxdb/docs/*.1; do \
