@@ -6,14 +6,13 @@ import java.util.List;
 import org.lmdbjava.Txn;
 import org.pgraft.node.protocol.Batch;
 import org.pgraft.node.protocol.BatchResult;
-import org.pgraft.node.protocol.ConfigRequest;
-import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.GrantRequest;
 import org.pgraft.node.protocol.LeaseRequest;
 import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
@@ -197,14 +196,8 @@ final class Applier {
                 case NODE_REMOVED -> internal(() -> removeNode((Request.NodeRemoved) request));
                 case SET_QUOTA -> internal(() -> setQuota(((Request.SetQuota) request).bytes()));
                 case LEASE_EXPIRE -> internal(() -> ttlLeaseChanges.expire((LeaseRequest.Expire) request, at.term()));
-                case FAILOVER -> {
-                    final FailoverRequest.Change change = (FailoverRequest.Change) request;
-                    yield internal(() -> failover.change(txn, change.version(), change.state()));
-                }
-                case CONFIG -> {
-                    final ConfigRequest.Replace replace = (ConfigRequest.Replace) request;
-                    yield internal(() -> configuration.change(txn, replace.version(), replace.state()));
-                }
+                case FAILOVER -> internal(() -> failover.replace(txn, (ReplaceRecord) request));
+                case CONFIG -> internal(() -> configuration.replace(txn, (ReplaceRecord) request));
             };
         }
 

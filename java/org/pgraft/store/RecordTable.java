@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.os.CorruptFileException;
 
@@ -59,7 +60,9 @@ final class RecordTable {
      *
      * @throws PgraftException if another change was applied since the sender read the state
      */
-    void change(Txn<ByteBuffer> txn, long version, ByteBuffer state) throws PgraftException {
+    void replace(Txn<ByteBuffer> txn, ReplaceRecord request) throws PgraftException {
+        final long version = request.version();
+        final ByteBuffer state = request.state();
         if (version != current.version() + 1) {
             throw new PgraftException(
                     SqlState.WRONG_STATE,

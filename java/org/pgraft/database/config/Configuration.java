@@ -14,6 +14,7 @@ import org.pgraft.node.proto.ConfigProtos.SettingProto;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.store.VersionedRecord;
@@ -51,8 +52,8 @@ record Configuration(long version, Map<String, String> values, List<ConfigChange
     }
 
     /** The log entry that stores this version. */
-    ConfigRequest.Replace entry() {
-        return new ConfigRequest.Replace(
+    ReplaceRecord entry() {
+        return ReplaceRecord.config(
                 version,
                 Messages.encode(ConfigurationProto.newBuilder()
                         .addAllSettings(settings())

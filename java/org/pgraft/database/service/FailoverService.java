@@ -38,6 +38,7 @@ import org.pgraft.database.status.ServerStatus;
 import org.pgraft.database.status.StandbyFreshness;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EventSink;
@@ -521,7 +522,7 @@ public final class FailoverService {
 
     /** Replaces the replicated state, if nobody else has changed it. */
     public CompletableFuture<ByteBuffer> record(FailoverState next, long timeoutNanos) {
-        return group.propose(new FailoverRequest.Change(next.version(), next.encode()), timeoutNanos);
+        return group.propose(ReplaceRecord.failover(next.version(), next.encode()), timeoutNanos);
     }
 
     /** The health of this server, as the last round has found it. */

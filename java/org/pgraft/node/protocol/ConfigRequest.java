@@ -1,6 +1,5 @@
 package org.pgraft.node.protocol;
 
-import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -8,25 +7,6 @@ import java.util.TreeMap;
 
 /** Requests for the configuration of the cluster. Immutable. */
 public sealed interface ConfigRequest extends Request {
-    /**
-     * Replaces the stored configuration if it still has the previous version. Body: new version (8), state. Response:
-     * log index (8).
-     */
-    record Replace(long version, ByteBuffer state) implements ConfigRequest {
-        @Override
-        public ByteBuffer encode() {
-            return Requests.header(op()).i64(version).bytes(state).done();
-        }
-
-        @Override
-        public String describe() {
-            return "version " + version;
-        }
-
-        static Replace read(WireReader in) throws PgraftException {
-            return new Replace(in.i64(), in.bytes());
-        }
-    }
 
     /**
      * Checks and stores a change. Body: role, base (8), expected version (8), number of settings (2), and for each its

@@ -5,25 +5,6 @@ import java.util.List;
 
 /** Requests for the failover of the PostgreSQL primary, from the engine and from operators. Immutable. */
 public sealed interface FailoverRequest extends Request {
-    /**
-     * Replaces the replicated state of failover if it still has the previous version. Body: version of the new state
-     * (8), state. Response: log index (8).
-     */
-    record Change(long version, ByteBuffer state) implements FailoverRequest {
-        @Override
-        public ByteBuffer encode() {
-            return Requests.header(op()).i64(version).bytes(state).done();
-        }
-
-        @Override
-        public String describe() {
-            return "version " + version;
-        }
-
-        static Change read(WireReader in) throws PgraftException {
-            return new Change(in.i64(), in.bytes());
-        }
-    }
 
     /** Lists the servers. Response: see {@code org.pgraft.database.status.ServerStatus}. */
     record Status() implements FailoverRequest {

@@ -36,8 +36,13 @@ public sealed interface Op {
         NODE_REMOVED(23, VERSION_1_0, Access.ENGINE, Request.NodeRemoved.class, Request.NodeRemoved::read),
         SET_QUOTA(24, VERSION_1_0, Access.ENGINE, Request.SetQuota.class, in -> new Request.SetQuota(in.i64())),
         LEASE_EXPIRE(25, VERSION_1_0, Access.ENGINE, LeaseRequest.Expire.class, LeaseRequest.Expire::read),
-        FAILOVER(26, VERSION_1_0, Access.ENGINE, FailoverRequest.Change.class, FailoverRequest.Change::read),
-        CONFIG(27, VERSION_1_0, Access.ENGINE, ConfigRequest.Replace.class, ConfigRequest.Replace::read);
+        FAILOVER(
+                26,
+                VERSION_1_0,
+                Access.ENGINE,
+                ReplaceRecord.class,
+                in -> ReplaceRecord.failover(in.i64(), in.bytes())),
+        CONFIG(27, VERSION_1_0, Access.ENGINE, ReplaceRecord.class, in -> ReplaceRecord.config(in.i64(), in.bytes()));
 
         private final int featureLevel;
         private final Format format;

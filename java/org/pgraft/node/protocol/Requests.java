@@ -16,8 +16,10 @@ public final class Requests {
             .flatMap(Stream::of)
             .toList();
 
-    private static final Map<Class<? extends Request>, Op> BY_CLASS =
-            OPS.stream().collect(Collectors.toUnmodifiableMap(op -> op.format().request(), Function.identity()));
+    /** A {@link ReplaceRecord} has one of several operations, and names it itself. */
+    private static final Map<Class<? extends Request>, Op> BY_CLASS = OPS.stream()
+            .filter(op -> op.format().request() != ReplaceRecord.class)
+            .collect(Collectors.toUnmodifiableMap(op -> op.format().request(), Function.identity()));
 
     private static final Op[] BY_CODE =
             new Op[OPS.stream().mapToInt(Op::code).max().orElseThrow() + 1];

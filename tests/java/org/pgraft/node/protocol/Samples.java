@@ -97,7 +97,7 @@ final class Samples {
         all.put(
                 new Request.NodeRemoved(3, "10.0.0.3", 7003),
                 op(23, new Fields().number(1, 3).text(2, "10.0.0.3").number(3, 7003)));
-        all.put(new FailoverRequest.Change(7, VALUE), op(26).i64(7).text(SECRET).done());
+        all.put(ReplaceRecord.failover(7, VALUE), op(26).i64(7).text(SECRET).done());
         all.put(
                 new StatusReport(3, 1L << 33, 7, -1, 1000, VALUE),
                 op(
@@ -119,7 +119,7 @@ final class Samples {
                 new FailoverRequest.Order(FailoverRequest.Kind.FAILOVER, "n2", true),
                 op(36).u8(3).text("n2").u8(1).done());
         all.put(
-                new ConfigRequest.Replace(7, ByteBuffer.allocate(3)),
+                ReplaceRecord.config(7, ByteBuffer.allocate(3)),
                 op(27).i64(7).bytes(ByteBuffer.allocate(3)).done());
         all.put(
                 new ConfigRequest.Change("ann", -1, 4, Map.of("jit", Optional.empty(), "work_mem", Optional.of("1MB"))),
