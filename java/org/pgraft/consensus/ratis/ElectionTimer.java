@@ -1,6 +1,5 @@
 package org.pgraft.consensus.ratis;
 
-import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -41,19 +40,6 @@ final class ElectionTimer {
 
     /** How long the other followers may take to notice that the process of the leader has ended. */
     private static final long AGREEMENT_MILLIS = 50;
-
-    /** Starts an election with a pre-vote. The public method, for leadership transfers, skips the pre-vote. */
-    private static final Method CHANGE_TO_CANDIDATE;
-
-    static {
-        try {
-            CHANGE_TO_CANDIDATE = Class.forName("org.apache.ratis.server.impl.RaftServerImpl")
-                    .getDeclaredMethod("changeToCandidate", boolean.class);
-            CHANGE_TO_CANDIDATE.setAccessible(true);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
 
     private final Supplier<Optional<RaftServer.Division>> group;
     private final ScheduledExecutorService executor;
@@ -130,8 +116,8 @@ final class ElectionTimer {
                 "no message from the leader {} for an election timeout",
                 member.getInfo().getLeaderId());
         try {
-            CHANGE_TO_CANDIDATE.invoke(member, false);
-        } catch (ReflectiveOperationException e) {
+            RatisInternals.startElection(member);
+        } catch (IllegalStateException e) {
             LOG.warn("could not start an election", e);
         }
     }

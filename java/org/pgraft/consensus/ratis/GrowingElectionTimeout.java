@@ -1,9 +1,6 @@
 package org.pgraft.consensus.ratis;
 
-import static org.pgraft.consensus.ratis.MemberThreads.field;
-
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.server.DivisionProperties;
@@ -68,14 +65,7 @@ final class GrowingElectionTimeout implements DivisionProperties {
                 member.getInfo().getCurrentTerm(),
                 member.getStateMachine().getLastAppliedTermIndex().getTerm(),
                 member.getInfo().isLeader());
-        try {
-            final DivisionProperties growing = new GrowingElectionTimeout(member.properties(), progress, fsyncMillis);
-            field(member, "divisionProperties").set(member, growing);
-            // Until the first election has ended, Ratis would use other properties.
-            ((AtomicBoolean) field(member, "firstElectionSinceStartup").get(member)).set(false);
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("could not replace the election timeout of Ratis", e);
-        }
+        RatisInternals.setProperties(member, new GrowingElectionTimeout(member.properties(), progress, fsyncMillis));
     }
 
     /** See {@link org.pgraft.consensus.group.RaftGroup#expectRestarts}. */

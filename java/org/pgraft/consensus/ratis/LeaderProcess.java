@@ -1,8 +1,6 @@
 package org.pgraft.consensus.ratis;
 
 import java.io.IOException;
-import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -40,24 +38,6 @@ final class LeaderProcess {
     private static final int CONNECT_MILLIS = 500;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private static final Method GET_ROLE;
-    private static final Method GET_FOLLOWER_STATE;
-    private static final Field LAST_MESSAGE;
-
-    static {
-        try {
-            final String internal = "org.apache.ratis.server.impl.";
-            GET_ROLE = Class.forName(internal + "RaftServerImpl").getDeclaredMethod("getRole");
-            GET_FOLLOWER_STATE = Class.forName(internal + "RoleInfo").getDeclaredMethod("getFollowerState");
-            LAST_MESSAGE = Class.forName(internal + "FollowerState").getDeclaredField("lastRpcTime");
-            GET_ROLE.setAccessible(true);
-            GET_FOLLOWER_STATE.setAccessible(true);
-            LAST_MESSAGE.setAccessible(true);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
-
     private final Supplier<Optional<RaftServer.Division>> group;
     private final long silenceMillis;
     private final Runnable ended;
@@ -94,7 +74,7 @@ final class LeaderProcess {
         synchronized (member) {
             if (follows(member, leader)) {
                 LOG.info("the process of the leader {} has ended", leader);
-                setSilent(member);
+                RatisInternals.setLastMessage(member, Timestamp.currentTime().addTimeMs(-silenceMillis));
             }
         }
         ended.run();
@@ -125,16 +105,5 @@ final class LeaderProcess {
             }
         }
         return !known.isEmpty();
-    }
-
-    private void setSilent(RaftServer.Division member) {
-        try {
-            final Optional<?> follower = (Optional<?>) GET_FOLLOWER_STATE.invoke(GET_ROLE.invoke(member));
-            if (follower.isPresent()) {
-                LAST_MESSAGE.set(follower.get(), Timestamp.currentTime().addTimeMs(-silenceMillis));
-            }
-        } catch (ReflectiveOperationException e) {
-            LOG.warn("could not shorten the wait for the leader", e);
-        }
     }
 }

@@ -1,6 +1,5 @@
 package org.pgraft.consensus.ratis;
 
-import java.lang.reflect.Method;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -31,7 +30,7 @@ final class LearnerRole {
             if (!isLearner(member)) {
                 allowVote(member);
             } else if (member.getInfo().isFollower()) {
-                set(member, RaftPeerRole.LISTENER);
+                RatisInternals.setRole(member, RaftPeerRole.LISTENER);
             }
         }
     }
@@ -45,7 +44,7 @@ final class LearnerRole {
     static void allowVote(RaftServer.Division member) {
         synchronized (member) {
             if (member.getInfo().isListener()) {
-                set(member, RaftPeerRole.FOLLOWER);
+                RatisInternals.setRole(member, RaftPeerRole.FOLLOWER);
             }
         }
     }
@@ -60,25 +59,8 @@ final class LearnerRole {
 
     /** On the leader: ends the catch-up of a node as soon as the configuration lists it. */
     static void endCatchUp(LogAppender appender) {
-        if (appender.getServer().getRaftConf().getPeer(appender.getFollowerId(), RaftPeerRole.LISTENER) == null) {
-            return;
-        }
-        try {
-            final Method catchUp = appender.getFollower().getClass().getDeclaredMethod("catchUp");
-            catchUp.setAccessible(true);
-            catchUp.invoke(appender.getFollower());
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("could not end the catch-up of a learner", e);
-        }
-    }
-
-    private static void set(RaftServer.Division member, RaftPeerRole role) {
-        try {
-            final Method setRole = member.getClass().getDeclaredMethod("setRole", RaftPeerRole.class, Object.class);
-            setRole.setAccessible(true);
-            setRole.invoke(member, role, "its configuration");
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("could not change the role of this node", e);
+        if (appender.getServer().getRaftConf().getPeer(appender.getFollowerId(), RaftPeerRole.LISTENER) != null) {
+            RatisInternals.endCatchUp(appender.getFollower());
         }
     }
 }

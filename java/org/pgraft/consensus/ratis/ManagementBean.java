@@ -1,10 +1,7 @@
 package org.pgraft.consensus.ratis;
 
 import java.io.IOException;
-import java.lang.reflect.Field;
-import javax.management.ObjectName;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.JmxRegister;
 
 /**
  * Starts Ratis without JMX.
@@ -19,18 +16,11 @@ final class ManagementBean {
 
     /** Starts a server. Meanwhile, the bean of its member seems to be registered already. */
     static void startWithout(RaftServer server, RaftServer.Division member) throws IOException {
+        RatisInternals.setBeanRegistered(member, true);
         try {
-            final Object bean = MemberThreads.field(member, "jmxAdapter").get(member);
-            final Field name = JmxRegister.class.getDeclaredField("registeredName");
-            name.setAccessible(true);
-            name.set(bean, ObjectName.WILDCARD);
-            try {
-                server.start();
-            } finally {
-                name.set(bean, null);
-            }
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("Ratis has another version", e);
+            server.start();
+        } finally {
+            RatisInternals.setBeanRegistered(member, false);
         }
     }
 }

@@ -1,13 +1,11 @@
 package org.pgraft.consensus.ratis;
 
-import java.lang.reflect.Field;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.common.util.concurrent.ForwardingExecutorService;
 import org.apache.ratis.util.AwaitForSignal;
@@ -35,26 +33,8 @@ final class MemberThreads {
      * @param logThread receives log messages, and sends the responses
      */
     static void install(RaftServer.Division member, Executor logThread) {
-        try {
-            final Field pool = field(member, "serverExecutor");
-            pool.set(member, new ResponseExecutor((ExecutorService) pool.get(member), logThread));
-            final Object state = field(member, "state").get(member);
-            final Object updater =
-                    ((Supplier<?>) field(state, "stateMachineUpdater").get(state)).get();
-            final Field signal = field(updater, "awaitForSignal");
-            final AwaitForSignal replaced = (AwaitForSignal) signal.get(updater);
-            signal.set(updater, new LastingSignal());
-            replaced.signal();
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("Ratis has another version", e);
-        }
-    }
-
-    /** A private field of an object of Ratis. */
-    static Field field(Object owner, String name) throws NoSuchFieldException {
-        final Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field;
+        RatisInternals.wrapExecutor(member, pool -> new ResponseExecutor(pool, logThread));
+        RatisInternals.replaceApplySignal(member, new LastingSignal()).signal();
     }
 
     /** Passes only the responses to the thread for log messages, because the other tasks can block. */

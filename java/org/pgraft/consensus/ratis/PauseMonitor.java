@@ -1,7 +1,6 @@
 package org.pgraft.consensus.ratis;
 
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.JvmPauseMonitor;
 
 /**
  * Stops the thread of Ratis that detects pauses of this process.
@@ -21,10 +20,6 @@ final class PauseMonitor {
 
     /** Stops the monitor of a server that has started. Blocks until its thread has ended, which it does at once. */
     static void stop(RaftServer server) {
-        try {
-            ((JvmPauseMonitor) MemberThreads.field(server, "pauseMonitor").get(server)).stop();
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException("Ratis has another version", e);
-        }
+        RatisInternals.pauseMonitor(server).stop();
     }
 }
