@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.UpgradeFiles;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -18,11 +19,6 @@ import org.pgraft.shared.postgres.WalEnd;
  * {@code pg_wal}, because {@code pg_wal} can be on another disk.
  */
 public record ServerFiles(Path data) {
-    /** The defaults of settings that upgrades have changed. Like the next file, it belongs to the data. */
-    public static final String DEFAULTS = "pgraft.defaults";
-
-    /** The indexes that have needed a rebuild after upgrades. */
-    public static final String STALE_INDEXES = "pgraft.reindex";
 
     /** Base backups skip names with this prefix. */
     static final String WORK = "pgsql_tmp_pgraft";
@@ -35,8 +31,8 @@ public record ServerFiles(Path data) {
      * other files belong to this server and stay: settings, keys, log files.
      */
     private static final Set<String> MOVED = Set.of(
-            DEFAULTS,
-            STALE_INDEXES,
+            UpgradeFiles.DEFAULTS,
+            UpgradeFiles.STALE_INDEXES,
             "backup_label",
             "backup_label.old",
             "backup_manifest",

@@ -3,7 +3,7 @@ package org.pgraft.tool.doctor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.pgraft.database.datadir.ServerFiles;
+import org.pgraft.shared.postgres.UpgradeFiles;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Row;
 
@@ -27,7 +27,7 @@ record IndexCheck(Queries queries, Server server) {
         final List<Finding> found = new ArrayList<>();
         final List<String> unchecked = new ArrayList<>();
         final long deadline = System.nanoTime() + Queries.LONG.toNanos();
-        for (Row database : queries.rows(server.endpoint(), Queries.SHORT, DATABASES, ServerFiles.STALE_INDEXES)) {
+        for (Row database : queries.rows(server.endpoint(), Queries.SHORT, DATABASES, UpgradeFiles.STALE_INDEXES)) {
             final String name = printable(database.text("name"));
             try {
                 if (System.nanoTime() - deadline < 0) {
@@ -51,7 +51,7 @@ record IndexCheck(Queries queries, Server server) {
 
     private List<Finding> check(String database, String name) {
         final List<Row> stale = queries.rows(
-                server.endpoint().with("dbname", database), Queries.SHORT, STALE, ServerFiles.STALE_INDEXES);
+                server.endpoint().with("dbname", database), Queries.SHORT, STALE, UpgradeFiles.STALE_INDEXES);
         if (stale.isEmpty()) {
             return List.of();
         }

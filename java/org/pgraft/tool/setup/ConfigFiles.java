@@ -20,11 +20,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.shared.credentials.Roles;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.AccessRule;
 import org.pgraft.shared.postgres.Sharing;
+import org.pgraft.shared.postgres.UpgradeFiles;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.config.ConfigText;
@@ -225,7 +225,7 @@ final class ConfigFiles {
     /** The defaults that an upgrade has changed, unless a file replaces them. Without pgraft, they have no effect. */
     Map<String, String> upgradeDefaults() throws IOException {
         final Map<String, String> defaults = new TreeMap<>();
-        for (String line : read(auto.resolveSibling(ServerFiles.DEFAULTS))) {
+        for (String line : read(auto.resolveSibling(UpgradeFiles.DEFAULTS))) {
             ConfigText.setting(decode(line)).ifPresent(found -> defaults.put(found.getKey(), found.getValue()));
         }
         defaults.keySet().removeAll(values(setting -> true).keySet());

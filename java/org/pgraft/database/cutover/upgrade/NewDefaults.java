@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Release;
-import org.pgraft.database.datadir.ServerFiles;
+import org.pgraft.shared.postgres.UpgradeFiles;
 
 /**
  * Settings that only the new release has, and whose defaults would forbid what the cluster does now. An operator cannot
@@ -87,11 +87,11 @@ final class NewDefaults {
 
     /** Adds the defaults to the new data. Those of earlier upgrades stay. */
     void record(Path converted) throws IOException {
-        final Path earlier = job.settings().pgdata().resolve(ServerFiles.DEFAULTS);
+        final Path earlier = job.settings().pgdata().resolve(UpgradeFiles.DEFAULTS);
         final String text =
                 (Files.notExists(earlier) ? "" : Files.readString(earlier)) + TemporaryServer.lines(changed);
         if (!text.isEmpty()) {
-            Files.writeString(converted.resolve(ServerFiles.DEFAULTS), text);
+            Files.writeString(converted.resolve(UpgradeFiles.DEFAULTS), text);
         }
     }
 }

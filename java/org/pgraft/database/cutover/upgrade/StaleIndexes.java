@@ -8,7 +8,7 @@ import java.util.List;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Release;
-import org.pgraft.database.datadir.ServerFiles;
+import org.pgraft.shared.postgres.UpgradeFiles;
 
 /**
  * The indexes that can miss rows after the upgrade, because the new release has other rules for text. If in doubt, an
@@ -111,8 +111,8 @@ record StaleIndexes(Job job, Release next) {
 
     /** Adds the list to the new data. The indexes of earlier upgrades may not have been rebuilt yet. */
     void record(Path converted) throws IOException, InterruptedException {
-        final Path earlier = job.settings().pgdata().resolve(ServerFiles.STALE_INDEXES);
-        final Path file = converted.resolve(ServerFiles.STALE_INDEXES);
+        final Path earlier = job.settings().pgdata().resolve(UpgradeFiles.STALE_INDEXES);
+        final Path file = converted.resolve(UpgradeFiles.STALE_INDEXES);
         if (!Files.notExists(earlier)) {
             Files.copy(earlier, file);
         }
