@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.shared.postgres.Sharing;
 
 /**
@@ -30,11 +31,8 @@ import org.pgraft.shared.postgres.Sharing;
  */
 record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules rules) {
     private static final String CLUSTER_FILE = Sharing.FILE;
-    private static final Pattern SETTING =
-            Pattern.compile("([\\w.]+) = '((?:[^'\\\\]++|''|\\\\.)*+)'.*", Pattern.DOTALL);
     private static final Pattern RELATIVE_INCLUDE =
             Pattern.compile("(?i)^(\\s*include(?:_dir|_if_exists)?\\b[\\s=]*)(?:'([^/'][^']*)'|([a-z_][^\\s#]*))");
-    private static final Pattern ESCAPE = Pattern.compile("['\\\\](.)");
     private static final Pattern USER = Pattern.compile("(?:.*\\s)?user\\s*=\\s*'?(\\w+)'?(?:\\s+\\w+\\s*=.*)?");
 
     /** The rules of all members must fit into one response. */
@@ -81,7 +79,7 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
 
     /** The same for a copy of {@code postgresql.conf} in another directory. */
     List<String> copyIncluding(Path file) throws IOException {
-        final String directory = Matcher.quoteReplacement(escape(main.getParent() + "/"));
+        final String directory = Matcher.quoteReplacement(bytes(ConfFile.escape(main.getParent() + "/")));
         return including(file).stream()
                 .map(line -> RELATIVE_INCLUDE.matcher(line).replaceFirst("$1'" + directory + "$2$3'"))
                 .toList();
@@ -100,28 +98,16 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
     }
 
     static String line(String name, String value) {
-        return name + " = '" + escape(value) + "'";
-    }
-
-    private static String escape(String value) {
-        return bytes(value.replace("\\", "\\\\")
-                .replace("'", "''")
-                .replace("\n", "\\n")
-                .replace("\r", "\\r"));
+        return bytes(ConfFile.line(name, value));
     }
 
     /** The values in a file that {@link #render} has created. */
     static Map<String, String> values(Path file) throws IOException {
         final Map<String, String> values = new TreeMap<>();
         for (String line : read(file)) {
-            final Matcher setting = SETTING.matcher(text(line));
-            if (setting.matches() && SharedSettings.canShare(setting.group(1))) {
-                values.put(
-                        setting.group(1),
-                        ESCAPE.matcher(setting.group(2))
-                                .replaceAll(escape -> Matcher.quoteReplacement(
-                                        escape.group(1).replace('n', '\n').replace('r', '\r'))));
-            }
+            ConfFile.setting(text(line))
+                    .filter(setting -> SharedSettings.canShare(setting.getKey()))
+                    .ifPresent(setting -> values.put(setting.getKey(), setting.getValue()));
         }
         return values;
     }

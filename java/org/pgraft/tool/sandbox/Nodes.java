@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.AccessRule;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
@@ -171,8 +172,8 @@ final class Nodes {
         Files.write(
                 data.resolve("postgresql.conf"),
                 settings.stream()
-                        .map(setting ->
-                                setting.replace("\\", "\\\\").replace("'", "''").replaceFirst("=", " = '") + "'")
+                        .map(setting -> setting.split("=", 2))
+                        .map(setting -> ConfFile.line(setting[0], setting[1]))
                         .toList(),
                 StandardOpenOption.APPEND);
     }

@@ -26,6 +26,7 @@ import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.FreeSpace;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -188,10 +189,7 @@ record Recovery(Settings settings, String name) {
         values.keySet().removeIf(setting -> !INHERITED.matcher(setting).matches());
         values.put("max_prepared_transactions", Long.toString(prepared));
         values.putAll(recovery);
-        final StringBuilder text = new StringBuilder(PRIVATE);
-        values.forEach((setting, value) -> text.append(
-                setting + " = '" + value.replaceAll("['\\\\]", "$0$0").replace("\n", "\\n") + "'\n"));
-        writePrivate("postgresql.conf", text.toString());
+        writePrivate("postgresql.conf", PRIVATE + ConfFile.lines(values));
         writePrivate("pg_hba.conf", "local all all reject\n");
         writePrivate("pg_ident.conf", "");
         writePrivate("recovery.signal", "");

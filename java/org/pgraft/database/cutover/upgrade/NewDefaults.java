@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Release;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.shared.postgres.UpgradeFiles;
 
 /**
@@ -88,8 +89,7 @@ final class NewDefaults {
     /** Adds the defaults to the new data. Those of earlier upgrades stay. */
     void record(Path converted) throws IOException {
         final Path earlier = job.settings().pgdata().resolve(UpgradeFiles.DEFAULTS);
-        final String text =
-                (Files.notExists(earlier) ? "" : Files.readString(earlier)) + TemporaryServer.lines(changed);
+        final String text = (Files.notExists(earlier) ? "" : Files.readString(earlier)) + ConfFile.lines(changed);
         if (!text.isEmpty()) {
             Files.writeString(converted.resolve(UpgradeFiles.DEFAULTS), text);
         }

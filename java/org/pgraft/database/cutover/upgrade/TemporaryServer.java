@@ -16,6 +16,7 @@ import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Release;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.ConfFile;
 
 /**
  * A server in a folder of the upgrade, on which a check tries something. Only the user of the real server can connect.
@@ -76,17 +77,9 @@ record TemporaryServer(Job job, Release release, Path sockets) {
                         .collect(Collectors.joining(",")));
         Files.writeString(
                 data.resolve("postgresql.conf"),
-                PRIVATE.formatted(SEGMENTS_MAX * (segmentBytes >> 20)) + lines(values));
+                PRIVATE.formatted(SEGMENTS_MAX * (segmentBytes >> 20)) + ConfFile.lines(values));
         Files.writeString(data.resolve("pg_hba.conf"), "local all all trust\n");
         Files.writeString(data.resolve("pg_ident.conf"), "");
-    }
-
-    /** Settings as lines of a configuration file. */
-    static String lines(Map<String, String> values) {
-        final StringBuilder text = new StringBuilder();
-        values.forEach((name, value) ->
-                text.append(name + " = '" + value.replaceAll("['\\\\]", "$0$0").replace("\n", "\\n") + "'\n"));
-        return text.toString();
     }
 
     /** The options for the sessions of a superuser, which both releases accept. */
