@@ -59,7 +59,9 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     restart text,
     start_id bigint,
     release integer,
-    connections jsonb)
+    connections jsonb,
+    lacks text,
+    replay_held boolean)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';

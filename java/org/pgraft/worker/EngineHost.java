@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.pgraft.consensus.membership.CredentialKeeper;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.Fallback;
+import org.pgraft.database.config.ServerValues;
 import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Op;
@@ -155,6 +156,7 @@ final class EngineHost {
         pauses = PauseWatch.ofThisJvm(engine.latencies());
         certificates = new CertificateWatch(credentials, failover::tlsReloadNanos);
         certificates.read(settings);
+        failover.preloads(ServerValues.preloads(settings));
         metrics =
                 new HttpPages(settings.metrics(), page, engine, failover, poolers, certificates, server::boottimeNanos);
         EngineThreads.daemon("pgraft-boot", this::start).start();
@@ -428,6 +430,7 @@ final class EngineHost {
         ServerLog.instance().setThreshold(settings.logLevel());
         roles.reload(settings);
         certificates.read(settings);
+        failover.preloads(ServerValues.preloads(settings));
         final Reload reload = new Reload();
         reload.apply(() -> engine.reload(settings));
         metrics.reload(settings.metrics(), reload);

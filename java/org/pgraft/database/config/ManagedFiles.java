@@ -69,8 +69,7 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
         final Path path = file.getParent().equals(main.getParent()) ? file.getFileName() : file;
         final String include = line("include_if_exists", path.toString());
         final List<String> lines = new ArrayList<>(Files.readAllLines(main, StandardCharsets.ISO_8859_1));
-        lines.replaceAll(line ->
-                line.stripLeading().startsWith("include") && line.contains(CLUSTER_FILE + "'") ? include : line);
+        lines.replaceAll(line -> includesCluster(line) ? include : line);
         if (!lines.contains(include)) {
             lines.addAll(List.of("", Sharing.COMMENT, include));
         }
@@ -83,6 +82,10 @@ record ManagedFiles(Path main, Path cluster, Path hba, Path ident, AccessRules r
         return including(file).stream()
                 .map(line -> RELATIVE_INCLUDE.matcher(line).replaceFirst("$1'" + directory + "$2$3'"))
                 .toList();
+    }
+
+    static boolean includesCluster(String line) {
+        return line.stripLeading().startsWith("include") && line.contains(CLUSTER_FILE + "'");
     }
 
     static List<String> render(long version, Map<String, String> values) {

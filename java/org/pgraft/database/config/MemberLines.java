@@ -1,6 +1,7 @@
 package org.pgraft.database.config;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,10 +37,13 @@ final class MemberLines {
     /** The number of calls between two attempts after an error. */
     private static final int RETRY_CALLS = 30;
 
+    private static final String LIBRARIES = "shared_preload_libraries";
+
     private final Settings settings;
     private final PostgresServer server;
     private final CredentialsDirectory credentials;
     private final String listenAddresses;
+    private final ManagedFiles managed;
     private final Path main;
     private final List<WatchedFile> files;
 
@@ -48,7 +52,7 @@ final class MemberLines {
         this.server = server;
         credentials = new CredentialsDirectory(settings.credentialsDir().orElseThrow());
         final Map<String, ServerSetting> inUse = ServerSetting.parse(settings.serverSettings());
-        final ManagedFiles managed = ManagedFiles.of(settings, inUse);
+        managed = ManagedFiles.of(settings, inUse);
         listenAddresses = inUse.get("listen_addresses").value();
         main = managed.main();
         files = List.of(new WatchedFile(managed.hba(), this::withAccess), new WatchedFile(main, this::withSettings));
@@ -81,11 +85,11 @@ final class MemberLines {
     /** The values of the new file stay if a member can work with them. */
     private List<String> withSettings(List<String> lines) throws IOException, InterruptedException {
         final List<String> missing = new ArrayList<>();
-        final String libraries = value("shared_preload_libraries");
+        final String libraries = ownLibraries();
         if (!libraries.contains("pgraft")) {
-            missing.add(line("shared_preload_libraries", libraries.isEmpty() ? "pgraft" : libraries + ", pgraft"));
+            missing.add(line(LIBRARIES, libraries.isEmpty() ? "pgraft" : libraries + ", pgraft"));
         }
-        if (Program.run(query("pgraft.credentials_dir"), LOG::debug) != 0) {
+        if (Program.run(query("pgraft.credentials_dir", main), LOG::debug) != 0) {
             missing.add(line("include_if_exists", ownFile().toString()));
         }
         if (!listenAddresses.equals("localhost") && value("listen_addresses").equals("localhost")) {
@@ -103,8 +107,25 @@ final class MemberLines {
         // If a line is there without an effect, the operator has overridden it.
         missing.removeAll(lines);
         final List<String> repaired = new ArrayList<>(lines);
-        repaired.addAll(lines.contains(Sharing.COMMENT) ? lines.indexOf(Sharing.COMMENT) : lines.size(), missing);
+        final long beforeCluster = lines.stream()
+                .takeWhile(line -> !line.equals(Sharing.COMMENT) && !ManagedFiles.includesCluster(line))
+                .count();
+        repaired.addAll((int) beforeCluster, missing);
         return repaired;
+    }
+
+    /** The libraries without the value of the cluster, because the operator can reset that. */
+    private String ownLibraries() throws IOException, InterruptedException {
+        if (!ManagedFiles.values(managed.cluster()).containsKey(LIBRARIES)) {
+            return value(LIBRARIES);
+        }
+        final Path copy = Files.createTempFile("postgresql", ".conf");
+        try {
+            Files.write(copy, managed.copyIncluding(Path.of("/dev/null")), StandardCharsets.ISO_8859_1);
+            return Program.runOrFail(query(LIBRARIES, copy), LOG::debug);
+        } finally {
+            Files.deleteIfExists(copy);
+        }
     }
 
     private static String line(String name, String value) {
@@ -126,17 +147,17 @@ final class MemberLines {
 
     /** The value with which the server would start. */
     private String value(String name) throws IOException, InterruptedException {
-        return Program.runOrFail(query(name), LOG::debug);
+        return Program.runOrFail(query(name, main), LOG::debug);
     }
 
-    private List<String> query(String name) {
+    private List<String> query(String name, Path file) {
         return List.of(
                 settings.failover().programs() + "/postgres",
                 "-C",
                 name,
                 "-D",
                 settings.pgdata().toString(),
-                "--config-file=" + main);
+                "--config-file=" + file);
     }
 
     private interface Repair {

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.postgres.Preloads;
 
 /** The values of all settings of this PostgreSQL server, by their names in lower case. Stateless. */
 public final class ServerValues {
@@ -30,5 +31,13 @@ public final class ServerValues {
         final Map<String, String> values = new TreeMap<>();
         settings.forEach((name, setting) -> values.put(name, setting.value()));
         return values;
+    }
+
+    /** The libraries that the server has preloaded, without those that a pending restart removes. */
+    public static Preloads preloads(Settings settings) {
+        final ServerSetting setting = ServerSetting.parse(settings.serverSettings())
+                .getOrDefault("shared_preload_libraries", ServerSetting.MISSING);
+        final Preloads loaded = Preloads.parse(setting.value());
+        return setting.isPending() ? loaded.commonWith(Preloads.parse(setting.written())) : loaded;
     }
 }

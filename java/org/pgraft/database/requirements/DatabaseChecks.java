@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.pgraft.shared.postgres.Missing;
+import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.Requirements;
 
 /**
@@ -62,6 +63,8 @@ public final class DatabaseChecks {
     private final Runner runner;
     private final KnownMissing known;
     private final Queue<Step> steps = new ArrayDeque<>();
+    private Preloads preloads = Preloads.NONE;
+    private Preloads examinedPreloads = Preloads.NONE;
     private Step running;
     private int usualDatabase;
     private int attempts;
@@ -94,6 +97,11 @@ public final class DatabaseChecks {
         return unchecked;
     }
 
+    /** Sets the libraries of the primary. After a change, the next pass is due. */
+    public void expect(Preloads ofPrimary) {
+        preloads = ofPrimary;
+    }
+
     /**
      * Continues the work.
      *
@@ -113,7 +121,9 @@ public final class DatabaseChecks {
             }
         }
         final boolean needed = regular || !missing().isEmpty() || failedPasses > 0;
-        if (requests != begunRequests || (steps.isEmpty() && needed && nowNanos >= dueNanos)) {
+        final boolean due = nowNanos >= dueNanos || !preloads.equals(examinedPreloads);
+        if (requests != begunRequests || (steps.isEmpty() && needed && due)) {
+            examinedPreloads = preloads;
             begunRequests = requests;
             failure = "";
             attempts = 0;
@@ -168,7 +178,7 @@ public final class DatabaseChecks {
         logins.stream().filter(TestedRow::hasFailed).forEach(row -> seen.add(row.oid()));
         for (TestedRow row : logins) {
             if (seen.add(row.oid())) {
-                steps.add(new Step(row.oid(), row.result().database(), Requirements.OF_DATABASE));
+                steps.add(new Step(row.oid(), row.result().database(), Requirements.ofDatabase(preloads)));
             }
         }
         databases = steps.size();
@@ -176,9 +186,14 @@ public final class DatabaseChecks {
     }
 
     private void finishPass(long nowNanos) {
-        finishedRequests = begunRequests;
         failedPasses = failure.isEmpty() ? 0 : Math.min(failedPasses + 1, FAILED_PASSES_MAX);
         unchecked = failedPasses == FAILED_PASSES_MAX ? failure : "";
+        if (finishedRequests != begunRequests && !failure.isEmpty() && unchecked.isEmpty()) {
+            // The operator who waits for this pass must not take an older result for a new one.
+            dueNanos = nowNanos;
+            return;
+        }
+        finishedRequests = begunRequests;
         final long pause = TimeUnit.SECONDS.toNanos(Math.max(PAUSE_SECONDS, PAUSE_SECONDS_PER_DATABASE * databases));
         dueNanos = nowNanos + (lacks().essential().isEmpty() ? pause : pause / URGENCY);
     }

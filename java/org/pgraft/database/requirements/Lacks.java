@@ -3,14 +3,16 @@ package org.pgraft.database.requirements;
 import java.util.Comparator;
 import java.util.List;
 import org.pgraft.shared.postgres.Missing;
+import org.pgraft.shared.postgres.Preloads;
 
 /**
  * What a server lacks, as far as the choice of a primary depends on it. Immutable.
  *
  * @param essential the {@link Missing#thing}s that prevent a switchover
  * @param others how many other things it lacks
+ * @param preloads what the others must preload while this server is the primary
  */
-public record Lacks(List<String> essential, int others) {
+public record Lacks(List<String> essential, int others, Preloads preloads) {
     /** Nothing is known to be missing. */
     public static final Lacks NONE = new Lacks(List.of(), 0);
 
@@ -23,6 +25,16 @@ public record Lacks(List<String> essential, int others) {
 
     public Lacks {
         essential = List.copyOf(essential);
+    }
+
+    /** For a server that preloads only pgraft. */
+    public Lacks(List<String> essential, int others) {
+        this(essential, others, Preloads.NONE);
+    }
+
+    /** The same for a server that preloads these libraries. */
+    public Lacks with(Preloads libraries) {
+        return new Lacks(essential, others, libraries);
     }
 
     static Lacks of(List<Missing> missing) {

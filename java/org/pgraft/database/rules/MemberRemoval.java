@@ -22,7 +22,7 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
     /**
      * Checks a removal.
      *
-     * @param force whether a primary that responds may be removed
+     * @param force whether a primary that responds may be removed, or any member before the first primary
      * @throws PgraftException if the member is such a primary, is needed for a rollback, or may have the only copy of a
      *     commit
      */
@@ -36,12 +36,14 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
                     "Run SELECT pgraft_switchover() first. If the primary cannot hand over, stop it, or run SELECT"
                             + " pgraft_remove_node(" + node + ", force => true).");
         }
-        if (node == state.origin().kept() && cluster.members().contains(node)) {
+        checkRollback(node);
+        if (state.epoch() == 0 && !force && mayHaveOwnData(node)) {
             throw new PgraftException(
                     SqlState.WRONG_STATE,
-                    server + " keeps the old release",
-                    "No other server has the data from before the upgrade.",
-                    "To give up the rollback, run pgraft upgrade --finish first.");
+                    server + " may have data that no other server has",
+                    "There has not been a primary yet. The cluster would start without this data.",
+                    "Start all members, and wait for a primary. To give up the data, run SELECT pgraft_remove_node("
+                            + node + ", force => true).");
         }
         if (mayHaveCommits(node) && !haveAllCommits(copiesExcept(node))) {
             throw new PgraftException(
@@ -50,6 +52,25 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
                     "After its removal, the cluster could not get them back.",
                     remedy(node));
         }
+    }
+
+    /** Fails if the data of a member is needed for the rollback of an upgrade. */
+    void checkRollback(int node) throws PgraftException {
+        if (node == state.origin().kept() && cluster.members().contains(node)) {
+            throw new PgraftException(
+                    SqlState.WRONG_STATE,
+                    "server \"" + names.apply(node) + "\" keeps the old release",
+                    "No other server has the data from before the upgrade.",
+                    "To give up the rollback, run pgraft upgrade --finish first.");
+        }
+    }
+
+    /** Before the first primary, only the server itself knows what it has. */
+    private boolean mayHaveOwnData(int node) {
+        final ServerReport server = cluster.reports().get(node);
+        return server == null
+                ? cluster.members().contains(node)
+                : !server.member().isWitness() && server.userData() != ServerReport.UserData.NONE;
     }
 
     private boolean hasPrimary() {

@@ -314,6 +314,7 @@ public final class OperatorRequests {
         if (server != null && server.member().isWitness()) {
             throw refused("server \"" + names.apply(node) + "\" is a witness", "It has no copy of the data.", "");
         }
+        new MemberRemoval(rules, state, cluster, names).checkRollback(node);
         return new Accepted(state.orders().withCopy(node, true), node);
     }
 

@@ -146,10 +146,10 @@ public interface PostgresServer {
     Problem problem();
 
     /**
-     * Sets whether a primary looks for missing locales and libraries, to compare itself with a standby. Normally only
-     * standbys do, because reading the catalog can write WAL on a primary.
+     * Lets the server compare its locales and libraries with those of the others. A primary does that only if a standby
+     * lacks something, because reading the catalog can write WAL on a primary.
      */
-    void compareRequirements(boolean wanted);
+    void compareRequirements(LeaderView seen, int primary);
 
     /** Problems that have no effect yet, such as a certificate that expires soon. */
     default List<Obstacle> warnings() {

@@ -27,6 +27,7 @@ import org.pgraft.node.proto.FailoverProtos.RespondingServerProto;
 import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
 import org.pgraft.node.proto.FailoverProtos.ServingProto;
 import org.pgraft.node.proto.FailoverProtos.StandbyProto;
+import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** Converts reports and the leader's answers to and from their messages in {@code failover.proto}. Stateless. */
@@ -125,11 +126,14 @@ final class ReportCodec {
     }
 
     private static LacksProto.Builder write(Lacks lacks) {
-        return LacksProto.newBuilder().addAllEssential(lacks.essential()).setOthers(lacks.others());
+        return LacksProto.newBuilder()
+                .addAllEssential(lacks.essential())
+                .setOthers(lacks.others())
+                .addAllPreloads(lacks.preloads().names());
     }
 
     private static Lacks read(LacksProto in) {
-        return new Lacks(in.getEssentialList(), in.getOthers());
+        return new Lacks(in.getEssentialList(), in.getOthers(), new Preloads(in.getPreloadsList()));
     }
 
     static LeaderViewProto.Builder write(LeaderView view) {

@@ -346,7 +346,7 @@ public final class FailoverService {
         final FailoverState current = withoutFinishedCopy();
         control.withdrawRestart();
         primary.see(seen);
-        server.compareRequirements(seen.hasLackingServer());
+        server.compareRequirements(seen, state.primary());
         leader.learn(state, seen);
         // While this node leaves the group or stops, the members are unknown. Their slots must remain.
         if (!group.members().isEmpty()) {

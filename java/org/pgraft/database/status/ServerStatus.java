@@ -117,6 +117,9 @@ public record ServerStatus(
         }
         final ServerReport primary = cluster.reports().get(state.primary());
         final boolean leads = node == state.primary() && server.leads(state.epoch());
+        final List<String> lacks = primary == null
+                ? List.of()
+                : server.serving().lacks().beyond(primary.serving().lacks());
         final Condition condition = noPrimary.isNone() || server.hasOwnObstacle()
                 ? condition(server, primary, state, names).of(name)
                 : new Condition(
@@ -128,7 +131,7 @@ public record ServerStatus(
                 leads ? Role.PRIMARY : Role.STANDBY,
                 condition,
                 UNKNOWN,
-                columns,
+                columns + (lacks.isEmpty() ? "" : "lacks=" + String.join(", ", lacks) + "\n"),
                 primary == null || !state.contains(server)
                         ? UNKNOWN
                         : Math.max(0, primary.end().position() - server.end().position()),
@@ -186,7 +189,7 @@ public record ServerStatus(
         };
     }
 
-    /** Only the leader knows whether the primary has what a standby lacks. {@code pgraft status} reads this text. */
+    /** Only the leader knows whether the primary has what a standby lacks. */
     private static Condition streaming(ServerReport server, ServerReport primary) {
         final Obstacle found = server.condition().obstacle();
         return server.serving().lacks().beyond(primary.serving().lacks()).isEmpty()

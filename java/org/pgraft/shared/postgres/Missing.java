@@ -23,6 +23,9 @@ public record Missing(Kind kind, String name, boolean essential, String database
         LIBRARY_VERSION(
                 "another version of the library \"{name}\"",
                 "Install the same version of its package on all machines, and run ALTER EXTENSION ... UPDATE."),
+        PRELOAD(
+                "\"{name}\" in shared_preload_libraries",
+                "Add the library to shared_preload_libraries on {server}, and restart PostgreSQL there."),
         TEXT_SEARCH_FILE(
                 "the text search file \"{name}\"", "Copy the file to PostgreSQL's directory tsearch_data on {server}."),
         COLLATION_VERSION(

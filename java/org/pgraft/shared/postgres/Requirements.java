@@ -48,7 +48,7 @@ public final class Requirements {
      * <p>Another version of a collation is never essential, because a switchover is the way to a new operating system.
      * The first two numbers of a version are the same for all locales.
      */
-    public static final String OF_DATABASE = """
+    private static final String OF_DATABASE = """
         WITH superusers AS (
             SELECT oid FROM pg_roles WHERE rolsuper
         ), of_users AS (
@@ -98,6 +98,14 @@ public final class Requirements {
             SELECT 'LIBRARY', name, bool_or(essential), coalesce(string_agg(function, ' '), ''), NULL
               FROM libraries WHERE name <> '' GROUP BY name
             UNION ALL
+            SELECT 'PRELOAD', preload, bool_or(essential), test, test
+              FROM libraries JOIN string_to_table('{preloads}', ',') preload
+                ON name ~ ('(^|/)' || preload || '\\M[^/]*$'),
+                   format($$SELECT 'the primary preloads it'
+                             WHERE current_setting('shared_preload_libraries') !~ %L$$,
+                          '\\m' || preload || '\\M[^/,]*(,|$)') test
+             WHERE function IS NOT NULL GROUP BY preload, test
+            UNION ALL
             SELECT 'LOCALE', name, bool_or(essential), test, test
               FROM locales, format($$SELECT NULL FROM set_config('lc_time', %L, true)$$, name) test
              GROUP BY name, test
@@ -121,4 +129,12 @@ public final class Requirements {
         """;
 
     private Requirements() {}
+
+    /**
+     * The query for the current database. If it has functions of a library that the primary preloads, they are assumed
+     * to need that.
+     */
+    public static String ofDatabase(Preloads ofPrimary) {
+        return OF_DATABASE.replace("{preloads}", String.join(",", ofPrimary.names()));
+    }
 }

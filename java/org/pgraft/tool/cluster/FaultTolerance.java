@@ -96,7 +96,7 @@ public record FaultTolerance(Boolean survives, String message) {
             return cannot("no standby can take over", "Wait until one has caught up, or add one with pgraft join.");
         }
         // A failover chooses such a server if it has the most data.
-        final List<String> lacking = servers.names(server -> server.eligible() && server.isLacking());
+        final List<String> lacking = servers.names(server -> server.eligible() && server.lacking());
         if (!lacking.isEmpty()) {
             return cannot(String.join(", ", lacking) + " could not serve all databases", DOCTOR);
         }

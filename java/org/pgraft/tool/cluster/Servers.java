@@ -19,6 +19,7 @@ public record Servers(List<Server> all) {
      * @param name as in {@link Members}
      * @param eligible whether its priority lets it become the primary
      * @param unreached the names of the voters to which it cannot connect; null if none is known
+     * @param lacking whether it is known to lack a locale or a library that the primary has
      */
     public record Server(
             String name,
@@ -32,14 +33,10 @@ public record Servers(List<Server> all) {
             String restart,
             String startId,
             Long release,
-            String unreached) {
+            String unreached,
+            boolean lacking) {
         boolean works() {
             return Stream.of("running", "streaming", "delayed", "voting").anyMatch(this::is);
-        }
-
-        /** Whether it lacks a locale or a library that the primary has. SQL shows that only in this text. */
-        boolean isLacking() {
-            return detail != null && detail.startsWith("could not serve all databases");
         }
 
         boolean isInRestart() {
@@ -76,7 +73,8 @@ public record Servers(List<Server> all) {
                         row.text("restart"),
                         row.text("start_id"),
                         (Long) row.values().get("release"),
-                        row.text("unreached")))
+                        row.text("unreached"),
+                        row.values().get("lacks") != null))
                 .toList());
     }
 
@@ -91,7 +89,7 @@ public record Servers(List<Server> all) {
         return all.stream()
                 .filter(server -> server.name().equals(name))
                 .findFirst()
-                .orElse(new Server(name, null, null, null, null, false, null, null, null, null, null, null));
+                .orElse(new Server(name, null, null, null, null, false, null, null, null, null, null, null, false));
     }
 
     /** The name of the primary. */

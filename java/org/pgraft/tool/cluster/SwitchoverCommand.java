@@ -34,7 +34,10 @@ public final class SwitchoverCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        checkDatabases();
+        final Optional<String> unchecked = checkDatabases();
+        out.field("databases_checked", unchecked.isEmpty());
+        unchecked.ifPresent(reason -> out.say("warning: it is unknown whether the standbys have all locales and"
+                + " libraries, so their last result counts: " + reason));
         final String old;
         final String successor;
         try (Session session = target.connect()) {
@@ -64,15 +67,20 @@ public final class SwitchoverCommand implements Action {
         }
     }
 
-    /** A database can be newer than the last regular check. If this check fails, the result of that one counts. */
-    private void checkDatabases() throws IOException, InterruptedException {
+    /**
+     * A database can be newer than the last regular check. Any role can delay a new one, so the switchover does not
+     * depend on it.
+     *
+     * @return why there is no new result; empty if there is one
+     */
+    private Optional<String> checkDatabases() throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             try {
-                if (session.isSuperuser()) {
-                    session.rows("SELECT pgraft_check_databases()");
-                }
+                return session.is("SELECT pgraft_check_databases()")
+                        ? Optional.empty()
+                        : Optional.of("a server could not be asked, or has not finished its check");
             } catch (ToolException e) {
-                Output.warn("could not check the locales and libraries again: " + e.getMessage());
+                return Optional.of(e.getMessage());
             }
         }
     }

@@ -109,6 +109,9 @@ public final class JoinCommand implements Action {
         } else {
             final boolean onlyVotes =
                     witness || machine.node().filter(Node::witness).isPresent();
+            if (earlier.isPresent() && !onlyVotes) {
+                MachineRequirements.checkAgain(machine.server().endpoint(), primary);
+            }
             final JoinConnections connections = new JoinConnections(primary::rows, login, contact.host(), onlyVotes);
             node = newNode(machine, shared.clusterId(), members, connections, primary);
             planReplacement(plan, members, primary);

@@ -136,7 +136,9 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                                 "start_id",
                                 "reload_id",
                                 "release",
-                                "connections")
+                                "connections",
+                                "lacks",
+                                "replay_held")
                         .contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(

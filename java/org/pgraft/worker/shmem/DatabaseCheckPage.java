@@ -8,6 +8,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.DatabaseChecks;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.shared.postgres.Missing;
+import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.worker.shmem.Headers.PgraftDatabaseCheck;
 
 /**
@@ -26,16 +27,20 @@ final class DatabaseCheckPage implements DatabaseChecks.Runner {
     private final DatabaseChecks checks = new DatabaseChecks(this, FILE);
     private List<Missing> described = List.of();
     private volatile Obstacle missing = Obstacle.NONE;
+    private volatile Preloads ownPreloads = Preloads.NONE;
+    private volatile Preloads primaryPreloads = Preloads.NONE;
 
     DatabaseCheckPage(SharedMemory memory, int page) {
         this.memory = memory;
         this.page = page;
     }
 
-    /** See {@link DatabaseChecks#tick}. Returns whether other things are missing than before. */
+    /** See {@link DatabaseChecks#tick}. Returns whether the result has changed. */
     boolean tick(boolean regular, long nowNanos) {
+        final String unchecked = checks.unchecked();
+        checks.expect(primaryPreloads);
         final long finished = checks.tick(regular, memory.read(page + PgraftDatabaseCheck.REQUESTS), nowNanos);
-        final boolean changed = !described.equals(checks.missing());
+        final boolean changed = !described.equals(checks.missing()) || !unchecked.equals(checks.unchecked());
         if (changed) {
             described = checks.missing();
             missing = describe(described);
@@ -53,8 +58,16 @@ final class DatabaseCheckPage implements DatabaseChecks.Runner {
                 shown.stream().map(each -> each.hint("{server}")).distinct().collect(Collectors.joining(" ")));
     }
 
+    void ownPreloads(Preloads libraries) {
+        ownPreloads = libraries;
+    }
+
+    void primaryPreloads(Preloads libraries) {
+        primaryPreloads = libraries;
+    }
+
     Lacks lacks() {
-        return checks.lacks();
+        return checks.lacks().with(ownPreloads);
     }
 
     /** The warning about what this server lacks. */

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.CommitQuorum;
+import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PostgresServer;
 import org.pgraft.database.rules.PrimaryQuorum;
 import org.pgraft.database.rules.ServerMaintenance;
@@ -18,6 +19,7 @@ import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.status.UnusedSlot;
+import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
 import org.pgraft.worker.shmem.Headers.PgraftFailover;
 import org.pgraft.worker.shmem.Headers.PgraftFailoverAction;
@@ -262,8 +264,17 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
-    public void compareRequirements(boolean wanted) {
-        comparesRequirements = wanted;
+    public void compareRequirements(LeaderView seen, int primary) {
+        comparesRequirements = seen.hasLackingServer();
+        // In an election, the libraries of the last primary count.
+        if (seen.servers().containsKey(primary)) {
+            databases.primaryPreloads(seen.servers().get(primary).lacks().preloads());
+        }
+    }
+
+    /** Sets the libraries that the others must preload while this server is the primary. */
+    public void preloads(Preloads libraries) {
+        databases.ownPreloads(libraries);
     }
 
     @Override

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.database.requirements.DatabaseChecks.Result;
 import org.pgraft.database.requirements.DatabaseChecks.Step;
+import org.pgraft.shared.postgres.Missing;
 
 /** The passes over a simulated server with the database "shop". */
 final class DatabaseChecksTest implements DatabaseChecks.Runner {
@@ -127,5 +128,14 @@ final class DatabaseChecksTest implements DatabaseChecks.Runner {
 
         Files.writeString(file, "LIBR");
         assertEquals(Lacks.NONE, new DatabaseChecks(this, file).lacks());
+    }
+
+    @Test
+    void when_a_requested_pass_fails_then_the_request_ends_with_an_unknown_result() {
+        results.put("shop", new Result("", "lock timeout"));
+        requests++;
+        runFor(1);
+        assertEquals(requests, checks.tick(regular, requests, nanos));
+        assertEquals(Missing.unchecked("shop", "lock timeout"), checks.unchecked());
     }
 }

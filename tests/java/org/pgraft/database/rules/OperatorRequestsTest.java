@@ -276,8 +276,17 @@ final class OperatorRequestsTest {
         remove(1, false);
         losePrimary();
         remove(1, false);
+    }
+
+    @Test
+    void when_there_has_not_been_a_primary_then_only_force_removes_a_member_that_may_have_data()
+            throws PgraftException {
         state = FailoverState.INITIAL;
-        remove(1, false);
+        reports.remove(1);
+        final Failure refused =
+                assertThrows(PgraftException.class, () -> remove(1, false)).failure();
+        assertTrue(refused.hint().contains("pgraft_remove_node(1, force => true)"), refused.hint());
+        remove(1, true);
     }
 
     @Test
@@ -314,11 +323,12 @@ final class OperatorRequestsTest {
     }
 
     @Test
-    void when_a_standby_keeps_the_old_release_then_it_is_not_removed() throws PgraftException {
+    void when_a_standby_keeps_the_old_release_then_it_is_neither_removed_nor_copied() throws PgraftException {
         state = state.with(new Origin(1, Cutover.Kind.UPGRADE, 2, NewData.NONE, "", 2, 3, Set.of()));
         final Failure refused =
                 assertThrows(PgraftException.class, () -> remove(3, true)).failure();
         assertTrue(refused.hint().contains("pgraft upgrade --finish"), refused.hint());
+        assertEquals(refused.hint(), refuse(Kind.COPY, "n3", false).hint());
 
         state = state.with(state.origin().withoutKept());
         remove(3, false);

@@ -11,7 +11,7 @@ import org.pgraft.tool.cli.Action;
 /** A server that pgraft does not control. */
 public final class UnmanagedServer implements PostgresServer {
     @Override
-    public void compareRequirements(boolean wanted) {}
+    public void compareRequirements(LeaderView seen, int primary) {}
 
     @Override
     public ServerMaintenance maintenance() {

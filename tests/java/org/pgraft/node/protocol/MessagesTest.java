@@ -50,6 +50,7 @@ import org.pgraft.node.proto.PeerProtos.ClusterStatusProto;
 import org.pgraft.node.proto.PeerProtos.MemberStatusProto;
 import org.pgraft.node.runtime.EngineStatus.Health;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
+import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** The protobuf messages: complete, from a later version, and malformed. */
@@ -276,7 +277,7 @@ final class MessagesTest {
     }
 
     private Lacks lacks() {
-        return new Lacks(List.of(text()), id());
+        return new Lacks(List.of(text()), id(), Preloads.parse("library" + id()));
     }
 
     private LeaderView view() {

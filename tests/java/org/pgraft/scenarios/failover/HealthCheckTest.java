@@ -89,6 +89,8 @@ final class HealthCheckTest extends ClusterTest {
         cluster.cluster().isolate(standby);
         Await.until("it no longer claims to count", () -> status(page + "/read-only-sync") == 503);
         assertEquals(200, status(page + "/replica"));
+        cluster.cluster().heal();
+        Await.until("it counts again", () -> status(page + "/read-only-sync") == 200);
     }
 
     private static int status(String page) throws IOException {

@@ -72,10 +72,14 @@ final class LastCopyTest extends MachinesFixture {
                 shown -> shown.contains("is still starting"));
         assertEquals("the node is still starting\nWait. This can take minutes on a slow disk.", problem.strip());
 
+        // The operator waits, and the disk responds.
+        n2.host().run("sh", "-c", "exec 3<>$0 && rm $0", mark).orFail("ending the delay");
+        Await.until("n2 has started", () -> "kept".equals(n2.get("key")) && n2.number("TABLE kept") == 1);
+
         // Without the mark, the store is rebuilt as after a power failure.
         n1.kill();
         n2.kill();
-        n2.host().run("rm", mark).orFail("rm");
+        n2.host().run("rm", "-f", mark).orFail("rm");
         pgraft(n2, "recover", "--yes");
         awaitWrite(n2);
         assertEquals(1, n2.number("TABLE kept"));

@@ -36,6 +36,10 @@ final class MemberLoginsTest extends ClusterTest {
             awaitResult(primary, standby, true);
         }
 
+        cluster.makePrimary(standby);
+        standby.rows("CREATE TABLE written ()");
+        cluster.makePrimary(primary);
+
         // A standby that admits no clients can still take over.
         standby.set("hot_standby", "off");
         standby.stop("fast");

@@ -7,7 +7,9 @@ import static org.pgraft.harness.LocalFiles.LIBRARY;
 import static org.pgraft.harness.LocalFiles.LOCALE;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
+import java.sql.SQLException;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -171,6 +173,89 @@ final class RequirementsTest extends ClusterTest {
             assertContains(tool.text("switchover", "n2"), "n2 is the primary");
         }
         awaitNoDetail(n2);
+    }
+
+    @Test
+    @Tag("long")
+    void when_only_the_primary_preloads_a_used_library_then_a_standby_takes_over_after_it_does_too() throws Exception {
+        restartWith(n2, "pgraft, auto_explain, $libdir/pg_stat_statements.so");
+        cluster.makePrimary(n2);
+        n2.rows("CREATE EXTENSION pg_stat_statements");
+
+        assertContains(check("doctor"), "Add the library to shared_preload_libraries on n3");
+        assertContains(tool.run("status").text(), "n1, n3 could not serve");
+        assertRefused("It lacks \"pg_stat_statements\" in shared_preload_libraries, which", "switchover", "n3");
+
+        restartWith(n3, "pg_stat_statements, pgraft");
+        assertContains(check("switchover", "n3"), "n3 is the primary");
+        n3.rows("TABLE pg_stat_statements");
+
+        // A rolling restart that removes the library does not wait for a standby that has it.
+        n3.set("shared_preload_libraries", "pgraft");
+        n3.reload();
+        awaitNoDetail(n1);
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_standby_cannot_be_asked_then_a_switchover_says_so_and_continues() throws Exception {
+        n3.host()
+                .run("sed", "-i", "1i host all all all reject", n3.data() + "/pg_hba.conf")
+                .orFail("sed");
+        n3.reload();
+        Await.until("n3 refuses the login", () -> !n1.truth("SELECT pgraft_check_databases()"));
+
+        assertContains(tool.text("switchover", "n2"), "it is unknown whether the standbys have", "n2 is the primary");
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_databases_are_checked_then_nothing_is_written_and_no_statement_fails() throws Exception {
+        n1.rows("ALTER SYSTEM SET autovacuum = off");
+        n1.reload();
+        n1.rows("CREATE DATABASE notes");
+        if (n1.number("SHOW server_version_num") >= 170000) {
+            try (Session session = n1.connectTo("notes")) {
+                session.run("CREATE FUNCTION greet() RETURNS event_trigger LANGUAGE plpgsql"
+                        + " AS 'BEGIN RAISE ''fired''; END'");
+                session.run("CREATE EVENT TRIGGER greet ON login EXECUTE FUNCTION greet()");
+            }
+        }
+        String nextTransaction = "SELECT pg_snapshot_xmax(pg_current_snapshot())::text";
+        String before = n1.text(nextTransaction);
+
+        String status = check("status");
+        assertFalse(status.contains("could not check"), status);
+        assertEquals(0, n1.logged("fired") + n2.logged("fired"));
+        assertEquals(before, n1.text(nextTransaction));
+        // As in any session, the first read of a page can set hint bits. PostgreSQL also writes WAL by itself.
+        Await.until("a check writes no WAL", () -> {
+            String position = n1.text("SELECT pg_current_wal_insert_lsn()");
+            return n1.truth("SELECT pgraft_check_databases()")
+                    && n1.truth("SELECT pg_current_wal_insert_lsn() = ?::pg_lsn", position);
+        });
+
+        try (Session checker = n1.connect()) {
+            long process = checker.number("SELECT pg_backend_pid()");
+            CompletableFuture<SQLException> checks = CompletableFuture.supplyAsync(
+                    () -> checker.failure("DO 'BEGIN LOOP PERFORM pgraft_check_databases(); END LOOP; END'"));
+            for (int i = 0; i < 10; i++) {
+                n1.rows("CREATE DATABASE copy TEMPLATE notes");
+                n1.rows("DROP DATABASE copy");
+            }
+            assertFalse(checks.isDone());
+            n1.rows("SELECT pg_terminate_backend(?::integer)", process);
+            checks.get();
+        }
+        cluster.awaitReplay();
+    }
+
+    private void restartWith(TestNode standby, String libraries) throws Exception {
+        standby.set("shared_preload_libraries", libraries);
+        cluster.stop(standby, "fast");
+        cluster.start(standby);
+        cluster.awaitStreaming();
+        cluster.awaitRecordedQuorum();
     }
 
     /** Runs the tool when all servers have a new result. On a busy machine, it would not wait long enough. */

@@ -260,6 +260,24 @@ final class CredentialRepairTest extends MachinesFixture {
         }
     }
 
+    @Test
+    @Tag("long")
+    void when_only_the_value_of_the_cluster_still_loads_pgraft_then_it_can_be_reset_after_the_repair()
+            throws Exception {
+        init();
+        pgraft(n1, "config", "set", "shared_preload_libraries=pgraft,auto_explain");
+
+        shell(n1, "sed -i '/^shared_preload_libraries/d; /^#/d' postgresql.conf");
+
+        Await.until("the line returns", () -> shell(n1, "cat postgresql.conf").contains("shared_preload_libraries"));
+        assertEquals(
+                "pgraft,auto_explain", shell(n1, n1.host().binaries() + "/postgres -C shared_preload_libraries -D ."));
+        pgraft(n1, "config", "reset", "shared_preload_libraries");
+        n1.stop("fast");
+        n1.startServer();
+        awaitWrite(n1);
+    }
+
     private static String dump(TestNode node, String option) {
         return shell(node, client(node, "pg_dumpall") + " --globals-only " + option);
     }

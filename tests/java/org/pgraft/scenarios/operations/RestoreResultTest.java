@@ -165,5 +165,8 @@ final class RestoreResultTest extends BackupFixture {
                 "the restore has failed");
         assertRefused("--accept-incomplete", time);
         assertOrders("boat stove tent");
+
+        restore(time, "--accept-incomplete");
+        assertOrders("boat tent");
     }
 }

@@ -110,6 +110,10 @@ final class RestoreSafetyTest extends BackupFixture {
 
         configure("archive_cleanup_command=pg_archivecleanup " + backups + " %r");
         awaitFinding(".*archive_cleanup_command can delete.*");
+
+        configure("archive_cleanup_command=");
+        awaitFinding("");
+        assertContains(restore("--latest", "--check"), "can be restored");
     }
 
     @Test
@@ -121,6 +125,10 @@ final class RestoreSafetyTest extends BackupFixture {
         // After a change of this setting, the next check begins at once.
         configure(command + " --no-archive-async");
         awaitFinding(".*pgBackRest lacks WAL file.*");
+
+        backUpWithPgBackRest();
+        configure(command + " --no-archive-async");
+        awaitFinding("");
     }
 
     private void awaitFinding(String pattern) throws InterruptedException {

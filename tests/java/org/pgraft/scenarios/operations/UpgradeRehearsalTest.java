@@ -103,6 +103,20 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
 
     @Test
     @Tag("long")
+    void when_an_extension_has_no_update_path_then_the_upgrade_works_after_it_is_dropped() throws Exception {
+        create(1, Map.of());
+        start(0);
+        TestNode primary = cluster.primary();
+        primary.rows("CREATE EXTENSION citext; UPDATE pg_extension SET extversion = '0.1' WHERE extname = 'citext'");
+        assertContains(rehearsal(), "cannot update extension citext");
+
+        primary.rows("DROP EXTENSION citext");
+        upgrades.run();
+        assertIntact(cluster.nodes());
+    }
+
+    @Test
+    @Tag("long")
     void when_the_new_release_lacks_an_extension_then_each_member_reports_it_until_it_is_dropped() throws Exception {
         create(2, Map.of());
         start(1);

@@ -166,4 +166,26 @@ final class DelayedStandbyTest extends ClusterTest {
         Await.value(delayed + " follows the primary", () -> delayed.text(ITEMS), "1 2"::equals);
         awaitState(cluster, delayed, "streaming");
     }
+
+    @Test
+    @Tag("long")
+    void when_a_standby_is_delayed_or_paused_then_reinit_asks_before_it_gives_up_the_deleted_rows() throws Exception {
+        FailoverCluster cluster = started();
+        TestNode delayed = cluster.nodes().get(2);
+        Tool tool = Tool.through(cluster.primary());
+        cluster.standbys().get(0).rows("SELECT pg_wal_replay_pause()");
+        cluster.primary().rows("DELETE FROM item");
+
+        for (TestNode standby : cluster.standbys()) {
+            Await.until(
+                    "the leader knows it",
+                    () -> tool.text("reinit", standby.name(), "--dry-run").contains("is delayed or paused"));
+            String refusal = tool.run("reinit", standby.name()).text();
+            assertTrue(refusal.contains("gives up the rows") && refusal.contains("Use --yes"), refusal);
+            assertEquals("1", standby.text(ITEMS));
+        }
+
+        tool.text("reinit", delayed.name(), "--yes");
+        Await.until("it has the new copy", () -> delayed.number("SELECT count(*) FROM item") == 0);
+    }
 }

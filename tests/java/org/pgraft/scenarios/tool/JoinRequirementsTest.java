@@ -67,6 +67,28 @@ final class JoinRequirementsTest extends MachinesFixture {
         });
     }
 
+    @Test
+    @Tag("long")
+    void when_a_removed_server_does_not_preload_a_used_library_then_it_joins_again_only_with_it() throws Exception {
+        String preload = "ALTER SYSTEM SET shared_preload_libraries = pgraft, pg_stat_statements";
+        String token = init();
+        TestNode n2 = joined(token);
+        pgraft(n1, "remove", "n2");
+        n1.rows(preload);
+        restart(n1);
+        awaitWrite(n1);
+        n1.rows("CREATE EXTENSION pg_stat_statements");
+
+        Machines.assertRefused("Add the library to shared_preload_libraries on this machine", n2, join(n2, n1, token));
+
+        n2.rows(preload);
+        restart(n2);
+        pgraft(n2, join(n2, n1, token));
+        Await.until(
+                "the extension works",
+                () -> !n2.rows("TABLE pg_stat_statements").isEmpty());
+    }
+
     private static void restart(TestNode node) throws InterruptedException {
         node.stop("fast");
         node.startServer();

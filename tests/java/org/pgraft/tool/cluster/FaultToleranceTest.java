@@ -81,7 +81,8 @@ final class FaultToleranceTest {
                     null,
                     null,
                     null,
-                    null));
+                    null,
+                    false));
         }
         return FaultTolerance.of(new ClusterState(new Members(members), new Servers(servers), durability));
     }

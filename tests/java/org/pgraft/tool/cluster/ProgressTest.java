@@ -17,7 +17,7 @@ import org.pgraft.tool.cli.ToolException;
 /** What a command shows and concludes while it waits for servers. */
 final class ProgressTest {
     private static Servers.Server server(String name, String state, String detail) {
-        return new Servers.Server(name, null, state, null, null, true, detail, null, null, null, null, null);
+        return new Servers.Server(name, null, state, null, null, true, detail, null, null, null, null, null, false);
     }
 
     private static Servers inStates(String... states) {

@@ -318,4 +318,16 @@ final class DoctorTest {
         assertEquals("a: slow\ncould not check b: no response\n  Repeat.\n", text(jobs.finish()));
         assertEquals(List.of(List.of("a", "b"), List.of("a"), List.of()), shown);
     }
+
+    @Test
+    void when_a_server_does_not_finish_the_check_of_its_databases_then_its_result_is_unknown() throws Exception {
+        server("n1", "");
+        server("n2", "");
+        answer("n1", "pgraft_check_databases", row("done", false));
+        answer("n2", "pgraft_check_databases", row("done", true));
+        assertEquals(
+                "n1: it is unknown whether it has all locales and libraries, because its check has not finished."
+                        + " The check continues, and pgraft status shows what it finds.\n",
+                examine("n1", "n2"));
+    }
 }
