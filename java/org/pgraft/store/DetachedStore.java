@@ -69,6 +69,28 @@ public final class DetachedStore {
     }
 
     /**
+     * Deletes the configuration of the cluster from a copy that has passed {@link #check}.
+     *
+     * @return whether it had one
+     */
+    public static boolean removeConfiguration(Path directory) throws IOException {
+        try (Tables copy = Tables.openCopy(file(directory));
+                Txn<ByteBuffer> txn = copy.env().txnRead()) {
+            final RecordTable configuration = RecordTable.configuration(copy.meta());
+            configuration.load(txn);
+            if (configuration.current().version() == 0) {
+                return false;
+            }
+        }
+        try (Tables tables = Tables.open(directory, limits(directory));
+                Txn<ByteBuffer> txn = tables.env().txnWrite()) {
+            RecordTable.configuration(tables.meta()).clear(txn);
+            txn.commit();
+        }
+        return true;
+    }
+
+    /**
      * Prepares a copy as the initial state of a new cluster.
      *
      * <p>Keys keep their values, create revisions, mod revisions and versions. TTL leases, grants and the configuration

@@ -40,20 +40,29 @@ public final class Backups {
     private final ServerPath paths;
     private final Path staging;
     private final LongSupplier wallMillis;
+    private final BooleanSupplier trustsConfiguration;
     private final Executor executor;
 
     /**
      * @param paths checks file names
      * @param staging directory for copies; only code on the same executor may use it
+     * @param trustsConfiguration whether backups may contain the configuration of the cluster
      * @param executor must have exactly one thread
      */
     public Backups(
-            String clusterId, int self, ServerPath paths, Path staging, LongSupplier wallMillis, Executor executor) {
+            String clusterId,
+            int self,
+            ServerPath paths,
+            Path staging,
+            LongSupplier wallMillis,
+            BooleanSupplier trustsConfiguration,
+            Executor executor) {
         this.clusterId = clusterId;
         this.self = self;
         this.paths = paths;
         this.staging = staging;
         this.wallMillis = wallMillis;
+        this.trustsConfiguration = trustsConfiguration;
         this.executor = executor;
     }
 
@@ -86,6 +95,9 @@ public final class Backups {
 
     private ByteBuffer finish(Path target, long tail, BooleanSupplier expired) throws PgraftException, IOException {
         final DetachedStore.Content content = content(staging, "the store of node " + self + " is corrupted");
+        if (!trustsConfiguration.getAsBoolean() && DetachedStore.removeConfiguration(staging)) {
+            LOG.warn("the backup omits the configuration of the cluster, because this node does not use it");
+        }
         final BackupFacts facts = new BackupFacts(
                 clusterId, self, content.position(), content.revision(), content.keys(), wallMillis.getAsLong(), tail);
         final Backup written = BackupFile.write(target, facts, DetachedStore.file(staging), expired);

@@ -14,6 +14,18 @@ import org.pgraft.shared.os.DurableFile;
 public final class OpenPort {
     private OpenPort() {}
 
+    private static Path marker(Settings settings) {
+        return settings.dataDir().resolve("open_port");
+    }
+
+    /**
+     * Whether the stored configuration may be passed on to another cluster. A node without failover cannot know who has
+     * stored it, because that can have happened before it joined.
+     */
+    public static boolean trustsConfiguration(Settings settings) {
+        return settings.failover().enabled() && Files.notExists(marker(settings));
+    }
+
     /**
      * Call it before the peer port opens.
      *
@@ -21,7 +33,7 @@ public final class OpenPort {
      * @throws EngineException if failover would use a log that all users could write
      */
     public static void check(Settings settings, boolean member) throws IOException, EngineException {
-        final Path marker = settings.dataDir().resolve("open_port");
+        final Path marker = marker(settings);
         if (Files.notExists(marker)) {
             if (settings.admitsStrangers()) {
                 DurableFile.create(marker, new byte[0]);

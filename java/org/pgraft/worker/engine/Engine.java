@@ -135,6 +135,7 @@ public final class Engine {
                 new ServerPath(List.of(settings.pgdata(), settings.dataDir())),
                 files.staging(),
                 System::currentTimeMillis,
+                () -> OpenPort.trustsConfiguration(settings),
                 threads.saving());
         this.offline = new OfflineNode(
                 files,

@@ -13,10 +13,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.ratis.GroupFiles;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.runtime.EngineStatus.Phase;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.LogPosition;
+import org.pgraft.store.Store;
+import org.pgraft.store.TestStore;
 import org.pgraft.worker.engine.EngineFixture;
 import org.pgraft.worker.engine.TestEngine;
 
@@ -86,6 +89,33 @@ final class RestoreTest extends EngineFixture {
         assertEquals(21 + DetachedStore.REVISIONS_SKIPPED + 1, first.put("k0", "new"));
         assertTrue(first.engine().status().term() > GroupFiles.TERMS_SKIPPED);
         assertEquals(1, first.engine().status().members().size());
+    }
+
+    @Test
+    void when_a_node_without_failover_has_a_configuration_then_its_backup_omits_it() throws Exception {
+        final Path planted = Files.createDirectory(temp.resolve("planted"));
+        Backups.unpack(file, planted, () -> false);
+        DetachedStore.prepareNewCluster(planted);
+        try (TestStore store = new TestStore(DetachedStore.open(planted))) {
+            store.call(ReplaceRecord.config(1, ByteBuffer.allocate(0)).encode());
+            assertEquals(1, store.store.configuration().version());
+        }
+        final DetachedStore.Content content = DetachedStore.check(planted);
+        final BackupFacts facts =
+                new BackupFacts("open", 1, content.position(), content.revision(), content.keys(), 0, 0);
+        Files.delete(file);
+        BackupFile.write(file, facts, DetachedStore.file(planted), () -> false);
+        final TestEngine node = fresh(1);
+        restore(node, file);
+        Files.delete(file);
+
+        node.call(TestEngine.request(BACKUP).u8(LOCAL).text(file.toString()));
+
+        final Path saved = Files.createDirectory(temp.resolve("saved"));
+        assertEquals(7, Backups.unpack(file, saved, () -> false).facts().keys());
+        try (Store store = DetachedStore.open(saved)) {
+            assertEquals(0, store.configuration().version());
+        }
     }
 
     @Test
