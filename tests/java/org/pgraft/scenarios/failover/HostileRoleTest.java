@@ -194,9 +194,10 @@ final class HostileRoleTest extends ClusterTest {
                     .run(
                             "sh",
                             "-c",
-                            "until grep -ahs 'user=.\\?copie[r]' /proc/[0-9]*/cmdline | grep -a .; do sleep"
-                                    + " 0.05; done"));
+                            "until grep -ahs 'user=.\\?copie[r]' /proc/[0-9]*/cmdline | grep -a pg_basebackup;"
+                                    + " do sleep 0.05; done"));
             primary.rows("SELECT pgraft_reinit(?)", old.name());
+            assertTrue(seen.get().text().contains("--pgdata="), seen.get()::text);
             assertFalse(seen.get().text().contains(PASSWORD), seen.get()::text);
             Await.until(
                     "the copy is in use",

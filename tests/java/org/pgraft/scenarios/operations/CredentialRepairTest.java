@@ -18,9 +18,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.MachinesFixture;
+import org.pgraft.harness.WaitingCommit;
 
 /** Dumps of roles, overwritten files and applications neither revive old credentials nor harm the current ones. */
 final class CredentialRepairTest extends MachinesFixture {
@@ -125,6 +127,36 @@ final class CredentialRepairTest extends MachinesFixture {
         awaitWrite(database.successorOf(n1));
         database.start(n1);
         database.awaitStreaming();
+    }
+
+    @Test
+    @Tag("long")
+    void when_no_standby_receives_the_repair_then_it_exposes_no_commit_and_is_repeated() throws Exception {
+        String token = init();
+        joined(token);
+        joined(token);
+        FailoverCluster database = machines.database();
+        database.awaitRecordedQuorum();
+        n1.rows("CREATE TABLE item AS SELECT 'acknowledged' AS name");
+        Login member = Login.ofMember(n1);
+        PausedReceivers receivers;
+        CompletableFuture<?> commit;
+        try (Session session = n1.connect()) {
+            session.run("BEGIN; DROP ROLE " + member.role() + "; COMMIT; " + DELAY_REPAIR);
+            receivers = PausedReceivers.of(database);
+            commit = WaitingCommit.begin(n1, "INSERT INTO item VALUES ('waiting')");
+        }
+
+        Await.until("the repair has committed", () -> member.worksOn(n1));
+        assertEquals(1, n1.number("SELECT count(*) FROM item"));
+        assertFalse(commit.isDone());
+
+        database.kill(n1);
+        receivers.end();
+        awaitWrite(database.successorOf(n1));
+        database.start(n1);
+        database.awaitStreaming();
+        Await.value("the old primary follows", () -> n1.text("SELECT min(name) FROM item"), "acknowledged"::equals);
     }
 
     @Test
