@@ -35,7 +35,10 @@
 #include "shmem/shared.h"
 #include "sql/create_tablespace.h"
 #include "sql/kv_lease.h"
+#include "worker/catalog_locks.h"
+#include "worker/database_owner.h"
 #include "worker/probe.h"
+#include "worker/reserved_worker.h"
 #include "worker/role_repair.h"
 #include "worker/worker.h"
 
@@ -91,6 +94,9 @@ _PG_init(void)
 	if (pgraft_failover_enabled)
 	{
 		pgraft_role_repair_install();
+		pgraft_reserved_worker_install();
+		pgraft_catalog_locks_install();
+		pgraft_database_owner_install();
 		pgraft_server_install();
 		pgraft_explain_install();
 		pgraft_tls_reload_install();

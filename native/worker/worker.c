@@ -43,6 +43,7 @@
 #include "shmem/shared.h"
 #include "shmem/watch.h"
 #include "store/store_release.h"
+#include "worker/catalog_locks.h"
 #include "worker/crash_exit.h"
 #include "worker/data_directory.h"
 #include "worker/database_check.h"
@@ -55,6 +56,7 @@
 #include "worker/probe.h"
 #include "worker/process_limits.h"
 #include "worker/protect_buffers.h"
+#include "worker/reserved_worker.h"
 #include "worker/restart_backoff.h"
 #include "worker/role_repair.h"
 #include "worker/signals.h"
@@ -217,6 +219,7 @@ pause_without_engine(int64 ms)
 		{
 			pgraft_guard_maintain();
 			pgraft_sessions_end_expired();
+			pgraft_catalog_locks_round();
 		}
 		if (ShutdownRequestPending)
 			exit_reason = STOP_REQUESTED;
@@ -334,6 +337,11 @@ serve(void)
 		{
 			stable = true;
 			pgraft_backoff_reset();
+		}
+		if (pgraft_failover_enabled)
+		{
+			pgraft_catalog_locks_round();
+			pgraft_reserved_worker_round();
 		}
 		pgraft_role_repair_start_if_due();
 		pgraft_doctor_start_if_wanted();

@@ -56,7 +56,15 @@ public final class Session implements AutoCloseable {
                     "max_parallel_workers_per_gather=0",
                     "temp_tablespaces=",
                     "local_preload_libraries=",
+                    "plpgsql.extra_errors=none",
+                    "plpgsql.extra_warnings=none",
                     "client_min_messages=error");
+
+    /** Each release adds settings, so no list is complete. The time zone remains, because operators enter times. */
+    private static final String OTHER_DEFAULTS = """
+            SELECT format('SET %s = %L', name, boot_val) AS statement FROM pg_settings
+             WHERE source = 'database' AND context = 'user' AND boot_val IS NOT NULL AND name <> 'TimeZone'
+            """;
 
     /** Time for the server to report that its own limit has passed. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
@@ -107,10 +115,10 @@ public final class Session implements AutoCloseable {
             } catch (ToolException ended) {
                 session.close();
                 // The limit can be too short even for that statement.
-                return logIn(endpoint, OPTIONS + " -c transaction_timeout=0").withWarnings();
+                return logIn(endpoint, OPTIONS + " -c transaction_timeout=0").prepared();
             }
         }
-        return session.withWarnings();
+        return session.prepared();
     }
 
     private static Session logIn(Endpoint endpoint, String options) {
@@ -137,9 +145,12 @@ public final class Session implements AutoCloseable {
         return session;
     }
 
-    /** Warnings during the login could contain text of the owner of the database. */
-    private Session withWarnings() {
+    private Session prepared() {
         try {
+            if (isSuperuser()) {
+                rows(OTHER_DEFAULTS).forEach(row -> rows(row.text("statement")));
+            }
+            // Earlier warnings could contain text of the owner of the database.
             rows("SET client_min_messages = warning");
             return this;
         } catch (ToolException e) {

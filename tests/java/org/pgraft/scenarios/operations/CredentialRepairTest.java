@@ -21,8 +21,8 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
-import org.pgraft.scenarios.MachinesFixture;
 import org.pgraft.harness.WaitingCommit;
+import org.pgraft.scenarios.MachinesFixture;
 
 /** Dumps of roles, overwritten files and applications neither revive old credentials nor harm the current ones. */
 final class CredentialRepairTest extends MachinesFixture {
