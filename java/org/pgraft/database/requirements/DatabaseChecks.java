@@ -122,7 +122,9 @@ public final class DatabaseChecks {
         }
         final boolean needed = regular || !missing().isEmpty() || failedPasses > 0;
         final boolean due = nowNanos >= dueNanos || !preloads.equals(examinedPreloads);
-        if (requests != begunRequests || (steps.isEmpty() && needed && due)) {
+        // A request restarts only a regular pass. Otherwise, frequent requests would hide the last databases.
+        final boolean requested = requests != begunRequests && begunRequests == finishedRequests;
+        if (requested || (steps.isEmpty() && needed && due)) {
             examinedPreloads = preloads;
             begunRequests = requests;
             failure = "";

@@ -97,6 +97,25 @@ final class DatabaseChecksTest implements DatabaseChecks.Runner {
     }
 
     @Test
+    void when_requests_come_faster_than_a_pass_ends_then_the_last_database_is_still_checked() {
+        final StringBuilder others = new StringBuilder();
+        for (int oid = 100; oid < 130; oid++) {
+            others.append("LOCALE\tC\tt\tother\t" + oid + "\t\n");
+        }
+        results.put("postgres", new Result(others + SHOP.rows(), ""));
+        results.put("shop", NO_POSTGIS);
+
+        while (requests < 10) {
+            requests++;
+            runFor(1);
+        }
+        assertEquals(POSTGIS, checks.lacks());
+
+        runFor(7);
+        assertEquals(requests, checks.tick(regular, requests, nanos));
+    }
+
+    @Test
     void when_the_database_postgres_is_missing_then_another_one_is_used() {
         results.put("postgres", new Result("", "does not exist"));
         results.put("template1", SHOP);
