@@ -77,6 +77,14 @@ final class ArchiveEnd {
         if (end.wal().epoch() < route.timeline()) {
             return Optional.of(missing + ", but the WAL continues on timeline " + route.timeline());
         }
+        // An archive that is down gives the same answer for all files, as if they did not exist.
+        if (end.lastFile().isEmpty()) {
+            return Optional.of(missing + ", or any other WAL file: " + answer.describe());
+        }
+        final Answer repeated = ask(end.lastFile());
+        if (!repeated.delivered()) {
+            return Optional.of(missing + ", and no longer delivers " + end.lastFile() + ": " + repeated.describe());
+        }
         return laterFile().map(later -> missing + ", but the archive has the later file " + later);
     }
 

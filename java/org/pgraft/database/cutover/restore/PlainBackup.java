@@ -42,8 +42,14 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
             "\"Path\": \"(?:pg_tblspc/(\\d+))?.*\"Size\": (\\d+), \"Last-Modified\": \"(\\S+) (\\S+) GMT\"");
     private static final Pattern WAL = Pattern.compile("\"Timeline\": (\\d+),.*\"End-LSN\": \"([0-9A-F/]+)\"");
 
+    private static final int RESPONSE_SECONDS = 30;
+
+    /** The lowest exit status of {@code timeout} for a program that has not ended by itself. */
+    private static final int TIMED_OUT = 124;
+
     /** @param place a backup, or the parent of several */
-    static List<Backup> list(Path place, ArchiveReader command) throws IOException {
+    static List<Backup> list(Path place, ArchiveReader command) throws IOException, InterruptedException {
+        checkResponse(place);
         if (Files.exists(place) && Files.getPosixFilePermissions(place).contains(PosixFilePermission.OTHERS_WRITE)) {
             throw new Refusal(
                     "all users can write to \"" + place + "\"", "Run chmod o-w on it, and check its content.");
@@ -57,6 +63,24 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
         // A manifest that was cut off has no range of WAL.
         backups.removeIf(backup -> backup.facts().end().equals(WalEnd.EMPTY));
         return backups;
+    }
+
+    /** A thread that waits for a lost file server cannot be interrupted. A process can be killed, so it goes first. */
+    private static void checkResponse(Path place) throws IOException, InterruptedException {
+        final List<String> command = List.of(
+                "timeout",
+                "--foreground",
+                "--signal=KILL",
+                Integer.toString(RESPONSE_SECONDS),
+                "sh",
+                "-c",
+                "exec cat \"$0\"/backup_label \"$0\"/*/backup_label >/dev/null",
+                place.toString());
+        if (Program.run(command, line -> {}) >= TIMED_OUT) {
+            throw new Refusal(
+                    "directory \"" + place + "\" does not respond within " + RESPONSE_SECONDS + " s",
+                    "Check its file system on this machine, or name another directory.");
+        }
     }
 
     private static boolean isComplete(Path directory) throws IOException {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.NodeHost;
@@ -98,6 +99,30 @@ abstract class BackupFixture extends ClusterTest {
     String order(String item) throws Exception {
         sql("INSERT INTO orders VALUES ('" + item + "')");
         return "--time=" + Instant.now();
+    }
+
+    /** Returns the name of the WAL file with this order. */
+    String archiveOrder(String item) throws Exception {
+        order(item);
+        final String file = cluster.primary().text("SELECT pg_walfile_name(pg_switch_wal())");
+        Await.until(
+                "the file is archived",
+                () -> cluster.primary().truth("SELECT last_archived_wal >= ? FROM pg_stat_archiver", file));
+        return file;
+    }
+
+    void loseAllMachines(String restoreCommand) throws Exception {
+        cluster.kill(cluster.primary());
+        init();
+        configure(restoreCommand);
+    }
+
+    void awaitFinding(String pattern) throws InterruptedException {
+        Await.value(
+                "doctor reports " + pattern,
+                () -> cluster.primary()
+                        .text("SELECT coalesce(max(problem), '') FROM pgraft_doctor() WHERE problem ~ 'base backup'"),
+                problem -> problem.matches(pattern));
     }
 
     String restore(String... options) throws InterruptedException {

@@ -8,7 +8,6 @@ import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
@@ -21,24 +20,8 @@ final class RestoreResultTest extends BackupFixture {
         startArchive();
     }
 
-    /** Returns the name of the WAL file with this order. */
-    private String archiveOrder(String item) throws Exception {
-        order(item);
-        final String file = cluster.primary().text("SELECT pg_walfile_name(pg_switch_wal())");
-        Await.until(
-                "the file is archived",
-                () -> cluster.primary().truth("SELECT last_archived_wal >= ? FROM pg_stat_archiver", file));
-        return file;
-    }
-
     private void inArchive(String script) {
         shell("cd " + archive + "; " + script);
-    }
-
-    private void loseAllMachines(String restoreCommand) throws Exception {
-        cluster.kill(cluster.primary());
-        init();
-        configure(restoreCommand);
     }
 
     @Test

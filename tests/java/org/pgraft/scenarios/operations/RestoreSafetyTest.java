@@ -130,12 +130,4 @@ final class RestoreSafetyTest extends BackupFixture {
         configure(command + " --no-archive-async");
         awaitFinding("");
     }
-
-    private void awaitFinding(String pattern) throws InterruptedException {
-        Await.value(
-                "doctor reports " + pattern,
-                () -> production.text(
-                        "SELECT coalesce(max(problem), '') FROM pgraft_doctor() WHERE problem ~ 'base backup'"),
-                problem -> problem.matches(pattern));
-    }
 }
