@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Kind;
 import org.pgraft.database.rules.Cutover.Phase;
@@ -74,7 +75,25 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                     "Run pgraft upgrade --finish first. Afterwards, a rollback is impossible.");
         }
         requireNoOrders();
-        return Cutover.begin(state.version() + 1, kind, options, roles, checking);
+        return Cutover.begin(state.version() + 1, kind, options, roles, checking)
+                .with(lacking(kind == Kind.UPGRADE ? roles.kept() : roles.primary()));
+    }
+
+    /** Warns of a server that will or can become the primary. It is not refused, because older data can need less. */
+    private List<Finding> lacking(int node) {
+        final ServerReport server = cluster.reports().get(node);
+        if (server == null || essential(server).isEmpty()) {
+            return List.of();
+        }
+        return List.of(new Finding(
+                node,
+                Finding.Level.WARNING,
+                "lacks " + String.join(" and ", essential(server)) + ", which the databases need",
+                "Correct this before it becomes the primary; see pgraft doctor."));
+    }
+
+    private static List<String> essential(ServerReport server) {
+        return server.serving().lacks().essential();
     }
 
     private void requireNoOrders() throws PgraftException {
@@ -137,6 +156,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .sorted(Comparator.comparing((ServerReport server) -> OperatorRequests.isFarBehind(
                                 server.end().position(), primary.end().position()))
                         .thenComparing(server -> !state.isSynchronous(server.node()))
+                        .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE.reversed())
                         .thenComparing(server -> -server.member().priority())
                         .thenComparing(ServerReport::node))
                 .map(ServerReport::node)
@@ -169,7 +189,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
     }
 
     private Cutover restore(Map<String, String> options) throws PgraftException {
-        final int source = options.containsKey("server") ? member(options.get("server")) : state.lastPrimary();
+        final int source = options.containsKey("server") ? member(options.get("server")) : usualSource();
         // The primary archives its latest WAL.
         final Set<Integer> checking = new HashSet<>(List.of(source, state.primary()));
         checking.retainAll(cluster.reports().keySet());
@@ -182,6 +202,23 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .map(ServerReport::end)
                 .max(Comparator.naturalOrder())
                 .orElse(WalEnd.EMPTY)));
+    }
+
+    /** The last primary, unless another server lacks less. A server without the data does not know what it lacks. */
+    private int usualSource() {
+        final ServerReport last = cluster.reports().get(state.lastPrimary());
+        return cluster.reports().values().stream()
+                .filter(server -> last != null
+                        && essential(server).size() < essential(last).size())
+                .filter(server -> state.isCopy(server)
+                        && server.promotable()
+                        && rules.mayLead(server.member().priority()))
+                .max(Comparator.comparing(
+                                (ServerReport server) -> server.serving().lacks(), Lacks.PREFERENCE)
+                        .thenComparing(server -> server.member().priority())
+                        .thenComparing(server -> -server.node()))
+                .map(ServerReport::node)
+                .orElse(state.lastPrimary());
     }
 
     /** The other members must still have the old release. The kept standby reports which one that is. */

@@ -282,7 +282,7 @@ public final class CutoverService implements AutoCloseable {
     /** Replaces a condition if the server cannot get or read its new files. Warns of an outdated name on Debian. */
     public Condition explain(Condition condition) {
         return failure.map(found -> new Condition(
-                        found.message().startsWith(Finding.UNREADABLE) ? condition.state() : ServerState.FAILED,
+                        found.message().startsWith(Finding.UNVERIFIED) ? condition.state() : ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
                 .or(() -> debian.map(start -> start.explain(condition, release, standbyKept)))
                 .orElse(condition);

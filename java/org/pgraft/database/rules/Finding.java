@@ -14,7 +14,7 @@ public record Finding(int node, Level level, String message, String hint) {
     public static final String DELAYED = "keeps the old release until its delay has passed";
 
     /** How the status of a member begins while it fails to read its tables. The tool does not wait long for it. */
-    public static final String UNREADABLE = "cannot read the new data";
+    public static final String UNVERIFIED = "could not verify the new data";
 
     private static final int LENGTH_MAX = 800;
 

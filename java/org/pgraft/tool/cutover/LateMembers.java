@@ -17,7 +17,7 @@ final class LateMembers {
     private static final Map<String, Duration> PATIENCE = Map.of(
             "unreachable",
             Duration.ofSeconds(30),
-            Finding.UNREADABLE,
+            Finding.UNVERIFIED,
             Duration.ofSeconds(20),
             "failed",
             Duration.ofSeconds(90),
@@ -61,8 +61,8 @@ final class LateMembers {
         final String name = server.text("name");
         if (isOverdue(server)) {
             throw ToolException.failed(
-                            state(server).equals(Finding.UNREADABLE)
-                                    ? "the change is committed, but " + name + " " + Finding.UNREADABLE
+                            state(server).equals(Finding.UNVERIFIED)
+                                    ? "the change is committed, but " + name + " " + Finding.UNVERIFIED
                                     : "the primary has the new data, but " + name + " does not follow it",
                             server.text("hint"))
                     .withDetail(server.text("detail"));
@@ -101,6 +101,6 @@ final class LateMembers {
 
     private static String state(Row server) {
         final String detail = server.text("detail");
-        return detail != null && detail.contains(Finding.UNREADABLE) ? Finding.UNREADABLE : server.text("state");
+        return detail != null && detail.contains(Finding.UNVERIFIED) ? Finding.UNVERIFIED : server.text("state");
     }
 }

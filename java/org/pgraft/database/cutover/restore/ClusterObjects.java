@@ -85,7 +85,7 @@ final class ClusterObjects {
             readServer(recovery.release().control(recovery.folder()).systemId()
                     == job.state().systemId());
         } catch (IOException e) {
-            databases.putIfAbsent(Recovery.hex("postgres"), List.of());
+            databases.putIfAbsent(OwnServer.hex("postgres"), List.of());
             job.warning(
                     "could not read the present roles of poolers: " + e.getMessage(),
                     "If you have set up a pooler since the target, repeat pgraft pooler setup.");

@@ -1,10 +1,13 @@
 package org.pgraft.database.cutover.restore;
 
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
+import org.pgraft.database.cutover.work.Release;
+import org.pgraft.shared.os.Program;
 
 /**
  * Keeps restored data away from the systems that its original uses. The restore can make a copy, while the cluster from
@@ -15,8 +18,11 @@ record OtherSystems(Job job) {
     private static final String SUBSCRIPTION =
             "encode(sha256(convert_to(concat_ws(' ', s.oid, subslotname, subconninfo), 'SQL_ASCII')), 'hex')";
 
+    /** The exit status of {@code grep}. */
+    private static final int NO_MATCH = 1;
+
     /** Before the recovery of a backup of another cluster. */
-    void checkForeignBackup() throws Refusal {
+    void checkForeignBackup() throws IOException, InterruptedException {
         for (String setting : List.of("archive_command", "archive_library")) {
             if (!job.value("archive_mode").equals("off") && !job.value(setting).isEmpty()) {
                 throw new Refusal(
@@ -25,16 +31,35 @@ record OtherSystems(Job job) {
                                 + " Use that of the other cluster only if that cluster no longer exists.");
             }
         }
-        final List<String> libraries = Stream.of(
-                        job.value("shared_preload_libraries").split(","))
-                .map(String::strip)
-                .filter(library -> !library.contains("pgraft"))
-                .toList();
-        if (!libraries.isEmpty()) {
-            job.warning(
-                    "these libraries will run with the restored data: " + String.join(", ", libraries),
-                    "For a copy, first turn off those that run jobs or contact other systems, such as pg_cron.");
+        if (!job.cutover().options().containsKey("allow_workers")) {
+            requireNoWorkers();
         }
+    }
+
+    /** The jobs of an extension such as pg_cron are in the restored tables, and can name any other system. */
+    private void requireNoWorkers() throws IOException, InterruptedException {
+        final List<String> workers = new ArrayList<>();
+        final List<String> others = new ArrayList<>();
+        for (String entry : job.value("shared_preload_libraries").split(",", -1)) {
+            final String library = entry.strip().replace("\"", "");
+            (library.matches("(.*/)?pgraft(\\.so)?") || !canStartWorkers(library) ? others : workers).add(library);
+        }
+        if (!workers.isEmpty()) {
+            throw new Refusal(
+                    "the backup belongs to another cluster, and these libraries can run its jobs in background"
+                            + " workers: "
+                            + String.join(", ", workers),
+                    "For a copy, run pgraft config set shared_preload_libraries='" + String.join(",", others)
+                            + "' and pgraft restart. If the other cluster no longer exists, or the jobs are turned"
+                            + " off or harmless, add --allow-workers.");
+        }
+    }
+
+    /** A library contains the names of the functions that it calls. One that cannot be read counts, too. */
+    private boolean canStartWorkers(String library) throws IOException, InterruptedException {
+        final Path file = job.running().libraries().resolve(Release.libraryFile(library));
+        final List<String> search = List.of("grep", "-qsE", "Register(Dynamic)?BackgroundWorker", file.toString());
+        return Program.run(search, line -> {}) != NO_MATCH;
     }
 
     /** A publisher sends each change once. So a subscription continues only if this cluster is its present user. */

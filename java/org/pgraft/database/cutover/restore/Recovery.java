@@ -6,7 +6,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,6 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.cutover.restore.RecoveryLog.End;
+import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.cutover.work.Release;
 import org.pgraft.database.datadir.RewindCheck;
@@ -67,11 +67,7 @@ record Recovery(Settings settings, String name) {
     private static final Pattern ERROR = Pattern.compile("(?:FATAL|PANIC):  (.*)");
 
     /** The database for statements on shared objects. It has no objects of users. */
-    static final String TEMPLATE = hex("template0");
-
-    static String hex(String name) {
-        return HexFormat.of().formatHex(name.getBytes(StandardCharsets.US_ASCII));
-    }
+    static final String TEMPLATE = OwnServer.hex("template0");
 
     ServerFiles files() {
         return new ServerFiles(settings.pgdata());

@@ -46,20 +46,6 @@ public record Aftercare(Job job) {
             "c.oid IN (SELECT stxrelid FROM pg_statistic_ext) OR (c.oid NOT IN (SELECT starelid FROM"
                     + " pg_statistic) AND reltuples <> 0)";
 
-    /**
-     * If an extension needs no superuser, its owner can change its tables. An update could fire the owner's triggers.
-     */
-    static final String MAY_UPDATE = """
-        (SELECT rolsuper FROM pg_roles r WHERE r.oid = extowner)
-        OR (SELECT bool_and(superuser) IS TRUE FROM pg_available_extension_versions v WHERE v.name = extname)
-        """;
-
-    private static final String OUTDATED = """
-        SELECT %s, quote_ident(name)
-        FROM pg_available_extensions JOIN pg_extension ON extname = name
-        WHERE installed_version <> default_version
-        """.formatted(MAY_UPDATE);
-
     /** Whether clients wait for {@link #analyze}. */
     public static boolean lacksStatistics(Origin origin) {
         return origin.kind() == Cutover.Kind.UPGRADE && origin.data().release() < KEEPS_STATISTICS;
@@ -96,38 +82,10 @@ public record Aftercare(Job job) {
 
     void finish() throws IOException, InterruptedException {
         new WalArchive(job).continueWithRelease();
-        for (OwnServer database : job.server().databases()) {
-            try {
-                for (String row : database.rows(OUTDATED)) {
-                    final String name = row.substring(row.indexOf('|') + 1);
-                    if (row.startsWith("t")) {
-                        update(database, name);
-                    } else {
-                        job.warning(
-                                "extension " + name + " in " + database.name() + " was not updated",
-                                "Its owner must run ALTER EXTENSION " + name + " UPDATE.");
-                    }
-                }
-            } catch (IOException e) {
-                job.warning("could not list the extensions of " + database.name() + ": " + e.getMessage(), "");
-            }
-        }
+        new ExtensionUpdates(job).run();
         analyze(
                 "RESET default_statistics_target",
                 ANALYZE.formatted(lacksStatistics(job.state().origin()) ? "true" : NOT_KEPT, 1),
                 FULL_MILLIS);
-    }
-
-    /** Clients would wait behind a statement that waits for a lock. */
-    private void update(OwnServer database, String extension) throws InterruptedException {
-        final String statement = "ALTER EXTENSION " + extension + " UPDATE";
-        try {
-            database.rows("SET lock_timeout = '5s'", statement);
-            job.info("updated extension " + extension + " in " + database.name(), "");
-        } catch (IOException e) {
-            job.warning(
-                    "could not update extension " + extension + " in " + database.name() + ": " + e.getMessage(),
-                    "Run " + statement + " there.");
-        }
     }
 }

@@ -36,7 +36,7 @@ record Checks(Job job, NewRelease next) {
         new WalArchive(job).check();
         if (primary) {
             for (OwnServer database : job.server().databases()) {
-                new DatabaseChecks(job, database).run();
+                new SchemaChecks(job, database).run();
             }
             checkReplication();
             for (String count : job.server().rows("SELECT count(*) FROM pg_prepared_xacts HAVING count(*) > 0")) {

@@ -14,9 +14,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
+import org.pgraft.database.cutover.work.Release;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.ControlData;
+import org.pgraft.shared.postgres.Preloads;
+import org.pgraft.shared.postgres.Requirements;
 
 /**
  * Finds what the databases need, and the new release on this machine lacks. Only one member runs pg_upgrade. So each
@@ -32,17 +35,19 @@ final class InstallationChecks {
             "Maximum length of identifiers",
             "Maximum columns in an index");
 
-    /** Each row has the kind of a need, and its name. */
-    private static final String NEEDS = """
-        SELECT 'library', probin FROM pg_proc WHERE prolang = 13 AND oid >= 16384
+    /**
+     * Each row has the kind of a need, and its name. The libraries are those with functions. For the others, the remedy
+     * depends on who uses them.
+     */
+    private static final String NEEDS =
+            """
+        SELECT lower(kind), name FROM (%s) required WHERE kind IN ('LIBRARY', 'TEXT_SEARCH_FILE') AND test <> ''
         UNION SELECT 'extension', concat_ws('|', extname, extversion, %s) FROM pg_extension
-        UNION SELECT 'dictionary', file[1]
-              FROM pg_ts_dict, regexp_matches(dictinitoption, '= ''([a-z0-9_]+)''', 'g') file WHERE oid >= 16384
         UNION SELECT 'icu', '' FROM pg_database WHERE datlocprovider = 'i'
         UNION SELECT 'icu', '' FROM pg_collation
               WHERE collprovider = 'i'
                 AND oid IN (SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass)
-        """.formatted(Aftercare.MAY_UPDATE);
+        """.formatted(Requirements.ofDatabase(Preloads.NONE), ExtensionUpdates.MAY_UPDATE);
 
     /** The setting, a library, and for whom it is set. A login fails if it cannot load the library. */
     private static final String AT_LOGIN = """
@@ -80,7 +85,7 @@ final class InstallationChecks {
         this.job = job;
         this.next = next;
         release = "PostgreSQL " + next.release().number();
-        libdir = next.libraries();
+        libdir = next.release().libraries();
     }
 
     private Set<String> needed(String kind) {
@@ -100,7 +105,7 @@ final class InstallationChecks {
         next.copyEmptyServer(data);
         new NewDefaults(job, next.release()).configure(data);
         TemporaryServer.run(job, next.release(), data, server -> {
-            final OwnServer empty = server.asSuperuser(TemporaryServer.hex("template1"));
+            final OwnServer empty = server.asSuperuser(OwnServer.hex("template1"));
             checkIcu(empty);
             checkExtensions(empty);
             checkLibraries(empty);
@@ -125,8 +130,7 @@ final class InstallationChecks {
         final Path target = next.extensions().resolveSibling("tsearch_data");
         for (Path file : DurableFile.list(NewRelease.extensions(job.running()).resolveSibling("tsearch_data"))) {
             final String name = file.getFileName().toString();
-            if (needed("dictionary").contains(name.replaceFirst("\\.(dict|affix|stop|syn|ths|rules)$", ""))
-                    && Files.notExists(target.resolve(name))) {
+            if (needed("text_search_file").contains(name) && Files.notExists(target.resolve(name))) {
                 job.error(
                         "text search file \"" + name + "\" is not installed for " + release,
                         "Copy " + file + " to " + target + ".");
@@ -193,15 +197,14 @@ final class InstallationChecks {
         for (String name : job.server().rows("SELECT DISTINCT plugin" + Checks.LOGICAL_SLOTS)) {
             load(empty, name, "", "drop the replication slots that use it");
         }
-        final Path plugins =
-                Path.of(job.running().run("pg_config", "--pkglibdir").get(0), "plugins");
+        final Path plugins = job.running().libraries().resolve("plugins");
         final List<String> permitted = DurableFile.list(plugins).stream()
                 .map(file -> file.getFileName().toString())
                 .toList();
         for (String row : job.server().rows(AT_LOGIN)) {
             final String[] found = row.split("\\|", 3);
             final boolean local = found[0].startsWith("local");
-            final String plugin = file(found[1]).replaceFirst("^plugins/", "");
+            final String plugin = Release.libraryFile(found[1]).replaceFirst("^plugins/", "");
             // Any role can set local_preload_libraries. Other names keep it out already, and must not be loaded.
             if (!local || permitted.contains(plugin)) {
                 load(
@@ -213,13 +216,10 @@ final class InstallationChecks {
         }
     }
 
-    private static String file(String library) {
-        return library.replaceFirst("^\\$libdir/", "").replaceFirst("(\\.so)?$", ".so");
-    }
-
     private void load(OwnServer empty, String name, String use, String alternative) throws InterruptedException {
         final String library = "library \"" + name + "\"" + use;
-        if (Files.notExists(libdir.resolve(file(name))) && !isInPath("dynamic_library_path", file(name))) {
+        if (Files.notExists(libdir.resolve(Release.libraryFile(name)))
+                && !isInPath("dynamic_library_path", Release.libraryFile(name))) {
             job.error(library + " is not installed for " + release, "Install it, or " + alternative + ".");
             return;
         }

@@ -1,13 +1,11 @@
 package org.pgraft.database.cutover.upgrade;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
-import org.pgraft.database.cutover.work.Release;
 
 /**
  * Rehearses logins to the databases that have event triggers for them. A trigger can also fail because the tables of a
@@ -80,18 +78,13 @@ final class LoginTriggers {
                 "Test them with the new release, or disable them until after the upgrade.");
     }
 
-    void tryAfter(Release next, Path converted) throws IOException, InterruptedException {
-        if (working.isEmpty()) {
-            return;
+    void tryAfter(TemporaryServer server) throws InterruptedException {
+        for (Login login : working) {
+            login.failure(server)
+                    .ifPresent(reason -> job.error(
+                            "role \"" + OwnServer.text(login.role()) + "\" could not log in to "
+                                    + login.database().name() + " after the upgrade: " + reason,
+                            "Correct the login trigger, or run ALTER EVENT TRIGGER ... DISABLE."));
         }
-        TemporaryServer.run(job, next, converted, server -> {
-            for (Login login : working) {
-                login.failure(server)
-                        .ifPresent(reason -> job.error(
-                                "role \"" + TemporaryServer.text(login.role()) + "\" could not log in to "
-                                        + login.database().name() + " after the upgrade: " + reason,
-                                "Correct the login trigger, or run ALTER EVENT TRIGGER ... DISABLE."));
-            }
-        });
     }
 }

@@ -58,10 +58,6 @@ record NewRelease(Job job, Release release) {
         return Path.of(of.run("pg_config", "--sharedir").get(0), "extension");
     }
 
-    Path libraries() throws IOException, InterruptedException {
-        return Path.of(release.run("pg_config", "--pkglibdir").get(0));
-    }
-
     /** For a server that was not checked before the commit, or long ago. */
     void adopt() throws IOException, InterruptedException {
         requireInstalled();
@@ -77,7 +73,7 @@ record NewRelease(Job job, Release release) {
                 || !release.run("postgres", "--version").get(0).matches(".*\\) " + release.number() + "\\D.*")) {
             throw new Refusal(name + " is not installed in " + release.programs(), "Install it, and pgraft for it.");
         }
-        if (Files.notExists(libraries().resolve("pgraft/pgraft.jar"))) {
+        if (Files.notExists(release.libraries().resolve("pgraft/pgraft.jar"))) {
             throw new Refusal("pgraft is not installed for " + name, "Install it.");
         }
         if (!pgraftVersion(release).equals(pgraftVersion(job.running()))) {

@@ -40,6 +40,22 @@ final class Skeleton {
            AND oid NOT IN ('pg_largeobject'::regclass, 'pg_largeobject_loid_pn_index'::regclass)
          """;
 
+    /**
+     * The rehearsal also copies the smallest tables of extensions, because update scripts use them. Unlike
+     * {@code pg_total_relation_size()}, this waits for no lock.
+     */
+    private static final String OF_EXTENSIONS = """
+         SELECT unnest(paths) FROM (
+             SELECT array_agg(path) AS paths, sum(sum(size)) OVER (ORDER BY sum(size), c.oid) AS total
+             FROM pg_depend JOIN pg_class c ON classid = c.tableoid AND objid = c.oid,
+                  unnest(ARRAY[c.oid, reltoastrelid]
+                         || ARRAY(SELECT indexrelid FROM pg_index WHERE indrelid IN (c.oid, reltoastrelid))) part,
+                  pg_relation_filepath(part) path, pg_stat_file(path, true)
+             WHERE deptype = 'e' AND c.oid >= 16384 AND relkind = 'r' AND relpersistence = 'p' AND path IS NOT NULL
+             GROUP BY c.oid) tables
+         WHERE total <= pg_size_bytes('32 MB')
+         """;
+
     private static final String WAL_END =
             "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn()"
                     + " END - '0/0'";
@@ -121,7 +137,7 @@ final class Skeleton {
     /** While the files change. As with a base backup, the WAL since the last checkpoint makes the copy consistent. */
     void copyRunning() throws IOException, InterruptedException {
         job.server().rows("CHECKPOINT");
-        final ControlData control = copyFiles();
+        final ControlData control = copyFiles(COPIED + " UNION " + OF_EXTENSIONS);
         final long end = Long.parseLong(job.server().rows(WAL_END).get(0));
         final FreeSpace space = new FreeSpace();
         space.add(real, 3 * (end - control.redo()));
@@ -162,14 +178,14 @@ final class Skeleton {
                 final String[] slot = row.split("\\|", 4);
                 server.asSuperuser(slot[0])
                         .rows("SELECT pg_create_logical_replication_slot('%s', %s, false, %s)"
-                                .formatted(slot[1], TemporaryServer.literal(TemporaryServer.text(slot[3])), slot[2]));
+                                .formatted(slot[1], TemporaryServer.literal(OwnServer.text(slot[3])), slot[2]));
             }
         });
     }
 
     /** After the shutdown of the primary. Only then have the subscribers read all WAL of their slots. */
     void copyStopped() throws IOException, InterruptedException {
-        final ControlData control = copyFiles();
+        final ControlData control = copyFiles(COPIED);
         long start = control.redo();
         if (job.own().node() == job.cutover().roles().primary()) {
             for (String row : job.server()
@@ -192,7 +208,7 @@ final class Skeleton {
 
     private void recover() throws IOException, InterruptedException {
         for (OwnServer database : databases) {
-            new DatabaseChecks(job, database).requireSafe();
+            new SchemaChecks(job, database).requireSafe();
         }
         job.running().run("postgres", "--single", "-D", data, "template1");
     }
@@ -201,7 +217,8 @@ final class Skeleton {
         return data.resolve(real.relativize(file));
     }
 
-    private ControlData copyFiles() throws IOException, InterruptedException {
+    /** @param copied a query for the paths of the relations that keep their content */
+    private ControlData copyFiles(String copied) throws IOException, InterruptedException {
         DurableFile.createDirectory(data);
         for (Path entry : DurableFile.list(real)) {
             if (Files.isDirectory(entry)
@@ -219,7 +236,7 @@ final class Skeleton {
         final List<Path> directories = createDatabaseDirectories();
         final Set<Path> used = new HashSet<>();
         for (OwnServer database : databases) {
-            for (String path : database.rows(COPIED)) {
+            for (String path : database.rows(copied)) {
                 used.add(Path.of(path).getParent().getFileName());
                 for (Path file : files(real.resolve(path))) {
                     copy(file);

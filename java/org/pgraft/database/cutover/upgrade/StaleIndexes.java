@@ -14,8 +14,8 @@ import org.pgraft.shared.postgres.UpgradeFiles;
  * The indexes that can miss rows after the upgrade, because the new release has other rules for text. If in doubt, an
  * index counts.
  *
- * <p>The new data contains their ids and file numbers, for {@code pgraft doctor}. pg_upgrade keeps both, and each kind
- * of rebuild changes the file number. So the list needs no maintenance.
+ * <p>The new data contains their ids, file numbers and tablespaces, for {@code pgraft doctor}. pg_upgrade keeps these,
+ * and each kind of rebuild changes the file number. So the list needs no maintenance.
  */
 record StaleIndexes(Job job, Release next) {
     /** How a member reports this cause. It need not hold on the source. */
@@ -95,13 +95,13 @@ record StaleIndexes(Job job, Release next) {
     /** In the rehearsal. */
     void report() throws IOException, InterruptedException {
         for (OwnServer database : databases()) {
-            for (String names : database.rows(DatabaseChecks.list(changes() + "SELECT c.oid::regclass " + INDEXES))) {
+            for (String names : database.rows(SchemaChecks.list(changes() + "SELECT c.oid::regclass " + INDEXES))) {
                 job.warning(
                         "indexes of " + database.name() + " need a rebuild after the upgrade: " + names,
                         "The new release has other rules for text, so they can miss rows. Run REINDEX afterwards;"
                                 + " pgraft doctor shows the statements.");
             }
-            for (String names : database.rows(DatabaseChecks.list(changes() + VECTORS))) {
+            for (String names : database.rows(SchemaChecks.list(changes() + VECTORS))) {
                 job.warning(
                         "text search can miss words that are stored in columns of " + database.name() + ": " + names,
                         "After the upgrade, compute their values again with UPDATE.");
@@ -117,7 +117,8 @@ record StaleIndexes(Job job, Release next) {
             Files.copy(earlier, file);
         }
         for (OwnServer database : databases()) {
-            final List<String> indexes = database.rows(changes() + "SELECT c.oid || ' ' || relfilenode " + INDEXES);
+            final List<String> indexes =
+                    database.rows(changes() + "SELECT concat_ws(' ', c.oid, relfilenode, reltablespace) " + INDEXES);
             if (!indexes.isEmpty()) {
                 Files.write(file, indexes, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
             }

@@ -1,10 +1,8 @@
 package org.pgraft.database.cutover.upgrade;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -59,6 +57,7 @@ record TemporaryServer(Job job, Release release, Path sockets) {
     private static final String SESSIONS = "-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
             + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on"
             + " -c lock_timeout=0 -c idle_in_transaction_session_timeout=0"
+            + " -c default_transaction_read_only=off"
             + " -c array_nulls=on -c client_min_messages=error -c client_encoding=SQL_ASCII";
 
     /** This release has added {@code transaction_timeout}, and triggers for logins, which would read the stand-ins. */
@@ -136,8 +135,8 @@ record TemporaryServer(Job job, Release release, Path sockets) {
     }
 
     private OwnServer login(String role, String database, String options) {
-        final String uri = "postgresql://?port=5432&hostaddr=&host=" + percent(hex(sockets.toString())) + "&user="
-                + percent(role) + "&options=" + percent(hex(options));
+        final String uri = "postgresql://?port=5432&hostaddr=&host=" + percent(OwnServer.hex(sockets.toString()))
+                + "&user=" + percent(role) + "&options=" + percent(OwnServer.hex(options));
         return new OwnServer(release, uri, database, LIMIT_MILLIS);
     }
 
@@ -145,16 +144,8 @@ record TemporaryServer(Job job, Release release, Path sockets) {
         return hex.replaceAll("..", "%$0");
     }
 
-    static String hex(String text) {
-        return HexFormat.of().formatHex(text.getBytes(StandardCharsets.UTF_8));
-    }
-
-    static String text(String hex) {
-        return new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8);
-    }
-
     /** A constant of SQL. */
     static String literal(String text) {
-        return "E'" + hex(text).replaceAll("..", "\\\\x$0") + "'";
+        return "E'" + OwnServer.hex(text).replaceAll("..", "\\\\x$0") + "'";
     }
 }

@@ -102,7 +102,10 @@ public final class Upgrade implements Procedure {
                 + millis
                 + (next.release().number() < Aftercare.KEEPS_STATISTICS ? millis / STATISTICS_DIVISOR : 0));
         new StaleIndexes(job, next.release()).report();
-        logins.tryAfter(next.release(), scratch.resolve(NEW));
+        TemporaryServer.run(job, next.release(), scratch.resolve(NEW), converted -> {
+            logins.tryAfter(converted);
+            new ExtensionUpdates(job).rehearse(converted);
+        });
         job.folders().deleteScratch();
     }
 

@@ -25,6 +25,14 @@ import org.slf4j.LoggerFactory;
 public record OwnServer(Release release, String connection, String database, long limitMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(OwnServer.class);
 
+    /** The error of a call that takes too long. */
+    public static final String EXPIRED = "the time limit has expired";
+
+    /** The remedy for a refused login. */
+    static final String ADMIT =
+            "In pg_hba.conf, admit the user of the server as a superuser, through the Unix socket and"
+                    + " without a password.";
+
     private static final int START_SECONDS_MAX = 60;
     private static final long USUAL_LIMIT_MILLIS = 600_000;
 
@@ -87,11 +95,8 @@ public record OwnServer(Release release, String connection, String database, lon
         final Set<String> errors = new LinkedHashSet<>();
         for (String database : List.of("postgres", "template1")) {
             for (String connection : connections) {
-                final OwnServer server = new OwnServer(
-                        job.running(),
-                        connection + OPTIONS,
-                        HexFormat.of().formatHex(database.getBytes(StandardCharsets.US_ASCII)),
-                        USUAL_LIMIT_MILLIS);
+                final OwnServer server =
+                        new OwnServer(job.running(), connection + OPTIONS, hex(database), USUAL_LIMIT_MILLIS);
                 try {
                     if (server.rows("SHOW is_superuser").equals(List.of("on"))) {
                         return server;
@@ -102,10 +107,7 @@ public record OwnServer(Release release, String connection, String database, lon
                 }
             }
         }
-        throw new Refusal(
-                "could not log in to this server: " + String.join("; ", errors),
-                "In pg_hba.conf, admit the user of the server as a superuser, through the Unix socket and"
-                        + " without a password.");
+        throw new Refusal("could not log in to this server: " + String.join("; ", errors), ADMIT);
     }
 
     /** All databases that accept connections. */
@@ -119,7 +121,17 @@ public record OwnServer(Release release, String connection, String database, lon
 
     /** The name of the database, for messages. */
     public String name() {
-        return "database \"" + new String(HexFormat.of().parseHex(database), StandardCharsets.UTF_8) + "\"";
+        return "database \"" + text(database) + "\"";
+    }
+
+    /** A name in the form of {@link #database}. */
+    public static String hex(String text) {
+        return HexFormat.of().formatHex(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** The reverse of {@link #hex}. */
+    public static String text(String hex) {
+        return new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8);
     }
 
     public OwnServer within(long millis) {
@@ -157,9 +169,7 @@ public record OwnServer(Release release, String connection, String database, lon
         }
         if (status != 0) {
             throw new IOException(
-                    status == TIMED_OUT
-                            ? "the time limit has expired"
-                            : output.toString().strip());
+                    status == TIMED_OUT ? EXPIRED : output.toString().strip());
         }
         return output.toString().lines().toList();
     }

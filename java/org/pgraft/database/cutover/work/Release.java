@@ -50,6 +50,16 @@ public record Release(int number, Path programs) {
         return programs.resolve(name);
     }
 
+    /** The directory {@code $libdir}. */
+    public Path libraries() throws IOException, InterruptedException {
+        return Path.of(run("pg_config", "--pkglibdir").get(0));
+    }
+
+    /** The file of a library that a setting or a function names: an absolute path, or one in {@link #libraries}. */
+    public static String libraryFile(String library) {
+        return library.replaceFirst("^\\$libdir/", "").replaceFirst("(\\.so)?$", ".so");
+    }
+
     /** The beginning of a command line that runs a program in a directory. Variables and the program follow. */
     public static List<String> in(Path directory) {
         final List<String> command = new ArrayList<>(List.of("env", "--default-signal", "--chdir=" + directory));

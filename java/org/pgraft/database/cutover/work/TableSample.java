@@ -2,7 +2,6 @@ package org.pgraft.database.cutover.work;
 
 import java.io.IOException;
 import java.util.List;
-import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.ServerReport;
 
@@ -32,10 +31,13 @@ public record TableSample(Job job) {
         FROM sample, unnest(ARRAY[0, pages / 2, pages - 1]) page
         """;
 
+    private static final String UNLOCK =
+            "End the transaction that holds the lock; see pg_locks and pg_prepared_xacts on the primary.";
+
     private static final String SETTINGS =
             "SET lock_timeout = '2s'; SET zero_damaged_pages = off; SET ignore_checksum_failure = off";
 
-    /** After an error, the task is repeated. So a table or a database that is dropped meanwhile does no harm. */
+    /** What was not read is an error. The task is then repeated, so a brief lock or a dropped table does no harm. */
     public void read() throws InterruptedException {
         final List<OwnServer> databases;
         try {
@@ -47,7 +49,7 @@ public record TableSample(Job job) {
         for (OwnServer database : databases) {
             try {
                 if (database.rows(SETTINGS, READ).contains("t")) {
-                    job.warning("could not check " + database.name() + ", because its tables are locked", "");
+                    report(database.name(), "its tables are locked", UNLOCK);
                 }
             } catch (IOException e) {
                 report(database.name(), e);
@@ -56,17 +58,26 @@ public record TableSample(Job job) {
     }
 
     private void report(String subject, IOException cause) {
-        final String what = subject + ": " + cause.getMessage();
-        // A restore does not need this login on all members, and can bring back other roles.
-        if (job.cutover().kind() == Cutover.Kind.RESTORE
-                && (cause instanceof Refusal || what.matches("(?s).*(pg_hba\\.conf|password).*"))) {
-            job.warning("could not check " + what, "Connect to this server, and read a table.");
-            return;
+        report(subject, cause.getMessage(), remedy(cause));
+    }
+
+    private void report(String subject, String reason, String remedy) {
+        job.error(Finding.UNVERIFIED + " in " + subject + ": " + reason, remedy);
+    }
+
+    private String remedy(IOException cause) {
+        if (cause instanceof Refusal refusal) {
+            return refusal.hint();
         }
-        job.error(
-                Finding.UNREADABLE + " in " + what,
-                "Correct the cause on {server}. If its files are corrupted, "
-                        + (job.own().role() == ServerReport.Role.PRIMARY ? "switch over, and " : "")
-                        + "run pgraft reinit {server}.");
+        final String error = String.valueOf(cause.getMessage());
+        if (error.contains("lock timeout")) {
+            return UNLOCK;
+        }
+        if (error.contains("pg_hba.conf") || error.contains("password")) {
+            return OwnServer.ADMIT;
+        }
+        return "Correct the cause on {server}. If its files are corrupted, "
+                + (job.own().role() == ServerReport.Role.PRIMARY ? "switch over, and " : "")
+                + "run pgraft reinit {server}.";
     }
 }

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Phase;
 import org.pgraft.database.rules.Cutover.Roles;
@@ -30,6 +31,8 @@ import org.pgraft.shared.postgres.WalEnd;
 
 /** Which orders the leader accepts. n1 is the primary, and n2 and n3 stream. */
 final class CutoverOrdersTest {
+    private static final Lacks LOCALE = new Lacks(List.of("the locale"), 0);
+
     private final ThreeServers servers = new ThreeServers();
 
     @BeforeEach
@@ -214,6 +217,43 @@ final class CutoverOrdersTest {
         assertRefused("upgrade release=19", "server \"n3\" keeps the old release");
         order("finish");
         assertEquals(Phase.CHECKING, order("upgrade release=19").phase());
+    }
+
+    @Test
+    void when_a_standby_lacks_a_locale_then_an_upgrade_starts_the_other_one_first() throws Exception {
+        lack(2, LOCALE);
+        assertEquals(Set.of(1, 3), order("upgrade release=18").roles().first());
+    }
+
+    @Test
+    void when_the_last_primary_lacks_a_locale_then_a_server_that_has_it_restores() throws Exception {
+        lack(1, LOCALE);
+        lack(2, LOCALE);
+        assertEquals(3, order("restore").roles().primary());
+    }
+
+    @Test
+    void when_the_last_primary_lacks_only_what_any_role_can_demand_then_it_restores() throws Exception {
+        lack(1, new Lacks(List.of(), 3));
+        assertEquals(1, order("restore").roles().primary());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"restore server=n3, 0", "upgrade release=18 keep=n3, 0", "rollback, 3"})
+    void when_the_operator_chooses_a_server_that_lacks_a_locale_then_there_is_a_warning(String words, int kept)
+            throws Exception {
+        if (kept != 0) {
+            keep(kept);
+        }
+        lack(3, LOCALE);
+        assertEquals(
+                List.of("lacks the locale, which the databases need"),
+                order(words).findings().stream().map(Finding::message).toList());
+    }
+
+    private void lack(int node, Lacks lacks) {
+        servers.lacks.put(node, lacks);
+        servers.report(node, Role.STANDBY, 100, 500);
     }
 
     private void keep(int node) {

@@ -1,8 +1,10 @@
 package org.pgraft.database.rules;
 
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -18,6 +20,7 @@ public final class ThreeServers {
     public static final Set<Integer> ALL = Set.of(1, 2, 3);
 
     public final Map<Integer, ServerReport> reports = new TreeMap<>();
+    public final Map<Integer, Lacks> lacks = new HashMap<>();
     public FailoverState state = FailoverState.INITIAL;
     public boolean expired = true;
 
@@ -45,7 +48,7 @@ public final class ThreeServers {
                         role != Role.FAILED,
                         new WalEnd(state.epoch() == 0 ? 1 : 2, position),
                         Upstream.NONE,
-                        Serving.NONE));
+                        Serving.NONE.with(lacks.getOrDefault(node, Lacks.NONE))));
     }
 
     public PrimaryDecision.Cluster cluster() {

@@ -8,15 +8,20 @@ import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.Machines;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 
 /** A restore succeeds only if its result has what the operator has asked for. */
 @Tag("processes")
 final class RestoreResultTest extends BackupFixture {
+    private Machines machines;
+
     @BeforeEach
     void startOneServer() throws Exception {
-        init();
+        machines = init();
         startArchive();
     }
 
@@ -151,5 +156,47 @@ final class RestoreResultTest extends BackupFixture {
 
         restore(time, "--accept-incomplete");
         assertOrders("boat tent");
+    }
+
+    @Test
+    @Tag("long")
+    void when_no_table_can_be_checked_afterwards_then_the_command_fails_until_one_can() throws Exception {
+        final TestNode server = cluster.primary();
+        configure("max_prepared_transactions=1");
+        cluster.stop(server, "fast");
+        cluster.start(server);
+        sql("CREATE DATABASE shop");
+        backUp("monday");
+        sql("BEGIN", "LOCK orders", "PREPARE TRANSACTION 'migration'");
+        final String rules = server.data() + "/pg_hba.conf";
+        shell("sed -i -e '1i local shop all reject' -e '1i host shop all all reject' " + rules);
+
+        assertRefused("database \"postgres\": its tables are locked", "--latest");
+
+        sql("ROLLBACK PREPARED 'migration'");
+        final Tool tool = Tool.through(server);
+        assertContains(tool.error(1, " | .detail + .hint", "restore"), "database \"shop\"", "In pg_hba.conf");
+
+        shell("sed -i '/ shop /d' " + rules);
+        server.reload();
+        Await.until("the data is verified", () -> server.truth("SELECT waiting_for IS NULL FROM pgraft_cutover()"));
+        assertOrders("tent");
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_restore_ends_at_a_gap_then_a_standby_still_uses_the_backup() throws Exception {
+        final TestNode first = cluster.primary();
+        join(machines.add(), first);
+        backUp("monday");
+        configure("pgraft.base_backup=" + backups);
+        archiveOrder("boat");
+        inArchive("chmod 0 " + archiveOrder("stove"));
+        archiveOrder("map");
+
+        restore("--latest", "--accept-incomplete");
+
+        assertOrders("boat tent");
+        assertEquals(1, filled());
     }
 }

@@ -1,10 +1,12 @@
 package org.pgraft.scenarios.operations;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,6 +21,7 @@ import org.pgraft.scenarios.Disks;
 @Tag("processes")
 final class RestoreSafetyTest extends BackupFixture {
     private static final String ENABLED = "SELECT subenabled FROM pg_subscription";
+    private static final String PRICES = "SELECT count(*) FROM prices";
 
     private Machines machines;
     private TestNode production;
@@ -32,25 +35,37 @@ final class RestoreSafetyTest extends BackupFixture {
 
     @Test
     void when_another_cluster_restores_the_backup_then_its_subscriptions_are_disabled() throws Exception {
+        // Both clusters can reach this socket.
+        final TestNode publisher = machines.cluster()
+                .addServer("publisher", Map.of("wal_level", "logical", "unix_socket_directories", archive));
+        publisher.rows("CREATE TABLE prices AS SELECT 0 AS cents; CREATE PUBLICATION prices FOR TABLE prices");
         sql(
-                "CREATE SUBSCRIPTION prices CONNECTION 'host=/nowhere' PUBLICATION prices WITH (connect = false)",
-                "ALTER SUBSCRIPTION prices ENABLE");
+                "CREATE TABLE prices (cents int)",
+                "CREATE SUBSCRIPTION prices CONNECTION 'host=%s port=%d user=postgres' PUBLICATION prices"
+                        .formatted(archive, publisher.host().serverPort()));
+        Await.until("the table is copied", () -> production.truth("SELECT srsubstate = 'r' FROM pg_subscription_rel"));
         backUp("monday");
         final String time = order("boat");
         order("stove");
         restore("--latest", "--check");
 
+        // The slot is free now, as during a failover.
+        sql("ALTER SUBSCRIPTION prices DISABLE");
         init();
         configure(restoreCommand());
+        publisher.rows("INSERT INTO prices SELECT generate_series(1, 100)");
         final String output = restore(time);
+        assertEquals(1, cluster.primary().number(PRICES));
         assertFalse(cluster.primary().truth(ENABLED));
         assertContains(output, "ALTER SUBSCRIPTION prices ENABLE");
 
         // The copy now has the system identifier of production.
         restore(time);
         assertFalse(cluster.primary().truth(ENABLED));
+        production.rows("ALTER SUBSCRIPTION prices ENABLE");
+        Await.until("production has all rows", () -> production.number(PRICES) == 101);
 
-        // It replaces production.
+        // The copy replaces production.
         production.kill();
         sql("ALTER SUBSCRIPTION prices ENABLE");
         assertContains(restore(time), "does not receive the lost changes again");
@@ -67,6 +82,23 @@ final class RestoreSafetyTest extends BackupFixture {
 
         configure("archive_command=");
         restore("--latest");
+        assertOrders("tent");
+    }
+
+    @Test
+    void when_a_copy_would_run_background_workers_then_the_operator_must_allow_them() throws Exception {
+        backUp("monday");
+        init();
+        final TestNode copy = cluster.primary();
+        final String libraries = copy.text("SHOW shared_preload_libraries");
+        configure(restoreCommand(), "shared_preload_libraries=" + libraries + ",auto_explain,pg_prewarm");
+        cluster.stop(copy, "fast");
+        cluster.start(copy);
+
+        assertRefused("can run its jobs in background workers: pg_prewarm", "--latest");
+
+        restore("--latest", "--check");
+        restore("--latest", "--allow-workers");
         assertOrders("tent");
     }
 

@@ -150,8 +150,15 @@ final class UpgradeResultTest extends UpgradeFixture {
         assertContains(upgrades.await("done"), "another version of ICU", "upgrade: public.sorted, public.filtered:");
         primary.rows("REINDEX INDEX sorted");
         upgrades.run();
+        String disk = primary.host().directory() + "/fast";
+        primary.host().run("mkdir", disk).orFail("mkdir");
+        primary.rows("CREATE TABLESPACE fast LOCATION '" + disk + "'");
+        primary.rows("ALTER INDEX filtered SET TABLESPACE fast");
 
-        assertContains(tool.run("doctor").text(), "need a rebuild (1)", "REINDEX INDEX CONCURRENTLY public.filtered");
+        String remedy = "REINDEX INDEX CONCURRENTLY public.filtered";
+        assertContains(tool.run("doctor").text(), "need a rebuild (1)", remedy);
+        primary.rows(remedy);
+        assertFalse(tool.run("doctor").text().contains("need a rebuild"));
     }
 
     @Test
@@ -232,5 +239,54 @@ final class UpgradeResultTest extends UpgradeFixture {
             """);
 
         assertContains(tool.text(next.upgrade("--check")), "only privileged roles can log in");
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_update_of_an_extension_would_fail_then_the_rehearsal_fails_until_the_cause_is_removed()
+            throws Exception {
+        create(1, Map.of());
+        startWith(0);
+        primary.rows("""
+                CREATE EXTENSION pg_stat_statements VERSION '1.4';
+                CREATE VIEW slow AS SELECT query FROM pg_stat_statements
+                """);
+
+        assertContains(
+                tool.error(1, ".detail", next.upgrade("--check")), "extension pg_stat_statements", "view slow depends");
+
+        primary.rows("DROP VIEW slow");
+        assertContains(tool.text(next.upgrade("--yes")), "updated extension pg_stat_statements");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("processes")
+    void when_the_update_of_an_extension_depends_on_rows_then_its_failure_is_no_success() throws Exception {
+        create(1, Map.of());
+        startWith(0);
+        assumeTrue(Integer.parseInt(next.number()) < 17, "an event trigger stands in for the script");
+        String script = """
+                CREATE OR REPLACE FUNCTION script() RETURNS event_trigger LANGUAGE plpgsql
+                AS $$ BEGIN ASSERT NOT EXISTS (SELECT FROM public.%s WHERE number = 1), 'outdated row'; END $$
+                """;
+        primary.rows(script.formatted("own"));
+        primary.rows("""
+                CREATE EXTENSION citext VERSION '1.4';
+                CREATE TABLE own (number int PRIMARY KEY, name text);
+                INSERT INTO own VALUES (1);
+                ALTER EXTENSION citext ADD TABLE own;
+                CREATE EVENT TRIGGER script ON ddl_command_end WHEN TAG IN ('ALTER EXTENSION') EXECUTE FUNCTION script()
+                """);
+        assertContains(tool.error(1, ".detail", next.upgrade("--check")), "extension citext", "outdated row");
+
+        // The rehearsal does not have the rows of other tables.
+        primary.rows(script.formatted("item"));
+        assertContains(
+                tool.run(next.upgrade("--yes")).text(),
+                "could not rehearse the update of extension citext",
+                "a problem remains",
+                "ALTER EXTENSION citext UPDATE");
+        primary.rows("DELETE FROM item WHERE number = 1; ALTER EXTENSION citext UPDATE");
     }
 }

@@ -7,7 +7,7 @@ import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Refusal;
 
 /** Finds what an upgrade would lose in one database, although pg_upgrade succeeds, and code that it would run. */
-record DatabaseChecks(Job job, OwnServer database) {
+record SchemaChecks(Job job, OwnServer database) {
     /**
      * When pg_upgrade restores the schema, PostgreSQL evaluates immutable functions in definitions, and the constraints
      * of domains in constants. It does so as a superuser.
