@@ -92,8 +92,12 @@ public final class ServerRebuild implements AutoCloseable {
         final String wanted = what + " " + primary;
         if (!planned && !isRunning(wanted)) {
             replaceTask(wanted, what, () -> {
-                progress = progress(as, what);
-                work.run();
+                // The previous task can have ended since the check above. A new copy would delete the planned files.
+                planned = Plan.exists(files);
+                if (!planned) {
+                    progress = progress(as, what);
+                    work.run();
+                }
             });
         }
     }

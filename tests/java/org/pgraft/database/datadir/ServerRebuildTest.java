@@ -1,11 +1,13 @@
 package org.pgraft.database.datadir;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +58,30 @@ final class ServerRebuildTest {
                 }
                 assertFalse(Files.exists(mark));
             }
+        }
+    }
+
+    @Test
+    void when_a_copy_ends_while_the_next_is_ordered_then_its_files_stay_for_the_restart() throws Exception {
+        Files.writeString(data.resolve("PG_VERSION"), "15\n");
+        final AtomicInteger copies = new AtomicInteger();
+        final BackupSource backup = (folder, primary, state, progress) -> {
+            copies.incrementAndGet();
+            // It is complete just when the next order arrives.
+            while (!Thread.interrupted()) {
+                LockSupport.park();
+            }
+            return true;
+        };
+        try (ServerRebuild rebuild = new ServerRebuild(data, Path.of("/nowhere"), "", backup)) {
+            rebuild.copy("host=n1", Optional.empty(), FailoverState.INITIAL);
+            Await.until("the copy has begun", () -> copies.get() == 1);
+
+            Await.until(
+                    "the server must restart", () -> rebuild.copy("host=n2", Optional.empty(), FailoverState.INITIAL));
+
+            Await.until("the work has ended", () -> rebuild.progress().isEmpty() || copies.get() > 1);
+            assertEquals(1, copies.get(), "another copy deletes the files of the first");
         }
     }
 }
