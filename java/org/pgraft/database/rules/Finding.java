@@ -16,6 +16,9 @@ public record Finding(int node, Level level, String message, String hint) {
     /** How the status of a member begins while it fails to read its tables. The tool does not wait long for it. */
     public static final String UNVERIFIED = "could not verify the new data";
 
+    /** Follows the name of a restored database that refuses logins. If the operator accepts it, it is not verified. */
+    public static final String UNUSABLE = " cannot be used: ";
+
     private static final int LENGTH_MAX = 800;
 
     /** Before the commit, an error ends the cutover. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
+import org.pgraft.database.rules.Finding;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -75,7 +76,7 @@ record Examination(Job job, Recovery recovery) {
                         .forEach(found -> incomplete("in " + name + ", " + found.get(0), found.get(1)));
             } catch (Refusal e) {
                 incomplete(
-                        name + " cannot be used: " + e.getMessage(),
+                        name + Finding.UNUSABLE + e.getMessage(),
                         "If it needs a locale, install that on all machines. Otherwise, name another backup or"
                                 + " target.");
             }

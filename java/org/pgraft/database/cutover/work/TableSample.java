@@ -48,13 +48,20 @@ public record TableSample(Job job) {
         }
         for (OwnServer database : databases) {
             try {
-                if (database.rows(SETTINGS, READ).contains("t")) {
+                if (!isGivenUp(database) && database.rows(SETTINGS, READ).contains("t")) {
                     report(database.name(), "its tables are locked", UNLOCK);
                 }
             } catch (IOException e) {
                 report(database.name(), e);
             }
         }
+    }
+
+    /** Whether the operator has accepted a restore without this database. The finding quotes only some names. */
+    private boolean isGivenUp(OwnServer database) {
+        final String start = database.name().replace("\"", "") + Finding.UNUSABLE;
+        return job.cutover().findings().stream()
+                .anyMatch(finding -> finding.message().replace("\"", "").startsWith(start));
     }
 
     private void report(String subject, IOException cause) {
