@@ -8,7 +8,9 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.pgraft.shared.os.DurableFile;
 
@@ -62,6 +64,22 @@ public record CredentialsDirectory(Path path) {
     /** Exists once the cluster has a primary. Otherwise a first member that has lost its files would form it again. */
     public Path formed(String clusterId) {
         return path.resolve("formed-" + clusterId);
+    }
+
+    /** The settings with which the worker uses these files. */
+    public Map<String, String> settings() {
+        final Map<String, String> settings = new LinkedHashMap<>();
+        settings.put("pgraft.credentials_dir", path.toString());
+        settings.put("pgraft.tls_enabled", "on");
+        settings.put("pgraft.tls_cert_file", certificate().toString());
+        settings.put("pgraft.tls_key_file", certificate().toString());
+        settings.put("pgraft.tls_ca_file", authorities().toString());
+        return settings;
+    }
+
+    /** The value of {@code pgraft.replication_options} for a new member. */
+    public String replicationOptions() {
+        return "passfile=" + passwords().toString().replaceAll("[\\s\\\\']", "\\\\$0") + " " + Roles.SECURITY;
     }
 
     public SharedCredentials read() throws IOException {

@@ -13,6 +13,10 @@ public final class Roles {
     public static final String ACCESS =
             "hostssl  replication,all  +" + MEMBERS + "  all  scram-sha-256" + Sharing.OWN_MARK;
 
+    /** The password identifies the server, so no certificate is verified, whatever the user's files contain. */
+    public static final String SECURITY =
+            "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/nonexistent";
+
     public static final String POOLER_PREFIX = "pgraft_pooler_";
     public static final String POOLER_FUNCTIONS = "pgraft_pooler_poll, pgraft_pooler_password";
 

@@ -24,10 +24,6 @@ import org.pgraft.tool.sql.Session;
 record MemberRoles(Session session) {
     static final String GROUP = Roles.MEMBERS;
 
-    /** The password identifies the server, so no certificate is verified, whatever the user's files contain. */
-    static final String SECURITY =
-            "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/nonexistent";
-
     private static final String ROLES = "FROM pg_roles WHERE " + RoleScripts.RESERVED;
 
     /** Sessions outlive their role. */
@@ -38,7 +34,7 @@ record MemberRoles(Session session) {
 
     /** Complete it with {@link Endpoint#at}. */
     static Endpoint login(String role, String password) {
-        return Endpoint.parse(SECURITY)
+        return Endpoint.parse(Roles.SECURITY)
                 .with("dbname", "postgres")
                 .with("user", role)
                 .with("password", password);

@@ -98,17 +98,10 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         final CredentialsDirectory credentials = machine.credentials();
         final String certificate = credentials.certificate().toString();
         final Map<String, String> settings = node.settings();
-        settings.put("pgraft.credentials_dir", credentials.path().toString());
-        settings.put("pgraft.tls_enabled", "on");
-        settings.put("pgraft.tls_cert_file", certificate);
-        settings.put("pgraft.tls_key_file", certificate);
-        settings.put("pgraft.tls_ca_file", credentials.authorities().toString());
+        settings.putAll(credentials.settings());
         if (machine.node().isEmpty()) {
             settings.put("pgraft.tls_allowed_names", "");
-            settings.put(
-                    "pgraft.replication_options",
-                    "passfile=" + credentials.passwords().toString().replaceAll("[\\s\\\\']", "\\\\$0") + " "
-                            + MemberRoles.SECURITY);
+            settings.put("pgraft.replication_options", credentials.replicationOptions());
         }
         if (statusPage) {
             settings.putAll(statusPageSettings());
