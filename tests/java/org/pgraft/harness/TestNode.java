@@ -26,6 +26,9 @@ public final class TestNode {
      */
     static final String INITIALIZED = System.getProperty("pgraft.test.initialized", "/var/lib/postgresql/initialized");
 
+    /** Tests connect for most statements. They avoid the cost of a handshake, unless the server requires TLS. */
+    static final String SSL_MODE = "allow";
+
     private final int number;
     private final NodeHost host;
     private String binaries;
@@ -392,6 +395,7 @@ public final class TestNode {
         properties.setProperty("loginTimeout", Integer.toString(2 * connectTimeout));
         properties.setProperty("socketTimeout", Integer.toString(responseTimeout));
         properties.setProperty("preferQueryMode", "simple");
+        properties.setProperty("sslmode", SSL_MODE);
         properties.setProperty("options", UnusualDefaults.options());
         return new Session(
                 DriverManager.getConnection("jdbc:postgresql://" + host.clientAddress() + "/" + database, properties));

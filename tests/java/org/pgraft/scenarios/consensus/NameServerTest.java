@@ -17,7 +17,7 @@ final class NameServerTest extends ClusterTest {
     void when_no_name_server_responds_and_the_primary_fails_then_a_standby_takes_over() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
         closeAfterTest(cluster.cluster());
-        NameServer names = NameServer.install(cluster.nodes());
+        NameServer names = NameServer.install(cluster);
         cluster.form();
         TestNode failed = cluster.primary();
         names.stop();

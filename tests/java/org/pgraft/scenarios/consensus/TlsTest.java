@@ -22,6 +22,7 @@ import org.pgraft.harness.Certificates;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Ports;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.SetUpBySettings;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
@@ -30,6 +31,7 @@ import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.scenarios.ClusterTest;
 
 /** TLS between members: a new cluster, a rolling change to TLS, and certificate renewal. */
+@SetUpBySettings
 final class TlsTest extends ClusterTest {
     @TempDir
     private Path root;

@@ -11,6 +11,7 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.SetUpBySettings;
 import org.pgraft.harness.Standby;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
@@ -20,6 +21,7 @@ import org.pgraft.scenarios.ClusterTest;
  * A primary and its standbys begin to use failover, and return to PostgreSQL's own replication. No server copies the
  * data again.
  */
+@SetUpBySettings
 final class AdoptionTest extends ClusterTest {
     private static void restart(FailoverCluster cluster, TestNode node) throws Exception {
         cluster.stop(node, "fast");

@@ -101,6 +101,19 @@ final class FailoverTest extends ClusterTest {
         }
     }
 
+    @Test
+    void when_a_test_forms_a_cluster_then_its_members_connect_as_after_init(FailoverCluster cluster) throws Exception {
+        assertEquals(2, cluster.primary().number("""
+            SELECT count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)
+            WHERE ssl AND usename ^@ 'pgraft_member_'
+            """));
+        for (TestNode standby : cluster.standbys()) {
+            assertTrue(standby.text("SELECT conninfo FROM pg_stat_wal_receiver").contains("channel_binding=require"));
+            assertEquals("on", standby.text("SHOW pgraft.tls_enabled"));
+            assertEquals("off", standby.text("SHOW pgraft.allow_insecure"));
+        }
+    }
+
     private static String startOf(TestNode node) throws Exception {
         return node.text("SELECT pg_postmaster_start_time()");
     }

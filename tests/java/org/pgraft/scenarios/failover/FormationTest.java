@@ -16,6 +16,7 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.SetUpBySettings;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.UnusualDefaults;
 import org.pgraft.node.runtime.Errors;
@@ -24,6 +25,7 @@ import org.pgraft.scenarios.Folders;
 import org.pgraft.tool.setup.UnloggedTables;
 
 /** Servers that were created separately become one cluster, and no data of users is lost. */
+@SetUpBySettings
 final class FormationTest extends ClusterTest {
     private FailoverCluster separateServers() throws Exception {
         return separateServers(UnusualDefaults.with(Map.of()));

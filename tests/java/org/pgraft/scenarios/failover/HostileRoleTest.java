@@ -178,6 +178,7 @@ final class HostileRoleTest extends ClusterTest {
         }
         cluster.awaitRecordedQuorum();
         TestNode old = cluster.primary();
+        old.unset("pgraft.credentials_dir");
         old.set("pgraft.replication_options", "user=copier password=" + PASSWORD);
         PausedReceivers receivers = PausedReceivers.of(cluster);
         WaitingCommit.begin(old, "INSERT INTO item VALUES (1)");

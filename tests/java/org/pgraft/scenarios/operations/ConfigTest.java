@@ -21,11 +21,13 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Prometheus;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.SetUpBySettings;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /** Operators change settings and access rules once for all members. */
+@SetUpBySettings // such members depend on ordinary lines in pg_hba.conf; ConfigToolTest has the other kind
 final class ConfigTest extends ConfigFixture {
     private static final String VERSION = "SELECT coalesce(max(version), 0) FROM pgraft.config_history";
 

@@ -22,6 +22,7 @@ import org.pgraft.harness.Certificates;
 import org.pgraft.harness.DriverLoad;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.SetUpBySettings;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
@@ -342,6 +343,7 @@ final class RollingRestartTest extends ConfigFixture {
 
     @Test
     @Tag("long")
+    @SetUpBySettings
     void when_tls_is_enabled_for_the_cluster_then_no_step_can_be_left_out(@TempDir Path directory) throws Exception {
         start();
         TestAuthority authority = new TestAuthority(directory.resolve("ca"));

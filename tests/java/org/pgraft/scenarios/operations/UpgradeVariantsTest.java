@@ -18,6 +18,7 @@ import org.pgraft.harness.Certificates;
 import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.NextRelease;
 import org.pgraft.harness.Session;
+import org.pgraft.harness.SetUpBySettings;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 import org.pgraft.harness.UnusualDefaults;
@@ -29,6 +30,7 @@ import org.pgraft.scenarios.Folders;
 @Tag("long")
 final class UpgradeVariantsTest extends UpgradeFixture {
     @Test
+    @SetUpBySettings
     void when_there_are_a_witness_tls_and_unusual_options_of_initdb_then_both_servers_keep_their_files(
             @TempDir Path directory) throws Exception {
         create(3, Map.of("pgraft.durability", "strict"));

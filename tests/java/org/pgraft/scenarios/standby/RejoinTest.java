@@ -83,6 +83,7 @@ final class RejoinTest extends ClusterTest {
         node.write(passwords, "*:*:*:replicator:secret\n");
         // libpq ignores a file that others can read
         node.host().run("chmod", "600", passwords).orFail("chmod");
+        node.unset("pgraft.credentials_dir");
         node.set("pgraft.replication_options", "user=replicator sslmode=disable passfile=" + passwords);
         cluster.start(node);
     }

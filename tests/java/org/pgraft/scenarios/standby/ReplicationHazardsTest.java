@@ -234,7 +234,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
                 "shared_buffers = '4TB'", "which is more than the memory of this machine",
                 "unix_socket_directories = '/no/such/directory'", "cannot write to directory \"/no/such/directory\"",
                 "listen_addresses = '192.0.2.1'", "this machine does not have the address \"192.0.2.1\"",
-                "ssl = on", "FATAL:  could not load server certificate file");
+                "ssl_cert_file = 'missing.crt'", "FATAL:  could not load server certificate file");
         for (Map.Entry<String, String> error : errors.entrySet()) {
             primary.rows("ALTER SYSTEM RESET ALL");
             primary.rows("ALTER SYSTEM SET " + error.getKey());

@@ -136,7 +136,9 @@ final class PoolerSetupTest extends ClusterTest {
                 node.set("ssl_cert_file", node.host().directory() + "/tls.crt");
                 node.set("ssl_key_file", node.host().directory() + "/tls.key");
                 node.reload();
-                pooler.await(node + " offers TLS", () -> node.truth("SELECT current_setting('ssl')::boolean"));
+                pooler.await(
+                        node + " uses the certificate",
+                        () -> node.text("SHOW ssl_cert_file").endsWith("/tls.crt"));
             }
             String home = pooler.machine().host().directory();
             certify(pooler.machine());

@@ -68,6 +68,8 @@ final class WarningsTest extends ClusterTest {
         TestAuthority authority = new TestAuthority(directory);
         install(standby, authority.sign("short", 29, "IP:127.0.0.1"), "server");
         standby.set("ssl", "on");
+        standby.set("ssl_cert_file", "server.crt");
+        standby.set("ssl_key_file", "server.key");
         standby.reload();
         awaitAlarms(standby, "CERTIFICATE");
         String cause = standby.name() + " (streaming): the certificate in ssl_cert_file";
@@ -95,6 +97,15 @@ final class WarningsTest extends ClusterTest {
         standby.unset("ssl");
         standby.reload();
         awaitAlarms(standby, "");
+
+        // The other members require TLS.
+        standby.unset("ssl_ca_file");
+        standby.unset("ssl_crl_file");
+        standby.set("ssl", "on");
+        standby.reload();
+        Await.until(
+                "the other members can log in again",
+                () -> cluster.primary().number("SELECT count(error) FROM pgraft_check_replication()") == 0);
     }
 
     @Test
