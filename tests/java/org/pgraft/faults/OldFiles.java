@@ -85,7 +85,7 @@ public final class OldFiles {
                     .text();
             WireReader in =
                     new WireReader(ByteBuffer.wrap(Base64.getMimeDecoder().decode(file)), "file");
-            return FlushedWal.decode(in.bytes()).of(server.number()).position() >= position;
+            return FlushedWal.decode(in.bytes()).of(server.id()).position() >= position;
         });
     }
 

@@ -66,16 +66,21 @@ public class FailoverCluster {
     /** Starts all servers, and waits until each of them may fail. */
     public void form() throws Exception {
         try {
-            startAll();
-            awaitStreaming();
-            try (Session session = connect()) {
-                session.run("CREATE EXTENSION pgraft");
-            }
+            startFirstTime();
             awaitRecordedQuorum();
             awaitReplay();
         } catch (Exception | Error e) {
             cluster.closeAfterFailure(e);
             throw e;
+        }
+    }
+
+    /** Makes the servers members of one cluster that has the extension. */
+    void startFirstTime() throws Exception {
+        startAll();
+        awaitStreaming();
+        try (Session session = connect()) {
+            session.run("CREATE EXTENSION pgraft");
         }
     }
 
@@ -271,7 +276,7 @@ public class FailoverCluster {
     public void makeLeader(TestNode target) throws InterruptedException {
         Await.until(target + " is the leader", () -> {
             if (!target.leads()) {
-                target.rows("SELECT pgraft_transfer_leadership(?)", target.number());
+                target.rows("SELECT pgraft_transfer_leadership(?)", target.id());
             }
             return target.leads();
         });

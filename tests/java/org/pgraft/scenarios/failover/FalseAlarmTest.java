@@ -27,8 +27,8 @@ final class FalseAlarmTest extends ClusterTest {
 
     @Test
     void when_the_node_of_the_primary_has_a_short_fault_then_it_remains_the_primary() throws Exception {
-        FailoverCluster cluster =
-                FalseAlarm.startCluster(Map.of("pgraft.election_timeout", ELECTION_TIMEOUT.toMillis() + "ms"));
+        FailoverCluster cluster = FalseAlarm.start(FailoverCluster.prepared(
+                FailoverCluster.Data.SAME, Map.of("pgraft.election_timeout", ELECTION_TIMEOUT.toMillis() + "ms")));
         closeAfterTest(cluster.cluster());
         TestNode primary = cluster.primary();
         long epoch = cluster.epoch();
