@@ -154,7 +154,12 @@ final class RestoreResultTest extends BackupFixture {
         assertRefused("--accept-incomplete", time);
         assertOrders("boat stove tent");
 
-        restore(time, "--accept-incomplete");
+        assertContains(
+                tryRestore(cluster.primary(), time, "--accept-incomplete").text(), "Correct the cause on n1");
+        sql("DROP DATABASE half", "DROP DATABASE abroad", "DROP TABLE lost");
+        Await.until(
+                "the server continues by itself",
+                () -> cluster.primary().truth("SELECT waiting_for IS NULL FROM pgraft_cutover()"));
         assertOrders("boat tent");
     }
 

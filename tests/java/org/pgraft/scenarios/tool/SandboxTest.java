@@ -351,7 +351,7 @@ final class SandboxTest {
         assertEquals("failover was not paused; the primary is " + third, remote.text("resume"));
 
         text("sandbox", "start", second);
-        assertEquals(second, remote.json(".copied", "reinit", second));
+        assertEquals(second, remote.json(".copied", "reinit", second, "--yes"));
     }
 
     @Tag("long") // OperatorTest orders the same failover with SQL
