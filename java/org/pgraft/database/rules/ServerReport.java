@@ -1,7 +1,6 @@
 package org.pgraft.database.rules;
 
 import java.util.Map;
-import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.Lacks;
@@ -197,37 +196,6 @@ public record ServerReport(
      */
     public record Flushed(long position, boolean outdated) {}
 
-    /** A server that works normally. */
-    public ServerReport(
-            Member member,
-            long systemId,
-            long ownWal,
-            UserData userData,
-            Role role,
-            long promised,
-            boolean ready,
-            boolean promotable,
-            WalEnd end,
-            Upstream upstream,
-            Serving serving) {
-        this(
-                member,
-                systemId,
-                ownWal,
-                userData,
-                role,
-                promised,
-                ready,
-                promotable,
-                end,
-                upstream,
-                serving,
-                (role == Role.PRIMARY ? Activity.RUNNING : Activity.STREAMING).condition(),
-                0,
-                new Flushed(end.position(), false),
-                "");
-    }
-
     /** Id of the server's node. */
     public int node() {
         return member.node();
@@ -255,86 +223,26 @@ public record ServerReport(
 
     /** Returns the same report with another condition. */
     public ServerReport withCondition(Condition found) {
-        return new ServerReport(
-                member,
-                systemId,
-                ownWal,
-                userData,
-                role,
-                promised,
-                ready,
-                promotable,
-                end,
-                upstream,
-                serving,
-                found,
-                promoting,
-                flushed,
-                columns);
+        return with(serving, found, flushed, columns);
     }
 
     /** Returns the same report with one more of its {@link #columns}. */
     public ServerReport withColumn(String name, String value) {
-        return new ServerReport(
-                member,
-                systemId,
-                ownWal,
-                userData,
-                role,
-                promised,
-                ready,
-                promotable,
-                end,
-                upstream,
-                serving,
-                condition,
-                promoting,
-                flushed,
-                columns + name + "=" + value + "\n");
-    }
-
-    /** Returns the same report of a server that is being promoted. */
-    public ServerReport withPromoting(long epoch) {
-        return new ServerReport(
-                member,
-                systemId,
-                ownWal,
-                userData,
-                role,
-                promised,
-                ready,
-                promotable,
-                end,
-                upstream,
-                serving,
-                condition,
-                epoch,
-                flushed,
-                columns);
+        return with(serving, condition, flushed, columns + name + "=" + value + "\n");
     }
 
     /** Returns the same report with another fault. */
     public ServerReport withFault(Fault fault) {
-        return new ServerReport(
-                member,
-                systemId,
-                ownWal,
-                userData,
-                role,
-                promised,
-                ready,
-                promotable,
-                end,
-                upstream,
-                serving.with(fault),
-                condition,
-                promoting,
-                flushed,
-                columns);
+        return with(serving.with(fault), condition, flushed, columns);
     }
 
     /** Returns the same report of a server whose files went back in time. */
     public ServerReport asOutdated() {
+        return with(serving, condition, new Flushed(flushed.position(), true), columns);
+    }
+
+    /** The engine adds its findings to these parts. Only the server knows the others. */
+    private ServerReport with(Serving service, Condition found, Flushed wal, String lines) {
         return new ServerReport(
                 member,
                 systemId,
@@ -346,10 +254,10 @@ public record ServerReport(
                 promotable,
                 end,
                 upstream,
-                serving,
-                condition,
+                service,
+                found,
                 promoting,
-                new Flushed(flushed.position(), true),
-                columns);
+                wal,
+                lines);
     }
 }

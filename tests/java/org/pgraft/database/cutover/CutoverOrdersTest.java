@@ -2,6 +2,7 @@ package org.pgraft.database.cutover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.pgraft.database.rules.ReportBuilder.primary;
 
 import java.util.List;
 import java.util.Map;
@@ -45,18 +46,12 @@ final class CutoverOrdersTest {
                 Stream.of(standbys).collect(Collectors.toMap(node -> node, node -> new ServerReport.Standby(500, 0)));
         servers.reports.put(
                 1,
-                new ServerReport(
-                        new ServerReport.Member(1, "10.0.0.1:5432", 100),
-                        7,
-                        0,
-                        ServerReport.UserData.NONE,
-                        Role.PRIMARY,
-                        2,
-                        false,
-                        true,
-                        new WalEnd(2, 500),
-                        ServerReport.Upstream.NONE,
-                        new ServerReport.Serving(200, 0, 0, true, connected)));
+                primary(1)
+                        .promised(2)
+                        .ready(false)
+                        .end(2, 500)
+                        .serving(new ServerReport.Serving(200, 0, 0, true, connected))
+                        .build());
     }
 
     private Cutover order(String words) throws PgraftException {

@@ -1,6 +1,7 @@
 package org.pgraft.database.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -9,10 +10,6 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.rules.Desired.Action;
-import org.pgraft.database.rules.ServerReport.Member;
-import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.database.status.NoPrimary;
 import org.pgraft.node.settings.FailoverSettings;
@@ -24,7 +21,6 @@ import org.pgraft.shared.postgres.WalEnd;
  */
 final class FirstPrimaryTest {
     private static final Set<Integer> ALL = Set.of(1, 2, 3);
-    private static final long CLUSTER = 7;
     private static final int STANDBY = 0;
 
     private final Map<Integer, ServerReport> reports = new HashMap<>();
@@ -36,18 +32,13 @@ final class FirstPrimaryTest {
     private void report(int node, long ownWal, UserData data, WalEnd end, long promised) {
         reports.put(
                 node,
-                new ServerReport(
-                        new Member(node, "10.0.0." + node + ":5432", priorities.getOrDefault(node, 100)),
-                        CLUSTER,
-                        ownWal,
-                        data,
-                        Role.STANDBY,
-                        promised,
-                        true,
-                        true,
-                        end,
-                        Upstream.NONE,
-                        Serving.NONE));
+                standby(node)
+                        .priority(priorities.getOrDefault(node, 100))
+                        .ownWal(ownWal)
+                        .userData(data)
+                        .promised(promised)
+                        .end(end)
+                        .build());
     }
 
     private void report(int node, long ownWal, UserData data, long position) {

@@ -18,18 +18,10 @@ final class FlushedWalTest {
             .withQuorums(Set.of(CommitQuorum.of(Set.of(1, 2, 3), 1)));
 
     private static ServerReport server(int node, Role role, long epoch, long position) {
-        return new ServerReport(
-                new ServerReport.Member(node, "10.0.0." + node + ":5432", 100),
-                7,
-                0,
-                ServerReport.UserData.PRESENT,
-                role,
-                epoch,
-                true,
-                true,
-                new WalEnd(epoch, position),
-                ServerReport.Upstream.NONE,
-                ServerReport.Serving.NONE);
+        return ReportBuilder.server(node, role)
+                .promised(epoch)
+                .end(epoch, position)
+                .build();
     }
 
     private static FailoverState elect(FailoverState state, int node, long position) {

@@ -1,6 +1,7 @@
 package org.pgraft.database.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -11,10 +12,7 @@ import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Fault;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.proto.FailoverProtos.FailoverReportProto;
 import org.pgraft.node.proto.FailoverProtos.FailoverStateProto;
@@ -31,18 +29,8 @@ import org.pgraft.shared.postgres.WalEnd;
  */
 final class LaterVersionTest {
     private static final String ADDRESS = "10.0.0.1:5432";
-    private static final ServerReport SERVER = new ServerReport(
-            new Member(1, ADDRESS, 100),
-            7,
-            0,
-            UserData.NONE,
-            Role.STANDBY,
-            1,
-            true,
-            true,
-            new WalEnd(1, 100),
-            Upstream.NONE,
-            Serving.NONE);
+    private static final ServerReport SERVER =
+            standby(1).promised(1).end(1, 100).build();
 
     /** Replaces a word by another one with the same length. */
     private static ByteBuffer replace(ByteBuffer encoded, String word, String other) {

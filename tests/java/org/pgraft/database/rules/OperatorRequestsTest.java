@@ -3,6 +3,7 @@ package org.pgraft.database.rules;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -13,17 +14,13 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Orders.Mode;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
-import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.NoPrimary;
 import org.pgraft.database.status.ServerHealth;
@@ -40,7 +37,6 @@ import org.pgraft.shared.postgres.WalEnd;
 /** What operators may order, and what they see. Three servers; n1 is the primary. */
 final class OperatorRequestsTest {
     private static final Set<Integer> ALL = Set.of(1, 2, 3);
-    private static final long CLUSTER = 7;
     private static final long MB = 1 << 20;
 
     private final OperatorRequests requests = new OperatorRequests(
@@ -73,18 +69,12 @@ final class OperatorRequestsTest {
     private void report(int node, Role role, long position, int priority, Serving serving) {
         reports.put(
                 node,
-                new ServerReport(
-                        new Member(node, "10.0.0." + node + ":5432", priority),
-                        CLUSTER,
-                        0,
-                        UserData.NONE,
-                        role,
-                        2,
-                        true,
-                        true,
-                        new WalEnd(state == null ? 1 : 2, position),
-                        Upstream.NONE,
-                        serving));
+                server(node, role)
+                        .priority(priority)
+                        .promised(2)
+                        .end(state == null ? 1 : 2, position)
+                        .serving(serving)
+                        .build());
     }
 
     private void losePrimary() {
@@ -143,22 +133,12 @@ final class OperatorRequestsTest {
     void when_only_the_replay_is_far_behind_then_the_server_is_the_last_choice() throws PgraftException {
         reports.put(
                 3,
-                new ServerReport(
-                        new Member(3, "10.0.0.3:5432", 200),
-                        CLUSTER,
-                        0,
-                        UserData.NONE,
-                        Role.STANDBY,
-                        2,
-                        true,
-                        true,
-                        new WalEnd(2, 400 * MB),
-                        Upstream.NONE,
-                        Serving.NONE,
-                        Activity.STREAMING.condition(),
-                        0,
-                        new ServerReport.Flushed(500 * MB, false),
-                        ""));
+                ReportBuilder.standby(3)
+                        .priority(200)
+                        .promised(2)
+                        .end(2, 400 * MB)
+                        .flushed(500 * MB)
+                        .build());
 
         assertEquals(2, accept(Kind.SWITCHOVER, "", false));
         state = state.withOrders(Orders.NONE);

@@ -1,5 +1,7 @@
 package org.pgraft.database.rules;
 
+import static org.pgraft.database.rules.ReportBuilder.server;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -9,17 +11,15 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.pgraft.database.requirements.Lacks;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** Three servers, their reports, and the decisions that follow from them. Node 1 is the first primary. */
 abstract class PrimaryDecisionFixture {
     static final Set<Integer> ALL = Set.of(1, 2, 3);
-    static final long CLUSTER = 7;
+    static final long CLUSTER = ReportBuilder.SYSTEM_ID;
 
     final PrimaryDecision decision = new PrimaryDecision(new Rules(), true);
     final Map<Integer, ServerReport> reports = new HashMap<>();
@@ -54,18 +54,14 @@ abstract class PrimaryDecisionFixture {
     void report(int node, Role role, WalEnd end, Upstream upstream) {
         reports.put(
                 node,
-                new ServerReport(
-                        new Member(node, "10.0.0." + node + ":5432", excluded.contains(node) ? 0 : 100),
-                        CLUSTER,
-                        0,
-                        UserData.NONE,
-                        role,
-                        Math.max(state.epoch(), 1),
-                        true,
-                        !incomplete.contains(node),
-                        end,
-                        upstream,
-                        Serving.NONE.with(lacks.getOrDefault(node, Lacks.NONE))));
+                server(node, role)
+                        .priority(excluded.contains(node) ? 0 : 100)
+                        .promised(Math.max(state.epoch(), 1))
+                        .promotable(!incomplete.contains(node))
+                        .end(end)
+                        .upstream(upstream)
+                        .serving(Serving.NONE.with(lacks.getOrDefault(node, Lacks.NONE)))
+                        .build());
     }
 
     PrimaryDecision.Cluster cluster() {

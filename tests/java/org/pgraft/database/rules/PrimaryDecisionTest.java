@@ -3,6 +3,7 @@ package org.pgraft.database.rules;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.util.Optional;
 import java.util.Set;
@@ -11,9 +12,7 @@ import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.database.status.NoPrimary;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -91,18 +90,11 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         final ServerReport empty = reports.get(2);
         reports.put(
                 2,
-                new ServerReport(
-                        empty.member(),
-                        CLUSTER + 1,
-                        0,
-                        UserData.NONE,
-                        Role.STANDBY,
-                        empty.promised(),
-                        true,
-                        true,
-                        new WalEnd(1, 100),
-                        Upstream.NONE,
-                        Serving.NONE));
+                standby(empty.node())
+                        .systemId(CLUSTER + 1)
+                        .promised(empty.promised())
+                        .end(1, 100)
+                        .build());
         primaryExpired = true;
 
         assertEquals(false, decide());
@@ -114,18 +106,11 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         final ServerReport standby = reports.get(3);
         reports.put(
                 3,
-                new ServerReport(
-                        standby.member(),
-                        CLUSTER,
-                        9,
-                        UserData.NONE,
-                        Role.STANDBY,
-                        standby.promised(),
-                        true,
-                        true,
-                        new WalEnd(3, 450),
-                        Upstream.NONE,
-                        Serving.NONE));
+                standby(standby.node())
+                        .ownWal(9)
+                        .promised(standby.promised())
+                        .end(3, 450)
+                        .build());
         primaryExpired = true;
         assertEquals(false, decide(), "node 1 can have commits that node 2 lacks");
 
@@ -276,7 +261,13 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         decide();
         assertEquals(2, state.primary());
         promise();
-        reports.computeIfPresent(2, (node, server) -> server.withPromoting(state.epoch()));
+        reports.computeIfPresent(
+                2,
+                (node, server) -> standby(node)
+                        .promised(state.epoch())
+                        .end(server.end())
+                        .promoting(state.epoch())
+                        .build());
     }
 
     @Test

@@ -1,6 +1,7 @@
 package org.pgraft.database.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.database.rules.ReportBuilder.primary;
 
 import java.util.List;
 import java.util.Map;
@@ -10,12 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.database.rules.PrimaryQuorum.Counting;
 import org.pgraft.database.rules.PrimaryQuorum.Step;
 import org.pgraft.database.rules.Promotion.Reason;
-import org.pgraft.database.rules.ServerReport.Member;
-import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
-import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -41,18 +38,12 @@ final class PrimaryQuorumTest {
                 Orders.NONE,
                 FailoverSettings.NO_LOSS,
                 Origin.NONE);
-        final ServerReport primary = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                3,
-                false,
-                true,
-                new WalEnd(3, 700),
-                Upstream.NONE,
-                new Serving(600, 0, 0, false, standbys));
+        final ServerReport primary = primary(1)
+                .promised(3)
+                .ready(false)
+                .end(3, 700)
+                .serving(new Serving(600, 0, 0, false, standbys))
+                .build();
         return new PrimaryQuorum(new Rules())
                 .next(state, primary, new Counting(quorum, 500), standbys.keySet(), copiesMin);
     }

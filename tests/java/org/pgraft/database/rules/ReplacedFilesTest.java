@@ -3,16 +3,13 @@ package org.pgraft.database.rules;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.rules.Promotion.Reason;
-import org.pgraft.database.rules.ServerReport.Member;
-import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
@@ -22,7 +19,7 @@ import org.pgraft.shared.postgres.WalEnd;
  * other primaries.
  */
 final class ReplacedFilesTest {
-    private static final long CLUSTER = 7;
+    private static final long CLUSTER = ReportBuilder.SYSTEM_ID;
     private static final Promotion CREATED = promotion(2, new WalEnd(1, 100), Reason.CREATED, 0);
 
     private static Promotion promotion(long epoch, WalEnd start, Reason reason, long lostCommits) {
@@ -47,18 +44,14 @@ final class ReplacedFilesTest {
     }
 
     private static ServerReport server(UserData data, long ownWal, boolean ready, WalEnd end) {
-        return new ServerReport(
-                new Member(2, "10.0.0.2:5432", 100),
-                CLUSTER,
-                ownWal,
-                data,
-                Role.STANDBY,
-                3,
-                ready,
-                ready,
-                end,
-                Upstream.NONE,
-                Serving.NONE);
+        return standby(2)
+                .ownWal(ownWal)
+                .userData(data)
+                .promised(3)
+                .ready(ready)
+                .promotable(ready)
+                .end(end)
+                .build();
     }
 
     @Test

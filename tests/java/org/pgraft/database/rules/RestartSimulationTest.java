@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.util.HashMap;
 import java.util.List;
@@ -17,7 +18,6 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.shared.postgres.WalEnd;
 
 /** Servers take random steps of a rolling restart with delayed copies of the state, while others crash and return. */
 final class RestartSimulationTest {
@@ -195,18 +195,11 @@ final class RestartSimulationTest {
         }
 
         private ServerReport report(Server server) {
-            return new ServerReport(
-                    new ServerReport.Member(server.node, "host:1", 100),
-                    7,
-                    0,
-                    ServerReport.UserData.NONE,
-                    state.primary() == server.node ? Role.PRIMARY : Role.STANDBY,
-                    state.epoch(),
-                    true,
-                    true,
-                    new WalEnd(state.epoch(), server.replayed),
-                    new ServerReport.Upstream(server.works(), 0),
-                    ServerReport.Serving.NONE);
+            return server(server.node, state.primary() == server.node ? Role.PRIMARY : Role.STANDBY)
+                    .promised(state.epoch())
+                    .end(state.epoch(), server.replayed)
+                    .upstream(new ServerReport.Upstream(server.works(), 0))
+                    .build();
         }
     }
 }

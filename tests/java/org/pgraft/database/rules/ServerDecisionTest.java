@@ -1,18 +1,16 @@
 package org.pgraft.database.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.database.rules.ReportBuilder.primary;
+import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Activity;
 import org.pgraft.database.rules.Desired.Action;
 import org.pgraft.database.rules.Promotion.Reason;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
@@ -20,7 +18,7 @@ import org.pgraft.shared.postgres.WalEnd;
 /** What a standby does while node 1 is the primary of epoch 3, which began at position 500 of timeline 2. */
 final class ServerDecisionTest {
     private static final int STANDBY = 2;
-    private static final long CLUSTER = 7;
+    private static final long CLUSTER = ReportBuilder.SYSTEM_ID;
     private static final FailoverState STATE = new FailoverState(
             5,
             3,
@@ -38,18 +36,12 @@ final class ServerDecisionTest {
             Origin.NONE);
 
     private static ServerReport standby(int node, long promised, WalEnd end, long ownWal) {
-        return new ServerReport(
-                new Member(node, "10.0.0.2:5432", 100),
-                CLUSTER,
-                ownWal,
-                UserData.PRESENT,
-                Role.STANDBY,
-                promised,
-                true,
-                true,
-                end,
-                Upstream.NONE,
-                Serving.NONE);
+        return ReportBuilder.standby(node)
+                .ownWal(ownWal)
+                .userData(UserData.PRESENT)
+                .promised(promised)
+                .end(end)
+                .build();
     }
 
     private static Action next(long promised, boolean ready, WalEnd end) {
@@ -57,18 +49,12 @@ final class ServerDecisionTest {
     }
 
     private static Action next(FailoverState state, long promised, boolean ready, WalEnd end) {
-        final ServerReport server = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                0,
-                UserData.PRESENT,
-                Role.STANDBY,
-                promised,
-                ready,
-                true,
-                end,
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport server = ReportBuilder.standby(STANDBY)
+                .userData(UserData.PRESENT)
+                .promised(promised)
+                .ready(ready)
+                .end(end)
+                .build();
         return new ServerDecision(new Rules()).next(state, server, false).action();
     }
 
@@ -80,18 +66,12 @@ final class ServerDecisionTest {
 
     @Test
     void when_a_server_was_promoted_without_pgraft_to_the_timeline_of_the_primary_then_it_copies_the_primary() {
-        final ServerReport promoted = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                1,
-                UserData.PRESENT,
-                Role.STANDBY,
-                3,
-                true,
-                true,
-                new WalEnd(3, 600),
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport promoted = ReportBuilder.standby(STANDBY)
+                .ownWal(1)
+                .userData(UserData.PRESENT)
+                .promised(3)
+                .end(3, 600)
+                .build();
         assertEquals(
                 Action.COPY,
                 new ServerDecision(new Rules()).next(STATE, promoted, false).action());
@@ -117,18 +97,11 @@ final class ServerDecisionTest {
 
     @Test
     void when_another_server_has_the_timeline_of_the_primary_then_it_restarts_as_standby() {
-        final ServerReport promoted = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                3,
-                true,
-                true,
-                new WalEnd(3, 600),
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport promoted = primary(STANDBY)
+                .userData(UserData.PRESENT)
+                .promised(3)
+                .end(3, 600)
+                .build();
         assertEquals(
                 Action.DEMOTE,
                 new ServerDecision(new Rules()).next(STATE, promoted, false).action());
@@ -180,22 +153,12 @@ final class ServerDecisionTest {
 
     @Test
     void when_another_server_was_elected_during_a_promotion_then_the_server_restarts_as_standby() {
-        final ServerReport promoting = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                0,
-                UserData.PRESENT,
-                Role.STANDBY,
-                3,
-                true,
-                true,
-                new WalEnd(1, 400),
-                Upstream.NONE,
-                Serving.NONE,
-                Activity.PROMOTING.condition(),
-                2,
-                new ServerReport.Flushed(0, false),
-                "");
+        final ServerReport promoting = ReportBuilder.standby(STANDBY)
+                .userData(UserData.PRESENT)
+                .promised(3)
+                .end(1, 400)
+                .promoting(2)
+                .build();
         final ServerDecision decision = new ServerDecision(new Rules());
 
         assertEquals(Action.DEMOTE, decision.next(STATE, promoting, false).action());
@@ -223,53 +186,36 @@ final class ServerDecisionTest {
                 Orders.NONE,
                 100,
                 Origin.NONE);
-        final ServerReport last = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                1,
-                UserData.PRESENT,
-                Role.STANDBY,
-                3,
-                true,
-                true,
-                new WalEnd(2, 550),
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport last = ReportBuilder.standby(STANDBY)
+                .ownWal(1)
+                .userData(UserData.PRESENT)
+                .promised(3)
+                .end(2, 550)
+                .build();
 
         assertEquals(Optional.of(lossy), state.uncounted(last));
         assertEquals(Optional.empty(), state.withLostCommits(3, 7).uncounted(last));
         assertEquals(7, state.withLostCommits(3, 7).promotions().get(1).lostCommits());
         final FailoverState electing = state.openElection(Reason.LOST, 0);
-        final ServerReport promised = new ServerReport(
-                last.member(),
-                CLUSTER,
-                1,
-                UserData.PRESENT,
-                Role.STANDBY,
-                electing.epoch(),
-                true,
-                true,
-                last.end(),
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport promised = ReportBuilder.standby(last.node())
+                .ownWal(1)
+                .userData(UserData.PRESENT)
+                .promised(electing.epoch())
+                .end(last.end())
+                .build();
         assertEquals(Optional.empty(), electing.uncounted(promised), "it can win");
         assertEquals(Optional.empty(), electing.grant(promised, 0).uncounted(promised), "its promotion must not wait");
     }
 
     @Test
     void when_recovery_has_failed_then_only_an_operator_replaces_the_data() {
-        final ServerReport failed = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                0,
-                UserData.UNKNOWN,
-                Role.FAILED,
-                3,
-                false,
-                false,
-                new WalEnd(2, 400),
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport failed = server(STANDBY, Role.FAILED)
+                .userData(UserData.UNKNOWN)
+                .promised(3)
+                .ready(false)
+                .promotable(false)
+                .end(2, 400)
+                .build();
         final FailoverState ordered = STATE.withOrders(Orders.NONE.withCopy(STANDBY, true));
         final ServerDecision decision = new ServerDecision(new Rules());
         assertEquals(Action.RECOVER, decision.next(STATE, failed, true).action());
@@ -288,18 +234,11 @@ final class ServerDecisionTest {
 
     @Test
     void when_the_primary_lacks_the_next_wal_then_the_server_copies_it() {
-        final ServerReport behind = new ServerReport(
-                new Member(STANDBY, "10.0.0.2:5432", 100),
-                CLUSTER,
-                0,
-                UserData.PRESENT,
-                Role.STANDBY,
-                3,
-                true,
-                true,
-                new WalEnd(2, 400),
-                Upstream.NONE,
-                Serving.NONE);
+        final ServerReport behind = ReportBuilder.standby(STANDBY)
+                .userData(UserData.PRESENT)
+                .promised(3)
+                .end(2, 400)
+                .build();
         assertEquals(
                 Action.FOLLOW,
                 new ServerDecision(new Rules()).next(STATE, behind, false).action());

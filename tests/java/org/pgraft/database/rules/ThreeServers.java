@@ -1,16 +1,15 @@
 package org.pgraft.database.rules;
 
+import static org.pgraft.database.rules.ReportBuilder.server;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Promotion.Reason;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -37,18 +36,14 @@ public final class ThreeServers {
     public void report(int node, Role role, int priority, long position) {
         reports.put(
                 node,
-                new ServerReport(
-                        new Member(node, "10.0.0." + node + ":5432", priority),
-                        7,
-                        0,
-                        UserData.NONE,
-                        role,
-                        Math.max(1, state.epoch()),
-                        role == Role.STANDBY,
-                        role != Role.FAILED,
-                        new WalEnd(state.epoch() == 0 ? 1 : 2, position),
-                        Upstream.NONE,
-                        Serving.NONE.with(lacks.getOrDefault(node, Lacks.NONE))));
+                server(node, role)
+                        .priority(priority)
+                        .promised(Math.max(1, state.epoch()))
+                        .ready(role == Role.STANDBY)
+                        .promotable(role != Role.FAILED)
+                        .end(state.epoch() == 0 ? 1 : 2, position)
+                        .serving(Serving.NONE.with(lacks.getOrDefault(node, Lacks.NONE)))
+                        .build());
     }
 
     public PrimaryDecision.Cluster cluster() {

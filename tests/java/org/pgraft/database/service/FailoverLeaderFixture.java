@@ -1,5 +1,7 @@
 package org.pgraft.database.service;
 
+import static org.pgraft.database.rules.ReportBuilder.server;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,11 +21,9 @@ import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -104,18 +104,14 @@ abstract class FailoverLeaderFixture {
     }
 
     LeaderView report(int node, Role role, long leaderLease, boolean restart) {
-        final ServerReport report = new ServerReport(
-                new Member(node, "10.0.0." + node + ":5432", 100),
-                7,
-                0,
-                UserData.NONE,
-                role,
-                state.epoch(),
-                node != preparing,
-                node != empty,
-                new WalEnd(role == Role.PRIMARY ? state.epoch() : 2, 500),
-                new Upstream(receiving && role == Role.STANDBY, 0),
-                new Serving(200, 0, 0, role == Role.PRIMARY, Map.of()));
+        final ServerReport report = server(node, role)
+                .promised(state.epoch())
+                .ready(node != preparing)
+                .promotable(node != empty)
+                .end(role == Role.PRIMARY ? state.epoch() : 2, 500)
+                .upstream(new Upstream(receiving && role == Role.STANDBY, 0))
+                .serving(new Serving(200, 0, 0, role == Role.PRIMARY, Map.of()))
+                .build();
         return leader.received(
                 report.withFault(role == Role.PRIMARY ? fault : Fault.NONE), restart, state, ALL, nanos(leaderLease));
     }

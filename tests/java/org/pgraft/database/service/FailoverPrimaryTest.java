@@ -3,6 +3,7 @@ package org.pgraft.database.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.primary;
 
 import java.util.Comparator;
 import java.util.HashSet;
@@ -26,12 +27,8 @@ import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.rules.ServerReport.Member;
-import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
-import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.runtime.Fake;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
@@ -69,18 +66,11 @@ final class FailoverPrimaryTest {
      * @param bytes how much WAL the standby lacks
      */
     private static Set<Integer> counted(long bytes, int priority) {
-        final ServerReport own = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                2,
-                true,
-                true,
-                new WalEnd(2, 1000 + bytes),
-                Upstream.NONE,
-                new Serving(200, 0, 0, true, Map.of(2, new Standby(1000, 0))));
+        final ServerReport own = primary(1)
+                .promised(2)
+                .end(2, 1000 + bytes)
+                .serving(new Serving(200, 0, 0, true, Map.of(2, new Standby(1000, 0))))
+                .build();
         final LeaderView seen = new LeaderView(
                 1,
                 5,
@@ -126,18 +116,11 @@ final class FailoverPrimaryTest {
         final CommitQuorum all = new CommitQuorum(Set.of(1, 2, 3), 1);
         final long end = 1_000_000_000;
         final Standby current = new Standby(end, 0);
-        final ServerReport own = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                2,
-                true,
-                true,
-                new WalEnd(2, end),
-                Upstream.NONE,
-                new Serving(200, 0, 0, true, Map.of(2, current, 3, current)));
+        final ServerReport own = primary(1)
+                .promised(2)
+                .end(2, end)
+                .serving(new Serving(200, 0, 0, true, Map.of(2, current, 3, current)))
+                .build();
         final Map<Integer, LeaderView.Server> servers = Map.of(
                 2, new LeaderView.Server(end - second, true, false, faulty.contains(2), 100, Lacks.NONE),
                 3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100, Lacks.NONE));
@@ -177,18 +160,11 @@ final class FailoverPrimaryTest {
     void when_a_standby_has_diverged_then_a_new_primary_does_not_wait_for_it() {
         final CommitQuorum all = new CommitQuorum(Set.of(1, 2, 3), 1);
         for (boolean diverged : new boolean[] {false, true}) {
-            final ServerReport own = new ServerReport(
-                    new Member(1, "10.0.0.1:5432", 100),
-                    7,
-                    0,
-                    UserData.PRESENT,
-                    Role.PRIMARY,
-                    2,
-                    true,
-                    true,
-                    new WalEnd(2, 1000),
-                    Upstream.NONE,
-                    new Serving(200, 0, 0, true, Map.of(3, new Standby(1000, 0))));
+            final ServerReport own = primary(1)
+                    .promised(2)
+                    .end(2, 1000)
+                    .serving(new Serving(200, 0, 0, true, Map.of(3, new Standby(1000, 0))))
+                    .build();
             final Map<Integer, LeaderView.Server> servers = Map.of(
                     2,
                     new LeaderView.Server(1000, true, diverged, false, 100, Lacks.NONE),
@@ -213,18 +189,11 @@ final class FailoverPrimaryTest {
         final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
         final FailoverSettings settings =
                 new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
-        final ServerReport own = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                3,
-                true,
-                true,
-                new WalEnd(3, 1000),
-                Upstream.NONE,
-                new Serving(200, 0, 0, false, Map.of()));
+        final ServerReport own = primary(1)
+                .promised(3)
+                .end(3, 1000)
+                .serving(new Serving(200, 0, 0, false, Map.of()))
+                .build();
         for (Reason reason : new Reason[] {Reason.LOST, Reason.SWITCHOVER}) {
             final List<Promotion> promotions = List.of(
                     new Promotion(2, 2, new WalEnd(1, 100), 0, Reason.CREATED, 0, 0),
@@ -265,18 +234,11 @@ final class FailoverPrimaryTest {
     void when_a_primary_whose_commits_do_not_wait_is_stopped_then_nothing_may_be_lost() {
         final FailoverSettings settings =
                 new FailoverSettings(true, 5432, "", "", false, 50, 3000, 5000, 100, true, "");
-        final ServerReport own = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                2,
-                true,
-                true,
-                new WalEnd(2, 1000),
-                Upstream.NONE,
-                new Serving(200, 0, 0, false, Map.of()));
+        final ServerReport own = primary(1)
+                .promised(2)
+                .end(2, 1000)
+                .serving(new Serving(200, 0, 0, false, Map.of()))
+                .build();
         for (boolean stopping : new boolean[] {false, true}) {
             final PostgresServer server = Fake.of(PostgresServer.class, (method, arguments) -> stopping);
             final FailoverPrimary primary =
@@ -293,18 +255,11 @@ final class FailoverPrimaryTest {
     void when_failover_resumes_then_the_primary_must_not_start_without_pgraft() throws Exception {
         final FailoverSettings settings =
                 new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
-        final ServerReport own = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                2,
-                true,
-                true,
-                new WalEnd(2, 1000),
-                Upstream.NONE,
-                new Serving(200, 0, 0, false, Map.of()));
+        final ServerReport own = primary(1)
+                .promised(2)
+                .end(2, 1000)
+                .serving(new Serving(200, 0, 0, false, Map.of()))
+                .build();
         for (boolean guarded : new boolean[] {false, true}) {
             final PostgresServer server = Fake.of(
                     PostgresServer.class,
@@ -325,18 +280,11 @@ final class FailoverPrimaryTest {
 
     /** Returns why commits wait if durability is strict, and the other members have this priority. */
     private static String obstacle(int priority, Set<Integer> members) {
-        final ServerReport own = new ServerReport(
-                new Member(1, "10.0.0.1:5432", 100),
-                7,
-                0,
-                UserData.PRESENT,
-                Role.PRIMARY,
-                2,
-                true,
-                true,
-                new WalEnd(2, 1000),
-                Upstream.NONE,
-                new Serving(200, 0, 0, true, Map.of()));
+        final ServerReport own = primary(1)
+                .promised(2)
+                .end(2, 1000)
+                .serving(new Serving(200, 0, 0, true, Map.of()))
+                .build();
         final LeaderView.Server other = new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE);
         final Map<Integer, LeaderView.Server> servers =
                 Map.of(1, new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE), 2, other, 3, other);

@@ -1,6 +1,7 @@
 package org.pgraft.database.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -12,13 +13,10 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.settings.FailoverSettings;
-import org.pgraft.shared.postgres.WalEnd;
 
 /** Which servers may run their rounds rarely. */
 final class PaceTest {
@@ -32,18 +30,13 @@ final class PaceTest {
     private long now;
 
     private Pace slowest(Role role, Action action, Upstream upstream, Serving serving) {
-        final ServerReport own = new ServerReport(
-                new Member(2, "10.0.0.2:5432", priority),
-                7,
-                0,
-                UserData.NONE,
-                role,
-                state.epoch(),
-                true,
-                true,
-                new WalEnd(state.epoch(), END),
-                upstream,
-                serving);
+        final ServerReport own = server(2, role)
+                .priority(priority)
+                .promised(state.epoch())
+                .end(state.epoch(), END)
+                .upstream(upstream)
+                .serving(serving)
+                .build();
         return Pace.slowest(
                 own,
                 new Desired(state.epoch(), action, Activity.STARTING),

@@ -3,6 +3,7 @@ package org.pgraft.database.service;
 import static org.pgraft.consensus.lease.LeaseSimulation.ELECTION_MILLIS;
 import static org.pgraft.consensus.lease.LeaseSimulation.LEASE_MILLIS;
 import static org.pgraft.consensus.lease.LeaseSimulation.MS;
+import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.util.Map;
 import java.util.Optional;
@@ -16,13 +17,10 @@ import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PrimaryDecision;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.database.service.PrimaryLeaseSimulation.Mutation;
-import org.pgraft.shared.postgres.WalEnd;
 
 /**
  * Failover on one member of a {@link PrimaryLeaseSimulation}: the rounds of {@link FailoverService} with the real
@@ -154,18 +152,14 @@ final class SimulatedFailover {
         if (member.leader() == 0 || member.leader() == reportedTo && member.nanos() < waitingUntil) {
             return;
         }
-        final ServerReport own = new ServerReport(
-                new Member(member.id(), "10.0.0." + member.id() + ":5432", 100),
-                PrimaryLeaseSimulation.SYSTEM_ID,
-                0,
-                UserData.PRESENT,
-                role,
-                promised,
-                role == Role.STANDBY,
-                true,
-                new WalEnd(timeline, POSITION),
-                Upstream.NONE,
-                new Serving(0, 0, 0, role == Role.PRIMARY, Map.of()));
+        final ServerReport own = server(member.id(), role)
+                .systemId(PrimaryLeaseSimulation.SYSTEM_ID)
+                .userData(UserData.PRESENT)
+                .promised(promised)
+                .ready(role == Role.STANDBY)
+                .end(timeline, POSITION)
+                .serving(new Serving(0, 0, 0, role == Role.PRIMARY, Map.of()))
+                .build();
         final int number = ++reports;
         final int sender = starts;
         final long sent = member.nanos();

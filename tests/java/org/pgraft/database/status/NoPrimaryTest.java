@@ -3,6 +3,7 @@ package org.pgraft.database.status;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.standby;
 import static org.pgraft.database.rules.ThreeServers.ALL;
 
 import java.util.Set;
@@ -18,17 +19,13 @@ import org.pgraft.database.rules.OperatorRequests;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.ServerReport.Serving;
-import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.database.rules.ThreeServers;
 import org.pgraft.node.protocol.FailoverRequest.Kind;
 import org.pgraft.node.protocol.FailoverRequest.Order;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.Errors;
-import org.pgraft.shared.postgres.WalEnd;
 
 /** Why there is no primary. Each explanation names the cause, and what an operator can do. */
 final class NoPrimaryTest {
@@ -99,18 +96,11 @@ final class NoPrimaryTest {
         assertEquals("electing a primary", obstacle().cause());
         servers.reports.computeIfPresent(
                 3,
-                (node, server) -> new ServerReport(
-                        server.member(),
-                        7,
-                        0,
-                        UserData.NONE,
-                        Role.STANDBY,
-                        servers.state.epoch(),
-                        false,
-                        true,
-                        server.end(),
-                        Upstream.NONE,
-                        Serving.NONE));
+                (node, server) -> standby(server.node())
+                        .promised(servers.state.epoch())
+                        .ready(false)
+                        .end(server.end())
+                        .build());
         assertEquals("waiting for n1, n3; n3: replaying its WAL", obstacle().cause());
         assertEquals(
                 -1, obstacle().hint().indexOf("accept_data_loss"), obstacle().hint());
@@ -125,18 +115,11 @@ final class NoPrimaryTest {
     private void replace(int node) {
         servers.reports.put(
                 node,
-                new ServerReport(
-                        new Member(node, "10.0.0." + node + ":5432", 100),
-                        8,
-                        0,
-                        UserData.NONE,
-                        Role.STANDBY,
-                        servers.state.epoch(),
-                        true,
-                        true,
-                        new WalEnd(1, 100),
-                        Upstream.NONE,
-                        Serving.NONE));
+                standby(node)
+                        .systemId(8)
+                        .promised(servers.state.epoch())
+                        .end(1, 100)
+                        .build());
     }
 
     @Test
@@ -160,18 +143,12 @@ final class NoPrimaryTest {
         replace(3);
         servers.reports.computeIfPresent(
                 3,
-                (node, server) -> new ServerReport(
-                        server.member(),
-                        8,
-                        0,
-                        UserData.PRESENT,
-                        Role.STANDBY,
-                        servers.state.epoch(),
-                        true,
-                        true,
-                        server.end(),
-                        Upstream.NONE,
-                        Serving.NONE));
+                (node, server) -> standby(server.node())
+                        .systemId(8)
+                        .userData(UserData.PRESENT)
+                        .promised(servers.state.epoch())
+                        .end(server.end())
+                        .build());
         assertEquals(
                 "waiting for n1, n3; n3: has user data of another cluster",
                 obstacle().cause());
@@ -267,25 +244,22 @@ final class NoPrimaryTest {
         servers.report(3, Role.STANDBY, 100, 100);
         servers.reports.computeIfPresent(
                 2,
-                (node, server) -> new ServerReport(
-                        server.member(),
-                        8,
-                        0,
-                        UserData.PRESENT,
-                        Role.STANDBY,
-                        1,
-                        true,
-                        true,
-                        server.end(),
-                        Upstream.NONE,
-                        Serving.NONE));
+                (node, server) -> standby(server.node())
+                        .systemId(8)
+                        .userData(UserData.PRESENT)
+                        .promised(1)
+                        .end(server.end())
+                        .build());
         assertEquals(
                 "several servers have different user data: n1, n2", obstacle().cause());
         assertTrue(obstacle().hint().contains("initdb"), obstacle().hint());
     }
 
     private static ServerReport with(ServerReport server, UserData data) {
-        return new ServerReport(
-                server.member(), 7, 0, data, Role.STANDBY, 1, true, true, server.end(), Upstream.NONE, Serving.NONE);
+        return standby(server.node())
+                .userData(data)
+                .promised(1)
+                .end(server.end())
+                .build();
     }
 }

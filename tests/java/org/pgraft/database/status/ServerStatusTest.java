@@ -2,6 +2,8 @@ package org.pgraft.database.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.database.rules.ReportBuilder.primary;
+import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.util.List;
 import java.util.Map;
@@ -10,18 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.Orders.Mode;
-import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
-import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.database.rules.ThreeServers;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Row;
 import org.pgraft.node.runtime.Errors;
-import org.pgraft.shared.postgres.WalEnd;
 
 /** What the status says about servers that wait or do not respond. */
 final class ServerStatusTest {
@@ -44,18 +41,12 @@ final class ServerStatusTest {
 
         servers.reports.put(
                 1,
-                new ServerReport(
-                        new Member(1, "10.0.0.1:5432", 100),
-                        7,
-                        0,
-                        UserData.NONE,
-                        Role.PRIMARY,
-                        2,
-                        false,
-                        true,
-                        new WalEnd(2, 500),
-                        Upstream.NONE,
-                        new Serving(1, 1, 0, true, Map.of(2, new Standby(1, 0)))));
+                primary(1)
+                        .promised(2)
+                        .ready(false)
+                        .end(2, 500)
+                        .serving(new Serving(1, 1, 0, true, Map.of(2, new Standby(1, 0))))
+                        .build());
         servers.reports.remove(3);
         assertEquals(List.of("running ", "streaming ", "unreachable does not respond"), states());
         assertEquals(List.of("", ""), List.of(hint(0), hint(1)));
@@ -73,7 +64,13 @@ final class ServerStatusTest {
 
         servers.report(1, Role.STANDBY, 100, 100);
         servers.reports.computeIfPresent(
-                1, (node, server) -> server.withPromoting(2).withCondition(Activity.PROMOTING.condition()));
+                1,
+                (node, server) -> standby(node)
+                        .promised(2)
+                        .end(server.end())
+                        .promoting(2)
+                        .build()
+                        .withCondition(Activity.PROMOTING.condition()));
         assertEquals("promoting being promoted", states().get(0));
         assertTrue(hint(0).startsWith("It was elected at 1970-01-01T00:00:00Z. After 10 s, another server"), hint(0));
         assertTrue(hint(0).contains("the server log of n1"), hint(0));

@@ -13,9 +13,9 @@ import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.ReportBuilder;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ThreeServers;
-import org.pgraft.shared.postgres.WalEnd;
 
 /** A standby that has restarted, and whose store still shows it in the quorum. */
 final class StandbyFreshnessTest {
@@ -71,17 +71,10 @@ final class StandbyFreshnessTest {
     }
 
     private static ServerReport standby(boolean streams, long replayed) {
-        return new ServerReport(
-                new ServerReport.Member(2, "db:5432", 100),
-                7,
-                0,
-                ServerReport.UserData.NONE,
-                ServerReport.Role.STANDBY,
-                2,
-                true,
-                true,
-                new WalEnd(2, replayed),
-                new ServerReport.Upstream(streams, 0),
-                ServerReport.Serving.NONE);
+        return ReportBuilder.standby(2)
+                .promised(2)
+                .end(2, replayed)
+                .upstream(new ServerReport.Upstream(streams, 0))
+                .build();
     }
 }
