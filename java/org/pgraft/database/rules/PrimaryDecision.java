@@ -1,5 +1,7 @@
 package org.pgraft.database.rules;
 
+import static org.pgraft.database.rules.ElectionResult.nobody;
+
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -11,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.rules.ElectionResult.Cause;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Fault;
@@ -80,15 +83,30 @@ public final class PrimaryDecision {
         return flushed.check(server, state, rules);
     }
 
-    /** Returns the next change, or nothing if the state can stay as it is or servers are missing. */
-    public Optional<FailoverState> next(FailoverState state, Cluster cluster) {
+    /** Returns the next change, or why there is none. */
+    public ElectionResult next(FailoverState state, Cluster cluster) {
         if (state.epoch() == 0) {
             return create(state, cluster);
         }
-        final Cutover.Phase cutover = state.orders().cutover().phase();
         if (state.electing().isPresent()) {
-            return rules.mayElect(cutover) ? elect(state, cluster) : Optional.empty();
+            return rules.mayElect(state.orders().cutover().phase()) ? elect(state, cluster) : nobody(Cause.CUTOVER);
         }
+        final Optional<FailoverState> change = endEpoch(state, cluster);
+        final ServerReport primary = cluster.reports().get(state.primary());
+        if (!cluster.primaryExpired() || (primary != null && primary.promoting() == state.epoch())) {
+            return new ElectionResult(change, Cause.NONE, List.of(), List.of());
+        }
+        if (change.isPresent()) {
+            return ElectionResult.of(change.get());
+        }
+        return state.stopped()
+                ? nobody(Cause.SHUT_DOWN)
+                : withoutWinner(state, intact(state, cluster).toList());
+    }
+
+    /** Opens an election if one is needed and can be won, or records that the primary was shut down. */
+    private Optional<FailoverState> endEpoch(FailoverState state, Cluster cluster) {
+        final Cutover.Phase cutover = state.orders().cutover().phase();
         if (!afterShutdown
                 && !state.stopped()
                 && state.orders().successor() == 0
@@ -155,22 +173,35 @@ public final class PrimaryDecision {
     }
 
     /** Only when all members respond is it known which of them have user data. */
-    private Optional<FailoverState> create(FailoverState state, Cluster cluster) {
-        if (cluster.members().isEmpty() || !cluster.reports().keySet().containsAll(cluster.members())) {
-            return Optional.empty();
+    private ElectionResult create(FailoverState state, Cluster cluster) {
+        if (cluster.members().isEmpty()) {
+            return nobody(Cause.IN_PROGRESS);
         }
-        final List<ServerReport> all = cluster.reports().values().stream()
+        final Map<Integer, ServerReport> reports = cluster.reports();
+        final List<ServerReport> all = reports.values().stream()
                 .filter(server -> !server.member().isWitness())
                 .toList();
-        final long epoch = Math.max(cluster.archived(), latest(all.stream())) + 1;
+        final List<ServerReport> unknown =
+                all.stream().filter(server -> !isInspected(server)).toList();
+        if (!reports.keySet().containsAll(cluster.members()) || !unknown.isEmpty()) {
+            final List<Integer> missing = cluster.members().stream()
+                    .filter(node ->
+                            !reports.containsKey(node) || reports.get(node).role() == Role.FAILED)
+                    .sorted()
+                    .toList();
+            return nobody(missing.isEmpty() ? Cause.NOT_INSPECTED : Cause.MEMBERS_MISSING, missing, unknown);
+        }
         final List<ServerReport> used = all.stream()
                 .filter(server -> server.userData() != UserData.NONE)
                 .toList();
-        if (!all.stream().allMatch(PrimaryDecision::isInspected) || !haveSameOrigin(used)) {
-            return Optional.empty();
+        if (!haveSameOrigin(used)) {
+            return nobody(Cause.DIFFERENT_DATA, List.of(), used);
         }
-        final Collection<ServerReport> candidates = used.isEmpty() ? electable(all) : used;
-        return best(state, origins(candidates), 0).map(first -> state.create(first, epoch, cluster.nowMillis()));
+        final long epoch = Math.max(cluster.archived(), latest(all.stream())) + 1;
+        final Collection<ServerReport> candidates = origins(used.isEmpty() ? electable(all) : used);
+        return best(state, candidates, 0)
+                .map(first -> ElectionResult.of(state.create(first, epoch, cluster.nowMillis())))
+                .orElseGet(() -> withoutBest(used.isEmpty() ? all : candidates, List.of()));
     }
 
     private static long latest(Stream<ServerReport> servers) {
@@ -178,14 +209,14 @@ public final class PrimaryDecision {
     }
 
     /** If one of the servers was a primary, the others are its standbys, and only it can become the first one. */
-    public static Collection<ServerReport> origins(Collection<ServerReport> servers) {
+    private static Collection<ServerReport> origins(Collection<ServerReport> servers) {
         final List<ServerReport> primaries =
                 servers.stream().filter(server -> server.ownWal() != 0).toList();
         return primaries.isEmpty() ? servers : primaries;
     }
 
     /** Whether a server knows whether it has user data, and the end of its WAL. A delayed standby is never elected. */
-    public static boolean isInspected(ServerReport server) {
+    private static boolean isInspected(ServerReport server) {
         final boolean delayed = server.condition().state() == ServerState.DELAYED;
         return server.userData() != UserData.UNKNOWN && (server.ready() || delayed) && server.promised() > 0;
     }
@@ -194,7 +225,7 @@ public final class PrimaryDecision {
      * Whether servers have copies of the same database. Then at most one of them was a primary, and the others were its
      * standbys. A copy that was promoted has another timeline.
      */
-    public static boolean haveSameOrigin(Collection<ServerReport> servers) {
+    private static boolean haveSameOrigin(Collection<ServerReport> servers) {
         final Optional<WalEnd> last = servers.stream().map(ServerReport::end).max(Comparator.naturalOrder());
         final List<ServerReport> primaries =
                 servers.stream().filter(server -> server.ownWal() != 0).toList();
@@ -239,9 +270,8 @@ public final class PrimaryDecision {
         } else {
             return Optional.empty();
         }
-        final List<ServerReport> candidates = copies(state, cluster)
+        final List<ServerReport> candidates = intact(state, cluster)
                 .filter(server -> server.role() == Role.STANDBY)
-                .filter(server -> server.promotable() && !server.outdated())
                 .toList();
         final boolean winnable = state.lossMax() == FailoverSettings.NO_LOSS
                 ? rules.mayGrant(state.quorums(), nodes(candidates))
@@ -260,10 +290,7 @@ public final class PrimaryDecision {
                 .filter(server -> server.node() != promoted.node())
                 .toList();
         final List<ServerReport> compared = lossless ? decisive(state, counted, others) : counted;
-        return !state.orders().paused()
-                && electable(others).stream()
-                        .anyMatch(server ->
-                                compared.stream().allMatch(other -> rules.isAsAdvanced(server.end(), other.end())));
+        return !state.orders().paused() && electable(others).stream().anyMatch(server -> hasAllData(server, compared));
     }
 
     /** The standbys whose end of the WAL is final. An operator who accepts a loss can also choose an outdated one. */
@@ -292,6 +319,15 @@ public final class PrimaryDecision {
         return cluster.reports().values().stream().filter(state::isComparable);
     }
 
+    /** Whether a server can take part in an election when it has replayed its WAL. */
+    public static boolean isIntact(ServerReport server, FailoverState state) {
+        return server.role() != Role.FAILED && server.promotable() && !server.outdated() && state.isComparable(server);
+    }
+
+    private static Stream<ServerReport> intact(FailoverState state, Cluster cluster) {
+        return cluster.reports().values().stream().filter(server -> isIntact(server, state));
+    }
+
     /** A switchover waits until its target has the complete WAL. */
     private static boolean hasShutDown(FailoverState state, Map<Integer, ServerReport> reports) {
         final int successor = state.orders().successor();
@@ -300,9 +336,50 @@ public final class PrimaryDecision {
                 .anyMatch(server -> server.upstream().ended() == state.epoch());
     }
 
-    private Optional<FailoverState> elect(FailoverState state, Cluster cluster) {
-        final Orders orders = state.orders();
+    private ElectionResult elect(FailoverState state, Cluster cluster) {
         final List<ServerReport> ready = ready(state, cluster);
+        final Optional<FailoverState> granted = grant(state, cluster, ready);
+        if (granted.isEmpty()) {
+            return withoutWinner(state, ready);
+        }
+        if (state.orders().paused()
+                && !state.orders().acceptLoss()
+                && granted.get().primary() != state.lastPrimary()) {
+            return nobody(nodes(ready).contains(state.lastPrimary()) ? Cause.PAUSED_WITH_LESS_DATA : Cause.PAUSED);
+        }
+        return ElectionResult.of(granted.get());
+    }
+
+    /** What the servers that take part lack for an election. */
+    private ElectionResult withoutWinner(FailoverState state, List<ServerReport> ready) {
+        final Set<Integer> present = nodes(ready);
+        if (state.orders().paused() && !present.contains(state.lastPrimary())) {
+            return nobody(Cause.PAUSED);
+        }
+        final List<Integer> missing = state.quorums().stream()
+                .flatMap(quorum -> quorum.servers().stream())
+                .filter(node -> !present.contains(node))
+                .distinct()
+                .sorted()
+                .toList();
+        final boolean enough = state.lossMax() == FailoverSettings.NO_LOSS
+                ? rules.mayGrant(state.quorums(), present)
+                : missing.isEmpty();
+        return enough ? withoutBest(counted(state, ready), missing) : nobody(Cause.REPORTS_MISSING, missing, List.of());
+    }
+
+    /** Enough servers take part. See {@link #best}. */
+    private ElectionResult withoutBest(Collection<ServerReport> servers, List<Integer> missing) {
+        final List<ServerReport> complete =
+                servers.stream().filter(server -> hasAllData(server, servers)).toList();
+        return !complete.isEmpty() && electable(complete).isEmpty()
+                ? nobody(Cause.PRIORITY_ZERO, missing, complete)
+                : nobody(Cause.IN_PROGRESS);
+    }
+
+    /** The state with the winner, if there is one. */
+    private Optional<FailoverState> grant(FailoverState state, Cluster cluster, List<ServerReport> ready) {
+        final Orders orders = state.orders();
         if (orders.acceptLoss()) {
             return electable(ready).stream()
                     .filter(server -> server.node() == orders.successor() && cluster.primaryExpired())
@@ -329,9 +406,7 @@ public final class PrimaryDecision {
                 .filter(server -> orders.paused() || isReliable(server, state, cluster))
                 .toList();
         final List<ServerReport> candidates = decisive(state, complete, reliable);
-        return best(state, candidates, preferred)
-                .filter(winner -> !orders.paused() || winner.node() == state.lastPrimary())
-                .map(winner -> state.grant(winner, cluster.nowMillis()));
+        return best(state, candidates, preferred).map(winner -> state.grant(winner, cluster.nowMillis()));
     }
 
     /**
@@ -355,12 +430,10 @@ public final class PrimaryDecision {
         return mostAdvanced(state, cluster, reliable, preferred)
                 // A primary that has returned has all commits. It is not replaced by a server with less, unless it
                 // crashes again and again.
-                .filter(winner -> restarts >= RESTARTS_MAX
-                        || ready.stream().allMatch(server -> rules.isAsAdvanced(winner.end(), server.end())))
+                .filter(winner -> restarts >= RESTARTS_MAX || hasAllData(winner, ready))
                 .or(() -> mostAdvanced(state, cluster, ready, preferred))
                 // One that has not replayed all of its WAL can have more.
                 .filter(winner -> allReady || isComplete(winner, state))
-                .filter(winner -> !paused || winner.node() == state.lastPrimary())
                 .map(winner -> state.grantAlone(
                         winner,
                         cluster.nowMillis(),
@@ -453,7 +526,11 @@ public final class PrimaryDecision {
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.member().priority())
                         .thenComparing(server -> -server.node()))
-                .filter(winner -> servers.stream().allMatch(server -> rules.isAsAdvanced(winner.end(), server.end())));
+                .filter(winner -> hasAllData(winner, servers));
+    }
+
+    private boolean hasAllData(ServerReport server, Collection<ServerReport> others) {
+        return others.stream().allMatch(other -> rules.isAsAdvanced(server.end(), other.end()));
     }
 
     private int compare(WalEnd one, WalEnd other) {

@@ -148,7 +148,8 @@ final class FailoverLeader {
 
     /** As the leader: what operators see of the servers. */
     synchronized List<ServerStatus> servers(FailoverState state, Set<Integer> members, IntFunction<Obstacle> failures) {
-        return states.see(ServerStatus.of(state, cluster(state, members), names, failures), System.currentTimeMillis());
+        return states.see(
+                ServerStatus.of(decision, state, cluster(state, members), names, failures), System.currentTimeMillis());
     }
 
     /** Learns which timelines the WAL archive has. */
@@ -228,7 +229,7 @@ final class FailoverLeader {
                 served,
                 primary == null ? 0 : primary.serving().oldest(),
                 primary == null ? 0 : primary.serving().unarchived(),
-                NoPrimary.explain(state, cluster(state, members, now), names),
+                NoPrimary.explain(decision, state, cluster(state, members, now), names),
                 restarts.mayRestart(report.node(), restart, running(fresh.keySet()), members, now),
                 servers,
                 states.all(),
@@ -298,7 +299,8 @@ final class FailoverLeader {
                 || isNewDataStarting(state, now)) {
             return Optional.empty();
         }
-        final Optional<FailoverState> next = decision.next(state, cluster(state, members, now));
+        final Optional<FailoverState> next =
+                decision.next(state, cluster(state, members, now)).change();
         if (next.isPresent() && state.primary() != 0) {
             lease.closeUntil(next.get().version());
         }

@@ -33,6 +33,7 @@ import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.SlotName;
 import org.pgraft.database.status.FailoverOverview;
+import org.pgraft.database.status.NoPrimary;
 import org.pgraft.database.status.ServerHealth;
 import org.pgraft.database.status.ServerStatus;
 import org.pgraft.database.status.StandbyFreshness;
@@ -95,6 +96,7 @@ public final class FailoverService {
     private final FailoverReporter reporter;
     private final Rules rules = new Rules();
     private final FailoverPrimary primary;
+    private final PrimaryDecision decision;
     private final FailoverLeader leader;
     private final ServerControl control;
     private final PlannedRestarts restarts;
@@ -196,14 +198,9 @@ public final class FailoverService {
         this.connections = connections;
         connections.onChange(rounds::request);
         placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
+        decision = new PrimaryDecision(rules, settings.afterShutdown());
         leader = new FailoverLeader(
-                new PrimaryDecision(rules, settings.afterShutdown()),
-                names,
-                group::refusesConnections,
-                group::slowDisks,
-                clock,
-                timeouts,
-                rounds::request);
+                decision, names, group::refusesConnections, group::slowDisks, clock, timeouts, rounds::request);
     }
 
     /** Starts the rounds on a thread. */
@@ -316,6 +313,11 @@ public final class FailoverService {
         }
         // Last, because the primary lease does not depend on it.
         reporter.obstacles(explainer.explain(described, seen), clock.nanos());
+    }
+
+    /** Why no primary is elected. */
+    public Obstacle withoutPrimary(FailoverState current, PrimaryDecision.Cluster cluster) {
+        return NoPrimary.explain(decision, current, cluster, names);
     }
 
     /** Why no leader answers. */

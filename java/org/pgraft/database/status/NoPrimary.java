@@ -4,15 +4,13 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.IntFunction;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.CommitQuorum;
-import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.ElectionResult;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.OperatorRequests;
 import org.pgraft.database.rules.Orders;
@@ -23,9 +21,10 @@ import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.settings.FailoverSettings;
-import org.pgraft.shared.postgres.WalEnd;
 
-/** Explains to operators why there is no primary. {@link NoLeader} does so without a Raft leader. Immutable. */
+/**
+ * Puts into words why {@link PrimaryDecision} elects nobody. Without a Raft leader, see {@link NoLeader}. Immutable.
+ */
 public final class NoPrimary {
     private static final Obstacle REPLACED =
             new Obstacle("has no data of this cluster", "{server} copies the next primary.");
@@ -51,130 +50,91 @@ public final class NoPrimary {
      *
      * @param names the names of the nodes
      */
-    public static Obstacle explain(FailoverState state, Cluster cluster, IntFunction<String> names) {
-        return new NoPrimary(state, cluster, names).explain();
+    public static Obstacle explain(
+            PrimaryDecision decision, FailoverState state, Cluster cluster, IntFunction<String> names) {
+        return new NoPrimary(state, cluster, names).explain(decision.next(state, cluster));
     }
 
-    private Obstacle explain() {
-        if (state.epoch() == 0) {
-            return beforeFirstPrimary();
-        }
-        final Cutover cutover = state.orders().cutover();
-        if (state.electing().isPresent() && cutover.phase().isFrozen()) {
-            return new Obstacle(
-                    "the " + cutover.kind().word() + " is in progress",
-                    "Wait. To continue with the old data instead, run SELECT pgraft_cutover_order('cancel').");
-        }
-        if (state.electing().isPresent()) {
-            return explain(
-                    responding(server -> server.ready() && server.promised() == state.epoch() && canWin(server)));
-        }
-        final ServerReport primary = cluster.reports().get(state.primary());
-        if (!cluster.primaryExpired() || (primary != null && primary.promoting() == state.epoch())) {
-            return Obstacle.NONE;
-        }
-        if (state.stopped()) {
-            final String last = names.apply(state.lastPrimary());
-            return new Obstacle(
-                    last + " was shut down, and pgraft.failover_on_shutdown is off",
-                    sentences(
-                            start(last),
-                            candidate()
-                                    .map(name ->
-                                            "To make another server the primary instead, run SELECT pgraft_failover('"
-                                                    + name + "').")
-                                    .orElse("")));
-        }
-        return explain(responding(this::canWin));
+    private Obstacle explain(ElectionResult result) {
+        final List<Integer> missing = result.missing();
+        final List<ServerReport> servers = result.servers();
+        return switch (result.cause()) {
+            case NONE -> Obstacle.NONE;
+            case IN_PROGRESS ->
+                new Obstacle(
+                        state.epoch() == 0 ? "choosing the first primary" : "electing a primary",
+                        "Wait a few seconds.");
+            case MEMBERS_MISSING ->
+                new Obstacle(
+                        waitingFor(missing),
+                        sentences(
+                                hint(missing, missing.size()),
+                                "A new cluster needs all of its members once, with pgraft.failover = on."));
+            case NOT_INSPECTED ->
+                new Obstacle(
+                        "looking for user data on " + names(servers),
+                        Activity.INSPECTING
+                                .condition()
+                                .obstacle()
+                                .of(names(servers))
+                                .hint());
+            case DIFFERENT_DATA ->
+                new Obstacle(
+                        "several servers have different user data: " + names(servers),
+                        "Keep one of them. Stop each other one, move its data directory away, create a new one with"
+                                + " initdb, and start it.");
+            case CUTOVER ->
+                new Obstacle(
+                        "the " + state.orders().cutover().kind().word() + " is in progress",
+                        "Wait. To continue with the old data instead, run SELECT pgraft_cutover_order('cancel').");
+            case SHUT_DOWN -> shutDown();
+            case PAUSED -> paused();
+            case PAUSED_WITH_LESS_DATA ->
+                new Obstacle(
+                        "failover is paused, and " + last() + " has less data than another server", anotherPrimary());
+            case REPORTS_MISSING -> reportsMissing(missing);
+            case PRIORITY_ZERO -> priorityZero(servers, missing);
+        };
     }
 
-    private boolean canWin(ServerReport server) {
-        return server.promotable() && !server.outdated() && state.isComparable(server);
+    private String last() {
+        return names.apply(state.lastPrimary());
     }
 
-    /** @param ready the servers that take part in an election */
-    private Obstacle explain(Set<Integer> ready) {
-        return state.orders().paused() ? pause(ready).orElseGet(() -> election(ready)) : election(ready);
+    private Obstacle shutDown() {
+        final String alternative = candidate()
+                .map(name -> "To make another server the primary instead, run SELECT pgraft_failover('" + name + "').")
+                .orElse("");
+        return new Obstacle(
+                last() + " was shut down, and pgraft.failover_on_shutdown is off",
+                sentences(start(last()), alternative));
     }
 
-    /** During a pause, an election waits for the last primary. */
-    private Optional<Obstacle> pause(Set<Integer> ready) {
-        final String last = names.apply(state.lastPrimary());
+    private Obstacle paused() {
         final ServerReport server = cluster.reports().get(state.lastPrimary());
         if (server == null) {
-            return Optional.of(new Obstacle(
-                    "failover is paused, and " + last + " does not respond", sentences(start(last), anotherPrimary())));
+            return new Obstacle(
+                    "failover is paused, and " + last() + " does not respond",
+                    sentences(start(last()), anotherPrimary()));
         }
-        if (!ready.contains(server.node())) {
-            final Obstacle delay = delay(server).of(last);
-            return Optional.of(new Obstacle(
-                    "failover is paused, and " + last + " is not ready: " + delay.cause(),
-                    sentences(delay.hint(), anotherPrimary())));
-        }
-        return state.electing().isPresent() && state.quorums().stream().allMatch(quorum -> quorum.isCoveredBy(ready))
-                ? Optional.of(new Obstacle(
-                        "failover is paused, and " + last + " has less data than another server", anotherPrimary()))
-                : Optional.empty();
+        final Obstacle delay = delay(server).of(last());
+        return new Obstacle(
+                "failover is paused, and " + last() + " is not ready: " + delay.cause(),
+                sentences(delay.hint(), anotherPrimary()));
     }
 
-    /* ---------- before the first primary ---------- */
-
-    private Obstacle beforeFirstPrimary() {
-        final List<Integer> missing = missing(cluster.members(), responding(server -> true));
-        if (!missing.isEmpty()) {
-            return new Obstacle(
-                    waitingFor(missing),
-                    sentences(
-                            hint(missing, missing.size()),
-                            "A new cluster needs all of its members once, with pgraft.failover = on."));
-        }
-        final List<ServerReport> servers = cluster.reports().values().stream()
-                .filter(server -> !server.member().isWitness())
-                .toList();
-        final List<ServerReport> unknown = servers.stream()
-                .filter(server -> !PrimaryDecision.isInspected(server))
-                .toList();
-        if (!unknown.isEmpty()) {
-            return new Obstacle(
-                    "looking for user data on " + names(unknown),
-                    Activity.INSPECTING
-                            .condition()
-                            .obstacle()
-                            .of(names(unknown))
-                            .hint());
-        }
-        final List<ServerReport> used = servers.stream()
-                .filter(server -> server.userData() == UserData.PRESENT)
-                .toList();
-        return !PrimaryDecision.haveSameOrigin(used)
-                ? new Obstacle(
-                        "several servers have different user data: " + names(used),
-                        "Keep one of them. Stop each other one, move its data directory away, create a new one with"
-                                + " initdb, and start it.")
-                : excluded(used.isEmpty() ? servers : PrimaryDecision.origins(used))
-                        .orElseGet(() -> new Obstacle("choosing the first primary", "Wait a few seconds."));
+    private Obstacle priorityZero(List<ServerReport> complete, List<Integer> missing) {
+        return new Obstacle(
+                "pgraft.failover_priority is 0 on the only servers with all data: " + names(complete),
+                sentences(
+                        "On " + names.apply(complete.get(0).node())
+                                + ", run ALTER SYSTEM SET pgraft.failover_priority = 100, and restart the server.",
+                        missing.isEmpty() ? "" : "It also helps to start " + names.apply(missing.get(0)) + "."));
     }
 
-    /* ---------- elections ---------- */
-
-    /** @param ready the servers that take part */
-    private Obstacle election(Set<Integer> ready) {
-        final Set<Integer> counted = state.quorums().stream()
-                .flatMap(quorum -> quorum.servers().stream())
-                .collect(Collectors.toSet());
-        final List<Integer> missing = missing(counted, ready);
+    private Obstacle reportsMissing(List<Integer> missing) {
         final boolean lossless = state.lossMax() == FailoverSettings.NO_LOSS;
         final int needed = lossless ? needed(missing) : missing.size();
-        if (needed == 0) {
-            final List<ServerReport> reporters = cluster.reports().values().stream()
-                    .filter(server -> counted.contains(server.node()) && ready.contains(server.node()))
-                    .toList();
-            final String alternative =
-                    missing.isEmpty() ? "" : "It also helps to start " + names.apply(missing.get(0)) + ".";
-            return excluded(reporters)
-                    .map(found -> new Obstacle(found.cause(), sentences(found.hint(), alternative)))
-                    .orElseGet(() -> new Obstacle("electing a primary", "Wait a few seconds."));
-        }
         final List<Integer> absent =
                 missing.stream().filter(node -> !isReplaying(node)).toList();
         if (lossless ? needed(absent) == 0 : absent.isEmpty()) {
@@ -191,7 +151,7 @@ public final class NoPrimary {
     /** Whether a server takes part in the election as soon as it has replayed its WAL. */
     private boolean isReplaying(int node) {
         final ServerReport server = cluster.reports().get(node);
-        return server != null && server.role() == Role.STANDBY && canWin(server);
+        return server != null && server.role() == Role.STANDBY && PrimaryDecision.isIntact(server, state);
     }
 
     /** How many of the missing servers an election needs at least. See {@link CommitQuorum#isCoveredBy}. */
@@ -234,23 +194,6 @@ public final class NoPrimary {
                         .orElse("");
     }
 
-    /** Whether only servers with priority 0 have the latest data. */
-    private Optional<Obstacle> excluded(Collection<ServerReport> servers) {
-        final WalEnd latest = servers.stream()
-                .map(ServerReport::end)
-                .max(Comparator.naturalOrder())
-                .orElse(WalEnd.EMPTY);
-        final List<ServerReport> complete =
-                servers.stream().filter(server -> server.end().equals(latest)).toList();
-        return !complete.isEmpty()
-                        && complete.stream().allMatch(server -> server.member().priority() <= 0)
-                ? Optional.of(new Obstacle(
-                        "pgraft.failover_priority is 0 on the only servers with all data: " + names(complete),
-                        "On " + names.apply(complete.get(0).node())
-                                + ", run ALTER SYSTEM SET pgraft.failover_priority = 100, and restart the server."))
-                : Optional.empty();
-    }
-
     /**
      * The server that would lose the fewest commits if an operator makes it the primary. See {@link OperatorRequests}.
      */
@@ -264,22 +207,6 @@ public final class NoPrimary {
     }
 
     /* ---------- missing servers ---------- */
-
-    /** The servers with a condition that can take part in an election soon. */
-    private Set<Integer> responding(Predicate<ServerReport> condition) {
-        return cluster.reports().values().stream()
-                .filter(server -> server.role() != Role.FAILED)
-                .filter(condition)
-                .map(ServerReport::node)
-                .collect(Collectors.toSet());
-    }
-
-    private static List<Integer> missing(Collection<Integer> expected, Set<Integer> present) {
-        return expected.stream()
-                .filter(node -> !present.contains(node))
-                .sorted()
-                .toList();
-    }
 
     /** The names of the servers, and what those of them do that respond. */
     private String waitingFor(List<Integer> missing) {

@@ -17,6 +17,7 @@ import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.Orders;
+import org.pgraft.database.rules.PrimaryDecision;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ServerReport;
@@ -66,8 +67,12 @@ public record ServerStatus(
      * @param failures why the last request to a node has failed; {@link Obstacle#NONE} if it has not
      */
     public static List<ServerStatus> of(
-            FailoverState state, Cluster cluster, IntFunction<String> names, IntFunction<Obstacle> failures) {
-        final Obstacle noPrimary = NoPrimary.explain(state, cluster, names);
+            PrimaryDecision decision,
+            FailoverState state,
+            Cluster cluster,
+            IntFunction<String> names,
+            IntFunction<Obstacle> failures) {
+        final Obstacle noPrimary = NoPrimary.explain(decision, state, cluster, names);
         return cluster.members().stream()
                 .sorted()
                 .map(node -> of(node, state, cluster, names, failures, noPrimary))

@@ -19,7 +19,6 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.database.service.FailoverService;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.FailoverOverview.Election;
-import org.pgraft.database.status.NoPrimary;
 import org.pgraft.database.status.ServerStatus;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.PgraftException;
@@ -53,8 +52,7 @@ final class OperatorRequestHandler {
         this.enabled = enabled;
         this.failover = failover;
         this.names = names;
-        requests =
-                new OperatorRequests(new Rules(), names, (state, cluster) -> NoPrimary.explain(state, cluster, names));
+        requests = new OperatorRequests(new Rules(), names, failover::withoutPrimary);
     }
 
     /** The {@link ServerStatus#row} of each server. Empty if failover is turned off. */

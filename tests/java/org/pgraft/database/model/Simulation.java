@@ -280,7 +280,8 @@ class Simulation {
     private void coordinate(boolean faults) {
         final PrimaryDecision.Cluster cluster = cluster(faults);
         final ServerReport primary = cluster.reports().get(state.primary());
-        final Optional<FailoverState> next = primaryDecision.next(state, cluster);
+        final Optional<FailoverState> next =
+                primaryDecision.next(state, cluster).change();
         final boolean served = admitted && primary != null && primary.leads(state.epoch()) && state.lastOutageUnknown();
         propose(next.isEmpty() && served ? Optional.of(state.withOutage(0)) : next);
     }

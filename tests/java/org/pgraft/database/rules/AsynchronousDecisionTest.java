@@ -23,7 +23,8 @@ final class AsynchronousDecisionTest extends PrimaryDecisionFixture {
         assertEquals(false, decide());
         assertEquals(
                 "waiting for n1; the others may lack more than pgraft.maximum_lag",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
 
         written = new WalEnd(2, 550);
         decide();

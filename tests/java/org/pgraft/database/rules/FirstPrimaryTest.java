@@ -23,6 +23,7 @@ final class FirstPrimaryTest {
     private static final Set<Integer> ALL = Set.of(1, 2, 3);
     private static final int STANDBY = 0;
 
+    private final PrimaryDecision decision = new PrimaryDecision(new Rules(), true);
     private final Map<Integer, ServerReport> reports = new HashMap<>();
     private FailoverState state = FailoverState.INITIAL;
 
@@ -47,7 +48,7 @@ final class FirstPrimaryTest {
 
     /** Returns the first primary, 0 if there is none. */
     private int elect() {
-        new PrimaryDecision(new Rules(), true).next(state, cluster()).ifPresent(next -> state = next);
+        decision.next(state, cluster()).change().ifPresent(next -> state = next);
         return state.primary();
     }
 
@@ -104,7 +105,8 @@ final class FirstPrimaryTest {
         assertEquals(0, elect());
         assertEquals(
                 "pgraft.failover_priority is 0 on the only servers with all data: n1",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
 
         report(1, 5, UserData.NONE, 500);
         assertEquals(3, elect());
@@ -151,7 +153,8 @@ final class FirstPrimaryTest {
         assertEquals(0, elect());
         assertEquals(
                 "pgraft.failover_priority is 0 on the only servers with all data: n2",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
     }
 
     @Test
@@ -163,7 +166,8 @@ final class FirstPrimaryTest {
         assertEquals(0, elect());
         assertEquals(
                 "several servers have different user data: n1, n2",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
     }
 
     @Test
@@ -196,7 +200,8 @@ final class FirstPrimaryTest {
         assertEquals(0, elect());
         assertEquals(
                 "looking for user data on n3",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
         assertEquals(Optional.empty(), state.electing());
     }
 }

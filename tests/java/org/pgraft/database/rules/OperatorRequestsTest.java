@@ -39,8 +39,11 @@ final class OperatorRequestsTest {
     private static final Set<Integer> ALL = Set.of(1, 2, 3);
     private static final long MB = 1 << 20;
 
+    private final PrimaryDecision decision = new PrimaryDecision(new Rules(), true);
     private final OperatorRequests requests = new OperatorRequests(
-            new Rules(), node -> "n" + node, (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node));
+            new Rules(),
+            node -> "n" + node,
+            (known, cluster) -> NoPrimary.explain(decision, known, cluster, node -> "n" + node));
     private final Map<Integer, ServerReport> reports = new HashMap<>();
     private final Set<Integer> connected = new HashSet<>(Set.of(2, 3));
     private FailoverState state;
@@ -359,7 +362,7 @@ final class OperatorRequestsTest {
     }
 
     private List<String> synchronous() {
-        return ServerStatus.of(state, cluster(), node -> "n" + node, node -> Obstacle.NONE).stream()
+        return ServerStatus.of(decision, state, cluster(), node -> "n" + node, node -> Obstacle.NONE).stream()
                 .filter(server -> server.synchronous().orElse(false))
                 .map(ServerStatus::name)
                 .toList();
@@ -390,7 +393,7 @@ final class OperatorRequestsTest {
     }
 
     private List<String> status() {
-        return ServerStatus.of(state, cluster(), node -> "n" + node, node -> Obstacle.NONE).stream()
+        return ServerStatus.of(decision, state, cluster(), node -> "n" + node, node -> Obstacle.NONE).stream()
                 .map(server -> String.join(
                         " ",
                         server.name(),
@@ -403,7 +406,8 @@ final class OperatorRequestsTest {
 
     @Test
     void when_a_person_asks_then_the_overview_shows_what_is_known_now() throws PgraftException {
-        final List<ServerStatus> servers = ServerStatus.of(state, cluster(), node -> "n" + node, node -> Obstacle.NONE);
+        final List<ServerStatus> servers =
+                ServerStatus.of(decision, state, cluster(), node -> "n" + node, node -> Obstacle.NONE);
         final ByteBuffer answer =
                 Row.response(servers.stream().map(ServerStatus::row).toList());
         final List<Map<String, String>> rows = Row.decodeAll(answer);

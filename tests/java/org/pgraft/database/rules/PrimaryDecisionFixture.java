@@ -77,7 +77,7 @@ abstract class PrimaryDecisionFixture {
 
     /** Applies the next decision. Returns false if there is none. */
     boolean decide() {
-        final Optional<FailoverState> next = decision.next(state, cluster());
+        final Optional<FailoverState> next = decision.next(state, cluster()).change();
         next.ifPresent(changed -> state = changed);
         return next.isPresent();
     }

@@ -144,7 +144,8 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         assertEquals(false, decide());
         assertEquals(
                 "pgraft.failover_priority is 0 on the only servers with all data: n2",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
 
         report(1, Role.STANDBY, new WalEnd(2, 500), Upstream.NONE);
         decide();
@@ -217,20 +218,23 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         report(2, Role.STANDBY, new WalEnd(2, 600), new Upstream(false, 2));
         primaryExpired = true;
         final PrimaryDecision patient = new PrimaryDecision(new Rules(), false);
-        final FailoverState stopped = patient.next(state, cluster()).orElseThrow();
+        final FailoverState stopped = patient.next(state, cluster()).change().orElseThrow();
         assertEquals(Optional.empty(), stopped.electing());
 
         report(2, Role.STANDBY, new WalEnd(2, 600), Upstream.NONE);
-        assertEquals(Optional.empty(), patient.next(stopped, cluster()), "the standbys have restarted");
+        assertEquals(Optional.empty(), patient.next(stopped, cluster()).change(), "the standbys have restarted");
         assertEquals(
                 "n1 was shut down, and pgraft.failover_on_shutdown is off",
-                NoPrimary.explain(stopped, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(patient, stopped, cluster(), node -> "n" + node)
+                        .cause());
         assertEquals(
                 Optional.of(Reason.SWITCHOVER),
                 patient.next(stopped.withOrders(stopped.orders().withSuccessor(2, false)), cluster())
+                        .change()
                         .flatMap(FailoverState::electing));
         assertEquals(
-                Optional.of(Reason.SHUT_DOWN), decision.next(stopped, cluster()).flatMap(FailoverState::electing));
+                Optional.of(Reason.SHUT_DOWN),
+                decision.next(stopped, cluster()).change().flatMap(FailoverState::electing));
     }
 
     @Test
@@ -241,11 +245,11 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         state = state.grant(reports.get(3), 0).withOutage(0);
         ALL.forEach(node -> report(node, Role.STANDBY, new WalEnd(3, 700), Upstream.NONE));
 
-        state = patient.next(state, cluster()).orElseThrow();
+        state = patient.next(state, cluster()).change().orElseThrow();
         assertEquals(Optional.of(Reason.RESTARTED), state.electing());
         promise();
 
-        assertEquals(3, patient.next(state, cluster()).orElseThrow().primary());
+        assertEquals(3, patient.next(state, cluster()).change().orElseThrow().primary());
     }
 
     /**
@@ -301,7 +305,10 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
     void when_only_the_server_that_is_being_promoted_has_all_data_then_it_is_not_interrupted() {
         promoteSlowly(new WalEnd(2, 400));
         assertEquals(false, decide());
-        assertEquals("", NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+        assertEquals(
+                "",
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
 
         promise();
         decide();
@@ -356,13 +363,15 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
         assertEquals(false, decide());
         assertEquals(
                 "failover is paused, and n1 does not respond",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
 
         report(1, Role.STANDBY, new WalEnd(2, 400), Upstream.NONE);
         assertEquals(false, decide());
         assertEquals(
                 "failover is paused, and n1 has less data than another server",
-                NoPrimary.explain(state, cluster(), node -> "n" + node).cause());
+                NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
+                        .cause());
     }
 
     @Test

@@ -20,6 +20,7 @@ public final class ThreeServers {
 
     public final Map<Integer, ServerReport> reports = new TreeMap<>();
     public final Map<Integer, Lacks> lacks = new HashMap<>();
+    public PrimaryDecision decision = new PrimaryDecision(new Rules(), true);
     public FailoverState state = FailoverState.INITIAL;
     public boolean expired = true;
 
@@ -55,6 +56,7 @@ public final class ThreeServers {
     }
 
     public void shutDownPrimary() {
+        decision = new PrimaryDecision(new Rules(), false);
         state = state.withStopped();
     }
 

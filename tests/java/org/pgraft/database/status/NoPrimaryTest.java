@@ -35,7 +35,7 @@ final class NoPrimaryTest {
     private final ThreeServers servers = new ThreeServers();
 
     private Obstacle obstacle() {
-        return NoPrimary.explain(servers.state, servers.cluster(), node -> "n" + node);
+        return NoPrimary.explain(servers.decision, servers.state, servers.cluster(), node -> "n" + node);
     }
 
     /** Carries out the call of {@code pgraft_failover()} in a hint. */
@@ -45,7 +45,7 @@ final class NoPrimaryTest {
         new OperatorRequests(
                         new Rules(),
                         node -> "n" + node,
-                        (known, cluster) -> NoPrimary.explain(known, cluster, node -> "n" + node))
+                        (known, cluster) -> NoPrimary.explain(servers.decision, known, cluster, node -> "n" + node))
                 .check(
                         new Order(Kind.FAILOVER, call.group(1), call.group(2) != null),
                         servers.state,
@@ -169,7 +169,9 @@ final class NoPrimaryTest {
 
     @Test
     void when_only_a_server_with_priority_0_has_all_data_then_the_hint_changes_that() {
+        servers.openElection();
         servers.report(2, Role.STANDBY, 0, 500);
+        servers.report(3, Role.STANDBY, 100, 400);
         assertEquals(
                 new Obstacle(
                         "pgraft.failover_priority is 0 on the only servers with all data: n2",
@@ -211,6 +213,14 @@ final class NoPrimaryTest {
         servers.state = servers.state.withOrders(servers.state.orders().withMode(Mode.DISABLED));
         servers.reports.remove(1);
         follow(obstacle().hint());
+    }
+
+    @Test
+    void when_the_last_primary_wins_during_a_pause_then_it_is_not_said_to_have_less_data() {
+        servers.state = servers.state.withOrders(servers.state.orders().withMode(Mode.PAUSED));
+        servers.openElection();
+        ALL.forEach(node -> servers.report(node, Role.STANDBY, 100, 500));
+        assertEquals("electing a primary", obstacle().cause());
     }
 
     @Test

@@ -118,14 +118,15 @@ final class ServerStatusTest {
     }
 
     private List<String> states() {
-        return ServerStatus.of(servers.state, servers.cluster(), node -> "n" + node, node -> failure).stream()
+        return ServerStatus.of(servers.decision, servers.state, servers.cluster(), node -> "n" + node, node -> failure)
+                .stream()
                 .map(server -> server.condition().state().word() + " "
                         + server.condition().obstacle().cause())
                 .toList();
     }
 
     private String hint(int server) {
-        return ServerStatus.of(servers.state, servers.cluster(), node -> "n" + node, node -> failure)
+        return ServerStatus.of(servers.decision, servers.state, servers.cluster(), node -> "n" + node, node -> failure)
                 .get(server)
                 .condition()
                 .obstacle()
