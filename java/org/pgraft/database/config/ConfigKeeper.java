@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Threads: the rounds of failover call {@link #follow}. Any thread may call the other methods, and none blocks. All
  * files are used by one thread, which starts when it is first needed.
  */
-public final class ConfigKeeper implements AutoCloseable {
+public final class ConfigKeeper implements ServerConfig, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigKeeper.class);
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_MILLIS = 5;
@@ -60,15 +60,6 @@ public final class ConfigKeeper implements AutoCloseable {
     private Task task;
 
     private long taskNanos;
-
-    /**
-     * The result of the last attempt.
-     *
-     * @param restart id of the rolling restart for which the start was tried; 0 for none
-     * @param error why the server does not use this version completely, or would not start; empty if it does
-     * @param written whether this engine has changed a file
-     */
-    public record Outcome(long version, long restart, String error, boolean written) {}
 
     /** Everything that requires another look at the files if it changes. */
     private record Task(
@@ -93,7 +84,7 @@ public final class ConfigKeeper implements AutoCloseable {
         }
     }
 
-    /** Sets what to call when {@link #follow} is due. */
+    @Override
     public void onChange(Runnable requestRound) {
         changed = requestRound;
     }
@@ -118,7 +109,7 @@ public final class ConfigKeeper implements AutoCloseable {
         }
     }
 
-    /** Whether the cluster has a configuration. */
+    @Override
     public boolean exists() {
         return store.version() > 0;
     }
@@ -128,12 +119,12 @@ public final class ConfigKeeper implements AutoCloseable {
         return caughtUp && outcome.version() == store.version();
     }
 
-    /** Whether the server cannot use it. */
+    @Override
     public boolean hasFailed() {
         return outcome.version() > 0 && !outcome.error().isEmpty();
     }
 
-    /** Whether the server delays its replay. */
+    @Override
     public boolean isDelayed() {
         return settings.failover().priority() == 0
                 && !ServerSetting.parse(settings.serverSettings())
@@ -142,13 +133,7 @@ public final class ConfigKeeper implements AutoCloseable {
                         .equals("0");
     }
 
-    /**
-     * Begins the work that is due. Returns the result for the stored version, as soon as there is one.
-     *
-     * @param restart id of the rolling restart that waits for this server, or 0. Settings that have failed then get
-     *     another chance
-     * @param first whether this is the first primary of the cluster
-     */
+    @Override
     public Optional<Outcome> follow(ServerReport own, long restart, boolean first) {
         final boolean adopts = own.serving().admitted() && (first || settings.configVersion() != 0);
         final long version = store.version();

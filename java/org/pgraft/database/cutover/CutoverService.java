@@ -1,53 +1,30 @@
 package org.pgraft.database.cutover;
 
-import java.io.IOException;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
-import org.pgraft.database.cutover.restore.BackupWatch;
-import org.pgraft.database.cutover.restore.Restore;
 import org.pgraft.database.cutover.upgrade.Aftercare;
-import org.pgraft.database.cutover.upgrade.CatalogSource;
-import org.pgraft.database.cutover.upgrade.DebianStart;
-import org.pgraft.database.cutover.upgrade.Rollback;
-import org.pgraft.database.cutover.upgrade.Upgrade;
-import org.pgraft.database.cutover.work.Job;
-import org.pgraft.database.cutover.work.Procedure;
 import org.pgraft.database.cutover.work.Result;
-import org.pgraft.database.cutover.work.TableSample;
-import org.pgraft.database.datadir.ServerFiles;
-import org.pgraft.database.datadir.SpaceWatch;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.LeaderView;
-import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.node.runtime.EngineThreads;
-import org.pgraft.node.settings.Settings;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Takes the steps of this server in a cutover, as {@link CutoverDecision} decides them.
  *
- * <p>Threads: the rounds of failover call the methods, and none blocks. One more thread runs one task at a time. It
- * starts when it is first needed.
+ * <p>Threads: the rounds of failover call the methods, and none blocks. {@link CutoverWork} runs the tasks.
  */
-public final class CutoverService implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(CutoverService.class);
+public final class CutoverService {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** Clients do not wait longer for the statistics, whatever hangs. */
@@ -73,19 +50,13 @@ public final class CutoverService implements AutoCloseable {
         static final Wish NONE = new Wish(Optional.empty(), Restart.NO, false);
     }
 
-    private record Attempt(
-            long cutover, Task task, Future<?> running, CompletableFuture<Result> result, long begunNanos) {}
+    private record Attempt(long cutover, Task task, CompletableFuture<Result> result, long begunNanos) {}
 
-    private final Supplier<Settings> settings;
+    private final CutoverWork work;
     private final BooleanSupplier cancelRebuild;
     private final Consumer<Boolean> expectRestarts;
-    private final Supplier<String> memberRole;
-    private final int release;
-    private final Rules rules = new Rules();
+    private final Rules rules;
     private final CutoverTimes times = new CutoverTimes();
-    private final ExecutorService thread = EngineThreads.single("pgraft-cutover");
-    private final BackupWatch backups = new BackupWatch();
-    private final Upgrade upgrade;
 
     private volatile Runnable changed = () -> {};
 
@@ -93,10 +64,6 @@ public final class CutoverService implements AutoCloseable {
     private Attempt attempt;
 
     private boolean busy;
-
-    /** Empty until there has been a cutover, and on other systems. */
-    private Optional<DebianStart> debian = Optional.empty();
-
     private boolean standbyKept;
 
     /** Why the server could not get its new files, or cannot read them. */
@@ -105,23 +72,13 @@ public final class CutoverService implements AutoCloseable {
     /**
      * @param cancelRebuild ends a copy of the primary, and returns true when none can replace the files any more
      * @param expectRestarts receives whether a majority of the members restarts
-     * @param memberRole the role with which the members log in; empty if the settings name it
      */
     public CutoverService(
-            Supplier<Settings> settings,
-            CatalogSource catalogs,
-            BooleanSupplier cancelRebuild,
-            Consumer<Boolean> expectRestarts,
-            Supplier<String> memberRole)
-            throws IOException {
-        this.settings = settings;
+            Rules rules, CutoverWork work, BooleanSupplier cancelRebuild, Consumer<Boolean> expectRestarts) {
+        this.rules = rules;
+        this.work = work;
         this.cancelRebuild = cancelRebuild;
         this.expectRestarts = expectRestarts;
-        this.memberRole = memberRole;
-        upgrade = new Upgrade(catalogs);
-        release = settings.get().failover().enabled()
-                ? Integer.parseInt(new ServerFiles(settings.get().pgdata()).version())
-                : 0;
     }
 
     /** Sets what to call when a task has ended. */
@@ -143,19 +100,21 @@ public final class CutoverService implements AutoCloseable {
             boolean ledElsewhere,
             Consumer<FailoverState> propose,
             long nowNanos) {
-        if (!own.member().isWitness()) {
-            backups.round(settings.get(), state, nowNanos);
-        }
+        work.watchBackups(own, state, nowNanos);
         final Cutover cutover = state.orders().cutover();
         if (cutover.id() == 0) {
             return Wish.NONE;
         }
         if (attempt == null) {
-            debian = DebianStart.of(settings.get());
+            work.inspectInstallation();
         }
         standbyKept = state.origin().kept() != 0;
         final CutoverDecision decision = new CutoverDecision(
-                rules, state, members, own, times.see(state, seen, members, release, upgrade.cannotLink(), nowNanos));
+                rules,
+                state,
+                members,
+                own,
+                times.see(state, seen, members, work.release(), work.cannotLink(), nowNanos));
         expectRestarts.accept(state.awaitsNewData());
         final Task task = decision.task();
         final Optional<Result> result = task == Task.NONE ? Optional.empty() : advance(task, state, own, nowNanos);
@@ -198,85 +157,9 @@ public final class CutoverService implements AutoCloseable {
         if (task.switches() && !cancelRebuild.getAsBoolean()) {
             return Optional.empty();
         }
-        if (attempt != null) {
-            attempt.running().cancel(true);
-        }
-        final Job job = new Job(
-                settings.get(),
-                release,
-                memberRole.get(),
-                state,
-                own,
-                task.switches() ? state.origin().cutover() : id);
-        final CompletableFuture<Result> result = new CompletableFuture<>();
-        attempt = new Attempt(
-                id,
-                task,
-                thread.submit(() -> {
-                    result.complete(run(task, job));
-                    changed.run();
-                }),
-                result,
-                nowNanos);
+        attempt = new Attempt(id, task, work.begin(task, state, own), nowNanos);
+        attempt.result().thenRun(changed);
         return Optional.empty();
-    }
-
-    private Result run(Task task, Job job) {
-        final long begun = System.nanoTime();
-        try {
-            perform(task, job);
-        } catch (IOException | RuntimeException e) {
-            job.failed(e);
-        } catch (InterruptedException e) {
-            job.error("was interrupted", "");
-        }
-        final String name = task.name().toLowerCase(Locale.ROOT);
-        LOG.info(
-                "task \"{}\" of the cutover took {} ms",
-                name,
-                TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun));
-        job.result().findings().stream()
-                .filter(Finding::isError)
-                .forEach(error -> LOG.warn("task \"{}\" of the cutover has failed: {}", name, error.message()));
-        return job.result();
-    }
-
-    private void perform(Task task, Job job) throws IOException, InterruptedException {
-        final Origin origin = job.state().origin();
-        final Procedure procedure =
-                switch (task.switches() ? origin.kind() : job.cutover().kind()) {
-                    case UPGRADE -> upgrade;
-                    case RESTORE -> new Restore();
-                    case ROLLBACK -> new Rollback();
-                };
-        switch (task) {
-            case NONE -> throw new IllegalArgumentException();
-            case CHECK -> {
-                // If this cutover is canceled, the last one continues with its folders.
-                if (!job.state().awaitsNewData()) {
-                    job.folders().clean(origin.cutover());
-                }
-                procedure.check(job);
-            }
-            case PREPARE ->
-                SpaceWatch.forClients(job.folders().files())
-                        .run("the " + job.cutover().kind().word(), () -> procedure.prepare(job));
-            case FLUSH -> upgrade.flush(job);
-            case CONVERT -> procedure.convert(job);
-            case LINK -> upgrade.link(job);
-            case SWITCH -> procedure.switchFiles(job);
-            case SWITCH_EMPTY -> upgrade.switchToEmpty(job);
-            case ANALYZE -> new Aftercare(job).analyze();
-            case FINISH -> procedure.finish(job);
-            case VERIFY -> new TableSample(job).read();
-            case CLEAN, CLEAN_ALL -> {
-                job.folders().clean(task == Task.CLEAN ? origin.cutover() : 0);
-                final Optional<DebianStart> start = DebianStart.of(job.settings());
-                if (start.isPresent()) {
-                    start.get().removeUnusedLauncher(release);
-                }
-            }
-        }
     }
 
     /** Replaces a condition if the server cannot get or read its new files. Warns of an outdated name on Debian. */
@@ -284,13 +167,6 @@ public final class CutoverService implements AutoCloseable {
         return failure.map(found -> new Condition(
                         found.message().startsWith(Finding.UNVERIFIED) ? condition.state() : ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
-                .or(() -> debian.map(start -> start.explain(condition, release, standbyKept)))
-                .orElse(condition);
-    }
-
-    @Override
-    public void close() {
-        backups.close();
-        thread.shutdownNow();
+                .orElseGet(() -> work.explain(condition, standbyKept));
     }
 }

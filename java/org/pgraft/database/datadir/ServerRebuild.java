@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: one thread at a time calls the methods. A thread of its own runs one task at a time.
  */
-public final class ServerRebuild implements AutoCloseable {
+public final class ServerRebuild implements Rebuild, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerRebuild.class);
 
     /** After so many attempts without success, the server takes a copy. */
@@ -146,14 +146,7 @@ public final class ServerRebuild implements AutoCloseable {
         }
     }
 
-    /**
-     * Prepares the removal of the WAL that the primary does not have. It runs at the next restart. If it has failed
-     * before, the server takes a copy instead.
-     *
-     * @param primary connection string of the primary
-     * @param end end of the server's WAL
-     * @return true if the server must restart now
-     */
+    @Override
     public boolean rewind(String primary, WalEnd end, FailoverState current) {
         if (rewinds >= REWINDS_MAX) {
             return copy(primary, Optional.of(end), current);
@@ -175,13 +168,7 @@ public final class ServerRebuild implements AutoCloseable {
         return planned;
     }
 
-    /**
-     * Starts or continues a copy of the primary, while the server runs.
-     *
-     * @param primary connection string of the primary
-     * @param end see {@link ReplacedFiles#end}
-     * @return true if the copy is complete and the server must restart now to use it
-     */
+    @Override
     public boolean copy(String primary, Optional<WalEnd> end, FailoverState current) {
         replaced = end;
         state = current;
@@ -220,13 +207,7 @@ public final class ServerRebuild implements AutoCloseable {
         }
     }
 
-    /**
-     * Counts the commits that the primary does not have, before they are removed.
-     *
-     * @param from the position at which the primary's timeline forked
-     * @param to end of this server's WAL
-     * @return the number, or {@link Promotion#UNCOUNTABLE}; empty until it is known
-     */
+    @Override
     public OptionalLong lostCommits(long timeline, long from, long to) {
         if (from >= to) {
             return OptionalLong.of(0);
@@ -259,11 +240,7 @@ public final class ServerRebuild implements AutoCloseable {
         LOG.info("restarting the server to change its data directory");
     }
 
-    /**
-     * Ends a rebuild, because this server becomes the primary.
-     *
-     * @return true if the next start of the server changes no files
-     */
+    @Override
     public boolean cancel() {
         if ((task.isDone() || deleting) && !planned && !copied) {
             // Another attempt to delete files would mark the primary as a standby.
@@ -283,14 +260,12 @@ public final class ServerRebuild implements AutoCloseable {
         copied = false;
     }
 
-    /** Whether the server runs with a new copy and has not yet streamed from the primary. */
+    @Override
     public boolean copied() {
         return copied;
     }
 
-    /**
-     * Called when the server streams from the primary. Replaced files are deleted if {@link ReplacedFiles} permits it.
-     */
+    @Override
     public void following(FailoverState current) {
         // An election can have been found to have lost no commits.
         final boolean changed = !current.promotions().equals(state.promotions());
@@ -334,7 +309,7 @@ public final class ServerRebuild implements AutoCloseable {
         }
     }
 
-    /** What is being done, or has failed; empty if nothing. */
+    @Override
     public Optional<Condition> progress() {
         return progress;
     }

@@ -1,10 +1,13 @@
 package org.pgraft.database.service;
 
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.node.protocol.Request;
+import org.pgraft.store.VersionedRecord;
 
 /** How failover reaches the Raft group. Implementations are thread-safe and never block. */
 public interface ClusterAccess {
@@ -21,6 +24,18 @@ public interface ClusterAccess {
 
     /** Appends a request to the log. */
     CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos);
+
+    /** The state of failover that this node has applied; empty while a snapshot is being installed. */
+    Optional<VersionedRecord> stored();
+
+    /** The leader lease of this node. */
+    LeaderLease lease();
+
+    /** Transfers the Raft leadership to a node; with 0, to any other member. */
+    void transferLeadership(int node);
+
+    /** The names of the nodes. */
+    NodeNames names();
 
     /** Node ids of the members. */
     Set<Integer> members();

@@ -14,7 +14,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.connections.ConnectionWatch;
-import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PostgresServer;
@@ -49,7 +49,7 @@ final class Explainer {
 
     private final ServerReport.Member self;
     private final PostgresServer server;
-    private final ServerRebuild rebuild;
+    private final Rebuild rebuild;
     private final ConnectionWatch connections;
     private final PrimaryHost primaryHost;
     private final ClusterAccess group;
@@ -70,20 +70,17 @@ final class Explainer {
 
     Explainer(
             ServerReport.Member self,
-            PostgresServer server,
-            ServerRebuild rebuild,
-            ConnectionWatch connections,
+            LocalServer local,
             PrimaryHost primaryHost,
             ClusterAccess group,
-            IntFunction<String> names,
             BootClock clock) {
         this.self = self;
-        this.server = server;
-        this.rebuild = rebuild;
-        this.connections = connections;
+        this.server = local.postgres();
+        this.rebuild = local.rebuild();
+        this.connections = local.connections();
         this.primaryHost = primaryHost;
         this.group = group;
-        this.names = names;
+        this.names = group.names();
         this.clock = clock;
     }
 

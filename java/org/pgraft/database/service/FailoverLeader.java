@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.database.condition.Obstacle;
@@ -65,6 +66,7 @@ final class FailoverLeader {
     private final IntPredicate ended;
     private final Supplier<Set<Integer>> slowDisks;
     private final BootClock clock;
+    private final LongSupplier wallMillis;
     private final PrimaryLease lease;
 
     /**
@@ -115,6 +117,7 @@ final class FailoverLeader {
             IntPredicate ended,
             Supplier<Set<Integer>> slowDisks,
             BootClock clock,
+            LongSupplier wallMillis,
             PrimaryLease.Timeouts timeouts,
             Runnable requestRound) {
         this.decision = decision;
@@ -122,6 +125,7 @@ final class FailoverLeader {
         this.ended = ended;
         this.slowDisks = slowDisks;
         this.clock = clock;
+        this.wallMillis = wallMillis;
         this.lease = new PrimaryLease(timeouts, clock.nanos());
         this.reportNanos = Math.max(timeouts.silenceNanos(), REPORT_NANOS_MIN);
         this.requestRound = requestRound;
@@ -149,7 +153,7 @@ final class FailoverLeader {
     /** As the leader: what operators see of the servers. */
     synchronized List<ServerStatus> servers(FailoverState state, Set<Integer> members, IntFunction<Obstacle> failures) {
         return states.see(
-                ServerStatus.of(decision, state, cluster(state, members), names, failures), System.currentTimeMillis());
+                ServerStatus.of(decision, state, cluster(state, members), names, failures), wallMillis.getAsLong());
     }
 
     /** Learns which timelines the WAL archive has. */
@@ -417,7 +421,7 @@ final class FailoverLeader {
                 members,
                 checked,
                 leaseState(state, now) == PrimaryLease.State.LOST,
-                System.currentTimeMillis(),
+                wallMillis.getAsLong(),
                 elections.ages(now),
                 written,
                 archived);

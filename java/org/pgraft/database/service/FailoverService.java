@@ -9,15 +9,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
-import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.FailoverState;
@@ -45,7 +43,6 @@ import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EventSink;
 import org.pgraft.node.runtime.HostNames;
 import org.pgraft.node.settings.FailoverSettings;
-import org.pgraft.store.Store;
 import org.pgraft.store.VersionedRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,11 +78,10 @@ public final class FailoverService {
 
     private final FailoverSettings settings;
     private final PostgresServer server;
-    private final ServerRebuild rebuild;
+    private final Rebuild rebuild;
     private final ConnectionWatch connections;
     private final ArchivedTimelines archive;
     private final RestoreWatch restores;
-    private final Supplier<Optional<Store>> store;
     private final LeaderLease lease;
     private final ClusterAccess group;
     private final BootClock clock;
@@ -94,7 +90,6 @@ public final class FailoverService {
     private record Observed(ServerReport server, boolean readable, FailoverState state) {}
 
     private final FailoverReporter reporter;
-    private final Rules rules = new Rules();
     private final FailoverPrimary primary;
     private final PrimaryDecision decision;
     private final FailoverLeader leader;
@@ -120,87 +115,83 @@ public final class FailoverService {
     private volatile Observed observed;
 
     /**
+     * What does not change while the engine runs.
+     *
      * @param self the server of this node
-     * @param rebuild replaces or rewinds the data of the server
-     * @param archive finds the timelines in the WAL archive
-     * @param restores finds out whether the files of the server went back in time
-     * @param transferLeadership transfers the Raft leadership to a node
      * @param leaseMillis duration of the primary lease
      * @param electionMillis the election timeout
+     */
+    public record Options(
+            ServerReport.Member self, FailoverSettings settings, long leaseMillis, long electionMillis, Rules rules) {}
+
+    /**
+     * @param wallMillis milliseconds since 1970, for the times that people read
      * @param events receives changes of the primary
      */
     public FailoverService(
-            ServerReport.Member self,
-            NodeNames names,
-            FailoverSettings settings,
-            PostgresServer server,
-            ServerRebuild rebuild,
-            ConnectionWatch connections,
-            ArchivedTimelines archive,
-            RestoreWatch restores,
-            ConfigKeeper config,
-            CutoverService cutovers,
-            Supplier<Optional<Store>> store,
-            LeaderLease lease,
+            Options options,
+            LocalServer local,
             ClusterAccess group,
-            IntConsumer transferLeadership,
             BootClock clock,
-            long leaseMillis,
-            long electionMillis,
+            LongSupplier wallMillis,
             EventSink events) {
-        this.self = self;
-        this.names = names;
+        this.self = options.self();
+        this.names = group.names();
         this.ownSlot = SlotName.of(self.node(), names.configured(self.node()));
-        this.settings = settings;
-        this.server = server;
-        this.rebuild = rebuild;
-        this.archive = archive;
-        this.restores = restores;
-        this.store = store;
-        this.lease = lease;
+        this.settings = options.settings();
+        this.server = local.postgres();
+        this.rebuild = local.rebuild();
+        this.archive = local.archive();
+        this.restores = local.restores();
+        this.cutovers = local.cutovers();
+        this.connections = local.connections();
+        this.lease = group.lease();
         this.group = group;
         this.clock = clock;
         rounds = new Rounds(this::round, clock);
-        final PrimaryLease.Timeouts timeouts =
-                PrimaryLease.Timeouts.ofMillis(leaseMillis, electionMillis, settings.fenceWaitMillis());
+        final PrimaryLease.Timeouts timeouts = PrimaryLease.Timeouts.ofMillis(
+                options.leaseMillis(), options.electionMillis(), settings.fenceWaitMillis());
         reports = new ReportSender(
                 group, settings.enabled() ? timeouts.electionNanos() / 2 : REPORT_NANOS, rounds::request);
         primaryHost =
                 new PrimaryHost(settings, group::replicationRole, ownSlot, HostNames.KNOWN, rounds::request, clock);
-        explainer = new Explainer(self, server, rebuild, connections, primaryHost, group, names, clock);
+        explainer = new Explainer(self, local, primaryHost, group, clock);
         reporter = new FailoverReporter(events, names);
-        primary = new FailoverPrimary(settings, server, rules, names, clock);
+        primary = new FailoverPrimary(settings, server, options.rules(), names, clock);
         final HandOver handOver = new HandOver(
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
                 node -> !server.isStopping() && isBehind(node),
-                transferLeadership,
+                group::transferLeadership,
                 clock);
         control = new ServerControl(
                 self.node(),
                 settings,
-                server,
-                rebuild,
-                restores,
+                local,
                 primaryHost,
                 handOver,
                 reporter,
-                new ServerDecision(rules),
+                new ServerDecision(options.rules()),
                 () -> view.mayRestart() || group.isLearner(self.node()),
                 this::isBehind,
                 this::propose,
                 clock);
-        restarts = new PlannedRestarts(server, config, group, this::propose);
-        config.onChange(rounds::request);
-        this.cutovers = cutovers;
+        restarts = new PlannedRestarts(server, local.config(), group, this::propose);
+        local.config().onChange(rounds::request);
         cutovers.onChange(rounds::request);
-        this.connections = connections;
         connections.onChange(rounds::request);
-        placement = new LeaderPlacement(self.node(), group::slowDisks, transferLeadership);
-        decision = new PrimaryDecision(rules, settings.afterShutdown());
+        placement = new LeaderPlacement(self.node(), group::slowDisks, group::transferLeadership);
+        decision = new PrimaryDecision(options.rules(), settings.afterShutdown());
         leader = new FailoverLeader(
-                decision, names, group::refusesConnections, group::slowDisks, clock, timeouts, rounds::request);
+                decision,
+                names,
+                group::refusesConnections,
+                group::slowDisks,
+                clock,
+                wallMillis,
+                timeouts,
+                rounds::request);
     }
 
     /** Starts the rounds on a thread. */
@@ -231,7 +222,7 @@ public final class FailoverService {
     }
 
     private VersionedRecord stored() {
-        return store.get().map(Store::failover).orElse(VersionedRecord.NONE);
+        return group.stored().orElse(VersionedRecord.NONE);
     }
 
     /** Called when the leader lease was extended. After a change of the state, the next round renews the lease. */
@@ -295,7 +286,7 @@ public final class FailoverService {
         // snapshot is being installed, the names of the standbys are unknown.
         if (group.isRemoved()) {
             server.leave();
-        } else if (seen.version() <= state.version() && store.get().isPresent()) {
+        } else if (seen.version() <= state.version() && group.stored().isPresent()) {
             server.guard(state.epoch() != 0 && state.orders().mode() != Orders.Mode.DISABLED);
             archive.report(state.epoch());
             act(own, seen);
@@ -449,11 +440,11 @@ public final class FailoverService {
     }
 
     /** As the leader: answers the report of a server, see {@link ClusterAccess#report}. */
-    public ByteBuffer answer(ByteBuffer server, Store open) throws PgraftException {
+    public ByteBuffer answer(ByteBuffer server, VersionedRecord record) throws PgraftException {
         if (!server.hasRemaining()) {
             return NO_SERVER;
         }
-        return leader.answer(server, stateOf(open), group.members(), lease.remainingNanos(clock.nanos()))
+        return leader.answer(server, stateOf(record), group.members(), lease.remainingNanos(clock.nanos()))
                 .encode();
     }
 
@@ -473,8 +464,7 @@ public final class FailoverService {
     }
 
     /** The replicated state. */
-    public FailoverState stateOf(Store open) throws PgraftException {
-        final VersionedRecord record = open.failover();
+    public FailoverState stateOf(VersionedRecord record) throws PgraftException {
         final FailoverState decoded = record.version() == 0 ? FailoverState.INITIAL : state;
         return record.version() == decoded.version() ? decoded : FailoverState.decode(record.state());
     }

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: one thread calls the methods. A second thread writes, because a disk can hang. It ends when it is idle.
  */
-final class FlushedWalFile implements AutoCloseable {
+public final class FlushedWalFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FlushedWalFile.class);
     private static final long IDLE_SECONDS = 10;
 
@@ -49,12 +49,12 @@ final class FlushedWalFile implements AutoCloseable {
     private volatile boolean failed;
 
     /** @param directory the pgraft directory */
-    FlushedWalFile(Path directory) {
+    public FlushedWalFile(Path directory) {
         file = directory.resolve("flushed_wal");
     }
 
     /** Returns the content, or {@link FlushedWal#NONE} if there is none that is valid. */
-    FlushedWal read() throws IOException {
+    public FlushedWal read() throws IOException {
         if (!Files.exists(file)) {
             return FlushedWal.NONE;
         }
@@ -72,7 +72,7 @@ final class FlushedWalFile implements AutoCloseable {
     }
 
     /** Writes a value soon, if it has changed. Does not block. */
-    void write(FlushedWal value) {
+    public void write(FlushedWal value) {
         if (!value.equals(last) && pending.getAndSet(value) == null) {
             writer.execute(() -> writeNow(pending.getAndSet(null)));
         }

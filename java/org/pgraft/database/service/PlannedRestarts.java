@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.config.ServerConfig;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
@@ -35,7 +35,7 @@ final class PlannedRestarts {
             Set.of(Desired.Action.COPY, Desired.Action.REWIND, Desired.Action.RECOVER);
 
     private final PostgresServer server;
-    private final ConfigKeeper config;
+    private final ServerConfig config;
     private final ClusterAccess group;
     private final Consumer<FailoverState> propose;
     private Step step = Step.NONE;
@@ -46,7 +46,7 @@ final class PlannedRestarts {
     private long progressNanos;
 
     /** @param propose proposes the next replicated state, unless another proposal is open */
-    PlannedRestarts(PostgresServer server, ConfigKeeper config, ClusterAccess group, Consumer<FailoverState> propose) {
+    PlannedRestarts(PostgresServer server, ServerConfig config, ClusterAccess group, Consumer<FailoverState> propose) {
         this.server = server;
         this.config = config;
         this.group = group;
@@ -63,7 +63,7 @@ final class PlannedRestarts {
         final RollingRestart order = state.orders().restart();
         final boolean awaited =
                 order.servers().contains(own.node()) && !order.hasRestarted(own.node(), maintenance.start());
-        final Optional<ConfigKeeper.Outcome> outcome =
+        final Optional<ServerConfig.Outcome> outcome =
                 config.follow(own, awaited ? order.id() : 0, state.promotions().size() == 1);
         step = Step.NONE;
 
@@ -106,7 +106,7 @@ final class PlannedRestarts {
         return step.restart();
     }
 
-    private boolean cannotStart(ConfigKeeper.Outcome outcome) {
+    private boolean cannotStart(ServerConfig.Outcome outcome) {
         return !outcome.error().isEmpty() || server.problem() == Problem.NO_FAILOVER;
     }
 

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: that of {@link FailoverService}, which never waits for a disk. Another thread deletes the file.
  */
-public final class RestoreWatch implements AutoCloseable {
+public final class RestoreWatch {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreWatch.class);
 
     /** Whether the server has started from a base backup, and has not caught up since. */
@@ -43,7 +44,7 @@ public final class RestoreWatch implements AutoCloseable {
 
     private final Rules rules = new Rules();
     private final Path label;
-    private final FlushedWalFile file;
+    private final Consumer<FlushedWal> save;
     private FlushedWal known;
     private volatile Backup backup = Backup.UNKNOWN;
 
@@ -54,13 +55,13 @@ public final class RestoreWatch implements AutoCloseable {
 
     /**
      * @param data the data directory of the server
-     * @param directory the pgraft directory
-     * @throws IOException if the pgraft directory cannot be read
+     * @param saved what this node knew before its start
+     * @param save keeps what it knows for the next start, and does not block; see {@link FlushedWalFile}
      */
-    public RestoreWatch(Path data, Path directory) throws IOException {
-        label = data.resolve("backup_label.old");
-        file = new FlushedWalFile(directory);
-        known = file.read();
+    public RestoreWatch(Path data, FlushedWal saved, Consumer<FlushedWal> save) {
+        this.label = data.resolve("backup_label.old");
+        this.known = saved;
+        this.save = save;
     }
 
     /** What this node knows about all servers. */
@@ -120,7 +121,7 @@ public final class RestoreWatch implements AutoCloseable {
         if (caughtUp || state.epoch() == 0 || own.role() == Role.PRIMARY) {
             forgetBackup();
         }
-        file.write(known);
+        save.accept(known);
         return correction;
     }
 
@@ -153,10 +154,5 @@ public final class RestoreWatch implements AutoCloseable {
             LOG.warn("could not remove file \"{}\": {}", label, e.toString());
         }
         backup = Backup.NO;
-    }
-
-    @Override
-    public void close() {
-        file.close();
     }
 }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.cutover.CutoverService;
-import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
@@ -38,7 +38,7 @@ final class ServerControl {
     private final int self;
     private final FailoverSettings settings;
     private final PostgresServer server;
-    private final ServerRebuild rebuild;
+    private final Rebuild rebuild;
     private final RestoreWatch restores;
     private final PrimaryHost primaryHost;
     private final HandOver handOver;
@@ -61,9 +61,7 @@ final class ServerControl {
     ServerControl(
             int self,
             FailoverSettings settings,
-            PostgresServer server,
-            ServerRebuild rebuild,
-            RestoreWatch restores,
+            LocalServer local,
             PrimaryHost primaryHost,
             HandOver handOver,
             FailoverReporter reporter,
@@ -74,9 +72,9 @@ final class ServerControl {
             BootClock clock) {
         this.self = self;
         this.settings = settings;
-        this.server = server;
-        this.rebuild = rebuild;
-        this.restores = restores;
+        this.server = local.postgres();
+        this.rebuild = local.rebuild();
+        this.restores = local.restores();
         this.primaryHost = primaryHost;
         this.handOver = handOver;
         this.reporter = reporter;

@@ -95,7 +95,8 @@ final class LeaderRequestHandler implements LeaderClient.Here {
             case LEASE_LIST -> lessor.list(term, open);
             case LEASE_KEYS -> open.leaseKeys(((LeaseRequest.Keys) request).lease());
             case STATUS_REPORT ->
-                members.answer((StatusReport) request, failover.answer(((StatusReport) request).server(), open));
+                members.answer(
+                        (StatusReport) request, failover.answer(((StatusReport) request).server(), open.failover()));
             case FAILOVER_STATUS -> operators.status(open);
             case FAILOVER_HISTORY -> operators.history(open);
             case CUTOVER_STATUS -> operators.cutover(open);

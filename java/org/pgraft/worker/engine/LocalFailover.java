@@ -11,6 +11,7 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.consensus.membership.CredentialKeeper;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.KnownPeers;
@@ -20,12 +21,16 @@ import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.connections.NewConnections;
 import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.cutover.TaskRunner;
 import org.pgraft.database.cutover.restore.StandbyBackup;
 import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.service.ArchivedTimelines;
 import org.pgraft.database.service.ClusterAccess;
 import org.pgraft.database.service.FailoverService;
+import org.pgraft.database.service.FlushedWalFile;
+import org.pgraft.database.service.LocalServer;
 import org.pgraft.database.service.NodeNames;
 import org.pgraft.database.service.RestoreWatch;
 import org.pgraft.node.protocol.FailoverRequest;
@@ -34,6 +39,7 @@ import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.store.Store;
+import org.pgraft.store.VersionedRecord;
 
 /**
  * The failover of this node's PostgreSQL server, and the copies and archives that it uses.
@@ -47,8 +53,8 @@ record LocalFailover(
         ServerRebuild rebuild,
         ConnectionWatch connections,
         ArchivedTimelines archive,
-        RestoreWatch restores,
-        CutoverService cutovers,
+        FlushedWalFile flushed,
+        TaskRunner tasks,
         ClusterAccess group)
         implements AutoCloseable {
     /** Sends a request that the leader answers, which may be this node. */
@@ -78,7 +84,8 @@ record LocalFailover(
                 failover.tablespaceMapping(),
                 new StandbyBackup(config));
         final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
-        final RestoreWatch restores = new RestoreWatch(settings.pgdata(), settings.dataDir());
+        final FlushedWalFile flushed = new FlushedWalFile(settings.dataDir());
+        final RestoreWatch restores = new RestoreWatch(settings.pgdata(), flushed.read(), flushed::write);
         final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
         final Group group = new Group(
                 raft,
@@ -87,37 +94,27 @@ record LocalFailover(
                 slowDisks,
                 members,
                 leader,
-                parts.network().keeper());
-        final CutoverService cutovers = new CutoverService(
-                config::settings,
-                catalogs,
-                rebuild::cancel,
-                raft::expectRestarts,
-                () -> parts.network().keeper().role());
-        final ConnectionWatch connections = watchConnections(parts, raft, group);
-        final FailoverService service = new FailoverService(
-                new ServerReport.Member(
-                        settings.nodeId(),
-                        HostPort.format(settings.advertisedHost(), failover.serverPort()),
-                        failover.priority()),
-                names,
-                failover,
-                parts.host().server(),
-                rebuild,
-                connections,
-                archive,
-                restores,
-                config,
-                cutovers,
+                parts.network().keeper(),
                 store,
-                access.lease(),
+                names,
+                transferLeadership);
+        final Rules rules = new Rules();
+        final TaskRunner tasks = new TaskRunner(config::settings, catalogs, group::replicationRole);
+        final CutoverService cutovers = new CutoverService(rules, tasks, rebuild::cancel, raft::expectRestarts);
+        final ConnectionWatch connections = watchConnections(parts, raft, group);
+        final ServerReport.Member self = new ServerReport.Member(
+                settings.nodeId(),
+                HostPort.format(settings.advertisedHost(), failover.serverPort()),
+                failover.priority());
+        final FailoverService service = new FailoverService(
+                new FailoverService.Options(
+                        self, failover, settings.leaseMillis(), settings.electionTimeoutMillis(), rules),
+                new LocalServer(parts.host().server(), rebuild, config, cutovers, connections, archive, restores),
                 group,
-                transferLeadership,
                 parts.host().clock(),
-                settings.leaseMillis(),
-                settings.electionTimeoutMillis(),
+                System::currentTimeMillis,
                 parts.host().eventSink());
-        return new LocalFailover(service, names, rebuild, connections, archive, restores, cutovers, group);
+        return new LocalFailover(service, names, rebuild, connections, archive, flushed, tasks, group);
     }
 
     private static ConnectionWatch watchConnections(Replica.Parts parts, RaftGroup raft, ClusterAccess group) {
@@ -141,7 +138,10 @@ record LocalFailover(
             SlowDisks disks,
             MemberView memberView,
             Leader leaderNode,
-            CredentialKeeper keeper)
+            CredentialKeeper keeper,
+            Supplier<Optional<Store>> store,
+            NodeNames names,
+            IntConsumer transfer)
             implements ClusterAccess {
         @Override
         public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
@@ -160,6 +160,21 @@ record LocalFailover(
         @Override
         public CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
             return access.propose(request, timeoutNanos);
+        }
+
+        @Override
+        public Optional<VersionedRecord> stored() {
+            return store.get().map(Store::failover);
+        }
+
+        @Override
+        public LeaderLease lease() {
+            return access.lease();
+        }
+
+        @Override
+        public void transferLeadership(int node) {
+            transfer.accept(node);
         }
 
         @Override
@@ -228,7 +243,7 @@ record LocalFailover(
         rebuild.close();
         connections.close();
         archive.close();
-        restores.close();
-        cutovers.close();
+        flushed.close();
+        tasks.close();
     }
 }

@@ -57,19 +57,19 @@ final class OperatorRequestHandler {
 
     /** The {@link ServerStatus#row} of each server. Empty if failover is turned off. */
     ByteBuffer status(Store open) throws PgraftException {
-        final FailoverState state = failover.stateOf(open);
+        final FailoverState state = failover.stateOf(open.failover());
         final List<ServerStatus> servers = enabled ? failover.servers(state) : List.of();
         return Row.response(servers.stream().map(ServerStatus::row).toList());
     }
 
     /** The {@link Election#row} of the latest promotions, oldest first. */
     ByteBuffer history(Store open) throws PgraftException {
-        final List<Election> elections = FailoverOverview.elections(failover.stateOf(open), names);
+        final List<Election> elections = FailoverOverview.elections(failover.stateOf(open.failover()), names);
         return Row.response(elections.stream().map(Election::row).toList());
     }
 
     ByteBuffer cutover(Store open) throws PgraftException {
-        return Row.response(CutoverView.rows(failover.stateOf(open), names));
+        return Row.response(CutoverView.rows(failover.stateOf(open.failover()), names));
     }
 
     /** Whether requests about the servers can be answered. Otherwise the sender repeats them. */
@@ -82,7 +82,7 @@ final class OperatorRequestHandler {
             int node, boolean force, Store open, Supplier<CompletableFuture<Answer>> change) {
         try {
             if (enabled) {
-                final FailoverState state = failover.stateOf(open);
+                final FailoverState state = failover.stateOf(open.failover());
                 new MemberRemoval(new Rules(), state, failover.cluster(state), names).check(node, force);
             }
             return change.get();
@@ -108,7 +108,7 @@ final class OperatorRequestHandler {
                     "Set pgraft.failover = on in postgresql.conf on all members, and restart the servers.")));
         }
         try {
-            final FailoverState state = failover.stateOf(open);
+            final FailoverState state = failover.stateOf(open.failover());
             if (order instanceof FailoverRequest.CutoverOrder cutover) {
                 final FailoverState next =
                         new CutoverOrders(new Rules(), state, failover.cluster(state), names).next(cutover);

@@ -89,6 +89,7 @@ abstract class FailoverLeaderFixture {
                 node -> node == ended,
                 () -> slowDisks,
                 () -> nanos(now),
+                System::currentTimeMillis,
                 PrimaryLease.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT),
                 () -> {});
     }

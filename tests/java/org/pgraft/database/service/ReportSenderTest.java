@@ -6,11 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Obstacle;
-import org.pgraft.node.protocol.Request;
+import org.pgraft.node.runtime.Fake;
 
 /** When reports are sent. Node 1 is the first leader. */
 final class ReportSenderTest {
@@ -20,78 +18,14 @@ final class ReportSenderTest {
     private int rounds;
 
     private final ReportSender reports = new ReportSender(
-            new ClusterAccess() {
-                @Override
-                public Set<Integer> voters() {
-                    return members();
-                }
-
-                @Override
-                public boolean isLearner(int node) {
-                    return false;
-                }
-
-                @Override
-                public String replicationRole() {
-                    return "";
-                }
-
-                @Override
-                public long heardNanos(long nowNanos) {
-                    return nowNanos;
-                }
-
-                @Override
-                public Set<Integer> slowDisks() {
-                    throw new UnsupportedOperationException();
-                }
-
-                @Override
-                public boolean refusesConnections(int node) {
-                    throw new UnsupportedOperationException();
-                }
-
-                @Override
-                public CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos) {
-                    throw new UnsupportedOperationException();
-                }
-
-                @Override
-                public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
+            Fake.of(ClusterAccess.class, (method, arguments) -> switch (method) {
+                case "leader" -> leader;
+                case "report" -> {
                     sent.add(new CompletableFuture<>());
-                    return sent.get(sent.size() - 1);
+                    yield sent.get(sent.size() - 1);
                 }
-
-                @Override
-                public CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
-                    throw new UnsupportedOperationException();
-                }
-
-                @Override
-                public Set<Integer> members() {
-                    return Set.of(1, 2, 3);
-                }
-
-                @Override
-                public boolean isRemoved() {
-                    return false;
-                }
-
-                @Override
-                public int leader() {
-                    return leader;
-                }
-
-                @Override
-                public Set<Integer> silent() {
-                    return Set.of();
-                }
-
-                @Override
-                public Obstacle silence(int node) {
-                    return Obstacle.NONE;
-                }
-            },
+                default -> throw new UnsupportedOperationException(method);
+            }),
             1,
             () -> rounds++);
 

@@ -95,6 +95,7 @@ final class SimulatedFailover {
                 cluster::refusesConnections,
                 Set::of,
                 member::nanos,
+                System::currentTimeMillis,
                 PrimaryLease.Timeouts.ofMillis(lease, silence, FENCE_WAIT_MILLIS),
                 () -> {});
         view = LeaderView.NONE;
