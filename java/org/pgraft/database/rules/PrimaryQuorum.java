@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -16,6 +17,12 @@ import org.pgraft.shared.postgres.WalEnd;
  * <p>Immutable; any thread.
  */
 public final class PrimaryQuorum {
+    /** Any recorded quorum is safe. But the order of a set differs between JVMs, and simulations must be repeatable. */
+    private static final Comparator<CommitQuorum> FIRST = Comparator.comparing(
+                    (CommitQuorum quorum) -> -quorum.servers().size())
+            .thenComparing(CommitQuorum::copies)
+            .thenComparing(quorum -> new TreeSet<>(quorum.servers()).toString());
+
     private final Rules rules;
 
     /**
@@ -99,7 +106,7 @@ public final class PrimaryQuorum {
     public CommitQuorum first(FailoverState state, int self) {
         return state.quorums().stream()
                 .filter(quorum -> rules.mayCountBy(quorum, self))
-                .findFirst()
+                .min(FIRST)
                 .orElseThrow();
     }
 
