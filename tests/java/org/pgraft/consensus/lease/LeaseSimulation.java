@@ -8,6 +8,7 @@ import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.pgraft.node.settings.TestSettings;
 
 /**
@@ -38,8 +39,11 @@ public final class LeaseSimulation {
          * too short.
          */
         FEW_DELAYS(0.1),
+        /** The same faults, but so few that long operations can end. */
+        RARE(0.02),
         /** A member is paused for at most half an election timeout, or its connections are reset, or both. */
-        HARMLESS(0);
+        HARMLESS(0),
+        NONE(0);
 
         /** Scales how often messages are late or lost, and how often disks are slow. */
         private final double delays;
@@ -66,11 +70,11 @@ public final class LeaseSimulation {
 
     private final long seed;
     private final Random random;
-    private final Faults faults;
     private final PriorityQueue<Event> events =
             new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingInt(Event::order));
     private final List<SimulatedMember> members = new ArrayList<>();
     private final Set<Long> leaseTerms = new HashSet<>();
+    private Faults faults;
     private int scheduled;
     private long now;
 
@@ -97,11 +101,35 @@ public final class LeaseSimulation {
             at(5 * ELECTION_MILLIS * MS, this::disturb);
         }
         while (now < DURATION) {
-            final Event next = events.remove();
-            now = next.at();
-            next.action().run();
+            step();
         }
         return leaseTerms.size();
+    }
+
+    /** Continues after {@link #run} without faults. Returns false if a condition does not hold after some minutes. */
+    public boolean recover(BooleanSupplier recovered) {
+        faults = Faults.NONE;
+        isolated = 0;
+        while (!recovered.getAsBoolean() && now < 5 * DURATION) {
+            step();
+        }
+        return recovered.getAsBoolean();
+    }
+
+    private void step() {
+        final Event next = events.remove();
+        now = next.at();
+        next.action().run();
+    }
+
+    /** Whether a serious fault may happen now. */
+    public boolean mayFail() {
+        return faults == Faults.RARE ? happens(0.2) : faults.delays > 0;
+    }
+
+    /** Whether the network connects two members. */
+    public boolean connects(int one, int other) {
+        return isolated != one && isolated != other;
     }
 
     private void tick(SimulatedMember member) {
@@ -110,8 +138,10 @@ public final class LeaseSimulation {
             return;
         }
         member.tick();
-        if (faults != Faults.HARMLESS) {
+        if (mayFail()) {
             injectFault(member);
+        } else if (faults == Faults.RARE && happens(0.002)) {
+            isolated = 0;
         }
     }
 
@@ -136,6 +166,14 @@ public final class LeaseSimulation {
         } else if (!member.leads() && happens(0.005)) {
             member.requestVotes();
         }
+    }
+
+    /** Isolates a leader for an election timeout, and lets another member start an election at once. */
+    public void replace(SimulatedMember leader) {
+        final SimulatedMember candidate = members.get(leader.id() % members.size());
+        isolated = leader.id();
+        candidate.later(0, candidate::requestVotes);
+        at(now + ELECTION_MILLIS * MS, () -> isolated = 0);
     }
 
     /** Injects one harmless fault. The next one follows when the cluster has recovered. */
@@ -199,7 +237,7 @@ public final class LeaseSimulation {
     }
 
     boolean loses(int from, int to) {
-        return happens(0.05 * faults.delays) || isolated == from || isolated == to;
+        return happens(0.05 * faults.delays) || !connects(from, to);
     }
 
     long messageNanos() {

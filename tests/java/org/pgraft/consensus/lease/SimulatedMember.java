@@ -16,12 +16,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.pgraft.consensus.lease.LeaseSimulation.Mutation;
 import org.pgraft.consensus.lease.LeaseSimulation.Overlap;
-import org.pgraft.database.rules.FailoverState;
 import org.pgraft.node.runtime.LeasePublisher;
 import org.pgraft.node.runtime.ManualScheduler;
 import org.pgraft.store.LeaderLeaseRecord;
+import org.pgraft.store.VersionedRecord;
 
 /** A member of a {@link LeaseSimulation}: the real leader lease on a simple implementation of Raft. */
 public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
@@ -32,7 +33,17 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
      * An entry of the log: an acquisition or release of the lease, a change of the failover state, or the first entry
      * of a leader.
      */
-    private record Entry(long term, Optional<LeaderLeaseRecord> lease, Optional<FailoverState> change) {}
+    private record Entry(long term, Optional<LeaderLeaseRecord> lease, Optional<VersionedRecord> change) {}
+
+    /** What else runs in the engine of a member. */
+    public interface Listener {
+        /** A change of the failover state is committed. After a restart, all changes are applied again. */
+        default void apply(VersionedRecord change) {}
+
+        default void leaderChanged() {}
+
+        default void followerResponded(int node, long sentNanos) {}
+    }
 
     private final int id;
     private final LeaseSimulation simulation;
@@ -40,7 +51,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
     private final Mutation mutation;
     private final double clockRate;
     private final long clockOffset;
-    private Runnable onCommit = () -> {};
+    private Supplier<Listener> engines = () -> new Listener() {};
 
     // Durable.
     private long term;
@@ -49,6 +60,9 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
 
     // Lost in a restart.
     private int run;
+    private Listener listener;
+    private long heardNanos;
+    private Optional<LeaderLeaseRecord> acquired;
     private long startedNanos;
     private ManualScheduler scheduler;
     private LeaseVoter voter;
@@ -100,6 +114,8 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
         leaderId = 0;
         committed = 0;
         leaseUntilNanos = 0;
+        acquired = Optional.empty();
+        listener = engines.get();
     }
 
     public int id() {
@@ -108,7 +124,12 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
 
     /** The clock of this member. */
     public long nanos() {
-        return clockOffset + (long) (simulation.now() * clockRate);
+        return nanosAt(simulation.now());
+    }
+
+    /** The same at a true time. */
+    public long nanosAt(long time) {
+        return clockOffset + (long) (time * clockRate);
     }
 
     public LeaderLease lease() {
@@ -120,13 +141,18 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
         return leaderId;
     }
 
-    /** How often the engine has started. */
-    public int starts() {
-        return run;
+    /** When the last message of a leader has arrived. */
+    public long heardNanos() {
+        return heardNanos;
+    }
+
+    /** The threads of the engine. */
+    public ManualScheduler scheduler() {
+        return scheduler;
     }
 
     /** Whether the engine does nothing, because it is paused or has ended. */
-    public boolean isPaused() {
+    boolean isPaused() {
         return simulation.now() < pausedUntil;
     }
 
@@ -135,40 +161,53 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
         return simulation.now() < downUntil;
     }
 
-    /** Sets what runs when this member, as the leader, has committed entries. */
-    public void onCommit(Runnable listener) {
-        onCommit = listener;
+    /** Creates a listener now, and at each later start. */
+    public void onStart(Supplier<Listener> engine) {
+        engines = engine;
+        listener = engine.get();
     }
 
-    /** Appends a change of the failover state, if this member has the leader lease. */
-    public void propose(FailoverState change) {
-        if (leads && lease.isHeld()) {
-            append(Optional.empty(), Optional.of(change));
+    /** Appends a change of the failover state. The caller has checked that this member has the leader lease. */
+    public CompletableFuture<Boolean> propose(VersionedRecord change) {
+        // Followers learn of the commit at once. A fast election exposes a wait that is too short.
+        return append(Optional.empty(), Optional.of(change)).whenComplete((done, failure) -> replicate());
+    }
+
+    private void applyUpTo(int index) {
+        while (committed < index) {
+            final Entry entry = log.get(committed++);
+            acquired = entry.lease().or(() -> acquired);
+            entry.change().ifPresent(listener::apply);
         }
     }
 
-    /**
-     * The failover state that this member has applied. A change has no effect unless it is based on the current
-     * version.
-     */
-    public FailoverState applied(FailoverState initial) {
-        FailoverState state = initial;
-        for (Entry entry : log.subList(0, committed)) {
-            if (entry.change().isPresent() && entry.change().get().version() == state.version() + 1) {
-                state = entry.change().get();
-            }
+    private void setLeader(int node) {
+        if (leaderId != node) {
+            leaderId = node;
+            listener.leaderChanged();
         }
-        return state;
     }
 
     void pause(long nanos) {
-        pausedUntil = simulation.now() + nanos;
+        pausedUntil = Math.max(downUntil, simulation.now() + nanos);
     }
 
-    void restartAfter(long nanos) {
+    /** Ends the engine now, and starts it later. */
+    public void restartAfter(long nanos) {
         pause(nanos);
         downUntil = pausedUntil;
-        simulation.at(pausedUntil, this::start);
+        final int ended = ++run;
+        simulation.at(downUntil, () -> {
+            if (run == ended) {
+                start();
+            }
+        });
+    }
+
+    /** Runs a task after some time, unless the engine has ended. */
+    public void later(long nanos, Runnable task) {
+        final int inRun = run;
+        simulation.at(simulation.now() + nanos, () -> execute(inRun, task));
     }
 
     boolean leads() {
@@ -176,7 +215,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
     }
 
     /** Releases the lease, and lets another member start an election. */
-    void transferTo(SimulatedMember successor) {
+    public void transferTo(SimulatedMember successor) {
         lease.release().thenRun(() -> successor.deliver(this, successor::requestVotes));
     }
 
@@ -198,11 +237,10 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
      * message is lost.
      */
     public boolean deliver(SimulatedMember from, Runnable task) {
-        final int receiver = run;
         if (from != this && simulation.loses(from.id, id)) {
             return false;
         }
-        simulation.at(simulation.now() + (from == this ? 0 : simulation.messageNanos()), () -> execute(receiver, task));
+        later(from == this ? 0 : simulation.messageNanos(), task);
         return true;
     }
 
@@ -224,7 +262,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
             term = newTerm;
             votedFor = 0;
             leads = false;
-            leaderId = 0;
+            setLeader(0);
             lease.lost();
         }
     }
@@ -256,7 +294,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
     private void receiveVote(int from, long candidacy) {
         if (term == candidacy && !leads && votes.add(from) && votes.size() > members.size() / 2) {
             leads = true;
-            leaderId = id;
+            setLeader(id);
             matching.clear();
             uncommitted.clear();
             append(Optional.empty(), Optional.empty());
@@ -269,7 +307,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
         return lastTerm > otherTerm || lastTerm == otherTerm && log.size() > than.size();
     }
 
-    private CompletableFuture<Boolean> append(Optional<LeaderLeaseRecord> record, Optional<FailoverState> change) {
+    private CompletableFuture<Boolean> append(Optional<LeaderLeaseRecord> record, Optional<VersionedRecord> change) {
         final List<Entry> longer = new ArrayList<>(log);
         longer.add(new Entry(term, record, change));
         log = List.copyOf(longer);
@@ -301,23 +339,19 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
             log = entries;
         }
         if (accepted) {
-            leaderId = leader.id;
+            setLeader(leader.id);
+            heardNanos = receivedNanos;
             resetElectionTimer();
-            committed = Math.max(committed, commitIndex);
+            applyUpTo(commitIndex);
         }
-        final int inRun = run;
-        final long fsync = simulation.fsyncNanos();
-        simulation.at(
-                simulation.now() + fsync,
-                () -> execute(inRun, () -> {
-                    final long confirmed = mutation == Mutation.SKIP_CONFIRMATION_RECORD
-                            ? term
-                            : voter.confirm(() -> term, receivedNanos).term();
-                    leader.deliver(
-                            this,
-                            () -> leader.receiveResponse(
-                                    id, leaderTerm, accepted ? entries.size() : 0, confirmed, sentNanos));
-                }));
+        later(simulation.fsyncNanos(), () -> {
+            final long confirmed = mutation == Mutation.SKIP_CONFIRMATION_RECORD
+                    ? term
+                    : voter.confirm(() -> term, receivedNanos).term();
+            leader.deliver(
+                    this,
+                    () -> leader.receiveResponse(id, leaderTerm, accepted ? entries.size() : 0, confirmed, sentNanos));
+        });
     }
 
     private void receiveResponse(int from, long leaderTerm, int matched, long confirmed, long sentNanos) {
@@ -326,12 +360,10 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
                 mutation == Mutation.COUNT_OTHER_TERMS ? term : confirmed,
                 0,
                 mutation == Mutation.TAKE_TIME_AFTER_SENDING ? nanos() : sentNanos);
+        listener.followerResponded(from, sentNanos);
         if (confirmed > term) {
             // A leader does not step down immediately.
-            final int inRun = run;
-            simulation.at(
-                    simulation.now() + simulation.random().nextLong(500 * MS),
-                    () -> execute(inRun, () -> follow(confirmed)));
+            later(simulation.random().nextLong(500 * MS), () -> follow(confirmed));
         }
         if (leads && term == leaderTerm) {
             matching.merge(from, matched, Math::max);
@@ -346,8 +378,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
         final int majority = members.size() / 2;
         final int index = descending.size() > majority ? descending.get(majority) : 0;
         if (index > committed && log.get(index - 1).term() == term) {
-            committed = index;
-            onCommit.run();
+            applyUpTo(index);
             lease.ready();
             for (int done : new TreeSet<>(uncommitted.keySet())) {
                 if (done <= index) {
@@ -398,11 +429,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
 
     @Override
     public Optional<LeaderLeaseRecord> lastAcquired() {
-        Optional<LeaderLeaseRecord> last = Optional.empty();
-        for (Entry entry : log.subList(0, committed)) {
-            last = entry.lease().isPresent() ? entry.lease() : last;
-        }
-        return last;
+        return acquired;
     }
 
     @Override

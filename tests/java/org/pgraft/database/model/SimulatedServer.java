@@ -33,6 +33,10 @@ final class SimulatedServer {
 
     final List<Long> wal = new ArrayList<>();
     final Map<Integer, Long> confirmed = new HashMap<>();
+
+    /** When each standby has last replied, if the simulation has clocks. */
+    final Map<Integer, Long> heardNanos = new HashMap<>();
+
     Role role = Role.STANDBY;
     long systemId;
     long ownWal;
@@ -127,7 +131,8 @@ final class SimulatedServer {
 
     ServerReport report(WalEnd end) {
         final Map<Integer, Standby> standbys = new HashMap<>();
-        confirmed.forEach((standby, position) -> standbys.put(standby, new Standby(position, 0)));
+        confirmed.forEach((standby, position) ->
+                standbys.put(standby, new Standby(position, heardNanos.getOrDefault(standby, 0L))));
         return new ServerReport(
                 new Member(node, "10.0.0." + node + ":5432", priority),
                 systemId,

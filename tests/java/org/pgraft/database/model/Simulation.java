@@ -3,7 +3,6 @@ package org.pgraft.database.model;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,7 +10,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
@@ -31,7 +29,7 @@ import org.pgraft.shared.postgres.WalEnd;
  * and with crashes. No acknowledged commit may be lost, and without faults the cluster must recover. At the start, the
  * servers have different data.
  */
-class Simulation {
+class Simulation extends SimulatedCluster {
     private static final int STEPS = 800;
     static final int STEPS_TO_RECOVER = 20_000;
     private static final int RESTORE_STEPS = 50;
@@ -40,12 +38,9 @@ class Simulation {
     /** Number of steps of a slow promotion, on average. */
     private static final int SLOW = 10;
 
-    final Rules rules;
     private final ServerDecision serverDecision;
     private final PrimaryDecision primaryDecision;
     private final PrimaryQuorum quorums;
-    final Random random;
-    final Map<Integer, SimulatedServer> servers = new HashMap<>();
 
     /** The servers up to this id can become the primary. */
     final int candidates;
@@ -70,8 +65,6 @@ class Simulation {
     /** The data of users before the first primary was elected. */
     private List<Long> used = List.of();
 
-    FailoverState state = FailoverState.INITIAL;
-    List<Long> acknowledged = List.of();
     private boolean admitted;
 
     /** Changes of the state that were proposed, and may be applied or not. */
@@ -82,10 +75,9 @@ class Simulation {
      * @param others priorities of the other servers
      */
     Simulation(long seed, Rules rules, int candidates, int... others) {
-        this.rules = rules;
+        super(rules, new Random(seed));
         serverDecision = new ServerDecision(rules);
         quorums = new PrimaryQuorum(rules);
-        random = new Random(seed);
         primaryDecision = new PrimaryDecision(rules, random.nextBoolean());
         this.candidates = candidates;
         copiesMin = random.nextBoolean() ? candidates / 2 : 0;
@@ -167,12 +159,6 @@ class Simulation {
             first.userData = UserData.PRESENT;
         }
         return conflict;
-    }
-
-    void require(boolean holds, String guarantee) {
-        if (!holds) {
-            throw new Violation(guarantee + "; acknowledged " + acknowledged + "\n" + state + "\n" + servers.values());
-        }
     }
 
     private void requireNoFalseAlarm() {
@@ -352,12 +338,6 @@ class Simulation {
         server.copy(primary, rewind ? server.commonRecords(primary) : 0);
     }
 
-    private void endPromotion(SimulatedServer server) {
-        final long epoch = server.promoting;
-        server.endPromotion();
-        require(state.epoch() != epoch || server.startsWith(acknowledged), "commits lost by a promotion");
-    }
-
     /** A normal shutdown sends the complete WAL to the standbys that respond. */
     void shutDown(SimulatedServer primary) {
         for (SimulatedServer standby : servers.values()) {
@@ -370,15 +350,6 @@ class Simulation {
             }
         }
         primary.restart();
-    }
-
-    Optional<SimulatedServer> source(SimulatedServer standby) {
-        return standby.follows == 0
-                ? Optional.empty()
-                : servers.values().stream()
-                        .filter(server ->
-                                server.role == Role.PRIMARY && server.end().epoch() == standby.follows)
-                        .findFirst();
     }
 
     void stream(SimulatedServer standby) {
@@ -465,28 +436,6 @@ class Simulation {
 
     void acknowledge(SimulatedServer primary) {
         requireCopies(primary);
-        final CommitQuorum quorum = primary.counting.quorum();
-        final int copies = Math.max(quorum.copies(), copiesMin);
-        if (copies >= quorum.servers().size()) {
-            return;
-        }
-        final List<Long> confirmed = new ArrayList<>();
-        new HashSet<>(quorum.servers())
-                .stream()
-                        .filter(node -> node != primary.node)
-                        .forEach(node -> confirmed.add(primary.confirmed.getOrDefault(node, 0L)));
-        confirmed.sort(null);
-        final long position = copies == 0 ? primary.wal.size() : confirmed.get(confirmed.size() - copies);
-        final int flushed = (int) Math.min(position, primary.wal.size());
-        final List<Long> commits = List.copyOf(primary.wal.subList(0, flushed));
-        if (commits.size() > acknowledged.size() || !primary.startsWith(acknowledged)) {
-            require(primary.startsWith(acknowledged), "commits lost");
-            require(
-                    state.electing().isPresent()
-                            || primary.end().epoch() == state.epoch()
-                            || state.contains(SimulatedServer.end(commits)),
-                    "an old primary has acknowledged a commit that the new one does not have");
-            acknowledged = commits;
-        }
+        acknowledgeConfirmed(primary, copiesMin);
     }
 }

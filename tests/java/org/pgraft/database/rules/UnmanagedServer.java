@@ -6,10 +6,9 @@ import java.util.function.BooleanSupplier;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.shared.postgres.WalEnd;
-import org.pgraft.tool.cli.Action;
 
 /** A server that pgraft does not control. */
-public final class UnmanagedServer implements PostgresServer {
+public class UnmanagedServer implements PostgresServer {
     @Override
     public void compareRequirements(LeaderView seen, int primary) {}
 
