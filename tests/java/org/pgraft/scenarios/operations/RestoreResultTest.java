@@ -192,7 +192,8 @@ final class RestoreResultTest extends BackupFixture {
     @Tag("long")
     void when_a_restore_ends_at_a_gap_then_a_standby_still_uses_the_backup() throws Exception {
         final TestNode first = cluster.primary();
-        join(machines.add(), first);
+        final TestNode second = machines.add();
+        join(second, first);
         backUp("monday");
         configure("pgraft.base_backup=" + backups);
         archiveOrder("boat");
@@ -201,7 +202,7 @@ final class RestoreResultTest extends BackupFixture {
 
         restore("--latest", "--accept-incomplete");
 
-        assertOrders("boat tent");
+        assertEquals("boat tent", second.text("SELECT string_agg(item, ' ' ORDER BY item) FROM orders"));
         assertEquals(1, filled());
     }
 }
