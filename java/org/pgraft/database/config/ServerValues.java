@@ -35,6 +35,9 @@ public final class ServerValues {
 
     /** The libraries that the server has preloaded, without those that a pending restart removes. */
     public static Preloads preloads(Settings settings) {
+        if (!settings.failover().enabled()) {
+            return Preloads.NONE;
+        }
         final ServerSetting setting = ServerSetting.parse(settings.serverSettings())
                 .getOrDefault("shared_preload_libraries", ServerSetting.MISSING);
         final Preloads loaded = Preloads.parse(setting.value());
