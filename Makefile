@@ -198,7 +198,8 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
 	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint tests/*/run tests/assertions/server \
-		$(addprefix packaging/installed/,class_archive pgraft require_unused) tests/with_servers tests/patched_build \
+		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
+		tests/with_servers tests/patched_build \
 		$(addprefix tests/,analyze check style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
 		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)

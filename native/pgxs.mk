@@ -31,7 +31,7 @@ install-engine:
 	chmod 644 '$(INSTALLED_SCRIPT).new'
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(ENGINE).so.new'
 	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar packaging/installed/pgraft.classlist '$(ENGINE)/new/'
-	$(INSTALL_SCRIPT) packaging/installed/class_archive '$(ENGINE)/new/'
+	$(INSTALL_SCRIPT) packaging/installed/class_archive packaging/installed/trial_start '$(ENGINE)/new/'
 	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(ENGINE)/new/tool/'
 	$(INSTALL_SCRIPT) packaging/installed/pgraft '$(ENGINE)/new/tool/'
 	cd '$(ENGINE)' && for file in *.jsa tool/*.jsa *.jar tool/*.jar; do \
@@ -46,7 +46,8 @@ uninstall-engine:
 	rm -f '$(INSTALLED_SCRIPT)'
 	rm -rf '$(DESTDIR)$(bindir)/pgraft' '$(DESTDIR)$(pkglibdir)/pgraft/tool'
 	rm -f '$(DESTDIR)$(pkglibdir)/pgraft.so' '$(DESTDIR)$(pkglibdir)'/pgraft/*.jar \
-		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive)
+		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive \
+			trial_start)
 	[ ! -d '$(DESTDIR)$(pkglibdir)/pgraft' ] || rmdir --ignore-fail-on-non-empty '$(DESTDIR)$(pkglibdir)/pgraft'
 
 # The archive is valid only for the path in which it was created. With DESTDIR, create it after moving the files.

@@ -5,6 +5,7 @@
  * Each worker inherits pgraft.so from the postmaster, and needs the jars of the same
  * version.  So the postmaster maps the jars at its start.  A mapping keeps the content of a
  * deleted file.  It needs no file descriptor, and no memory until a process reads it.
+ * The same goes for the script of trial starts, which must notice that pgraft was removed.
  *
  * Threads: the postmaster, then the worker's main thread.  Locks: none.
  */
@@ -27,13 +28,14 @@ typedef struct Program
 {
 	const char *path;
 	struct stat status;	 /* when it was loaded; zeros if it was not found */
-	const char *content; /* only for jars */
+	const char *content; /* only for mapped files */
 } Program;
 
 static Program postgres;
 static Program library;
 static Program java;
 static List *jars = NIL;
+static const Program *trial_script = NULL;
 static char *directory;
 
 static Program
@@ -66,24 +68,24 @@ resolve(const char *path)
 	return pstrdup(realpath(path, resolved) != NULL ? resolved : path);
 }
 
-/* After an error, PostgreSQL still starts, and the worker reports that classes are missing. */
-static void
-map_jar(const char *path)
+/* Returns NULL after an error.  PostgreSQL still starts, and the worker reports what is missing. */
+static Program *
+map_file(const char *name)
 {
-	Program *jar = palloc(sizeof(Program));
+	Program *program = palloc(sizeof(Program));
+	const char *path = psprintf("%s/%s", directory, name);
 	int file = open(path, O_RDONLY | O_CLOEXEC);
 
-	jar->path = path;
-	jar->content = MAP_FAILED;
-	if (file >= 0 && fstat(file, &jar->status) == 0)
-		jar->content = mmap(NULL, jar->status.st_size, PROT_READ, MAP_PRIVATE, file, 0);
-	if (jar->content != MAP_FAILED)
-		jars = lappend(jars, jar);
-	else
+	program->path = path;
+	program->content = MAP_FAILED;
+	if (file >= 0 && fstat(file, &program->status) == 0)
+		program->content = mmap(NULL, program->status.st_size, PROT_READ, MAP_PRIVATE, file, 0);
+	if (program->content == MAP_FAILED)
 		ereport(WARNING, (errcode_for_file_access(), errmsg("could not read file \"%s\": %m", path),
 						  errhint("Install pgraft again, and restart the server.")));
 	if (file >= 0)
 		(void) close(file);
+	return program->content == MAP_FAILED ? NULL : program;
 }
 
 static int
@@ -111,9 +113,14 @@ pgraft_programs_install(void)
 
 	dir = AllocateDir(directory);
 	while ((entry = ReadDirExtended(dir, directory, WARNING)) != NULL)
-		if (pg_str_endswith(entry->d_name, ".jar"))
-			map_jar(psprintf("%s/%s", directory, entry->d_name));
+	{
+		Program *jar = pg_str_endswith(entry->d_name, ".jar") ? map_file(entry->d_name) : NULL;
+
+		if (jar != NULL)
+			jars = lappend(jars, jar);
+	}
 	FreeDir(dir);
+	trial_script = map_file("trial_start");
 	/* The class archive is valid only for the order with which it was created (packaging/installed/class_archive). */
 	list_sort(jars, by_path);
 	MemoryContextSwitchTo(before);
@@ -133,6 +140,15 @@ const char *
 pgraft_programs_directory(void)
 {
 	return directory;
+}
+
+/* Returns the text of the script with which the server has started. */
+char *
+pgraft_programs_trial_script(void)
+{
+	if (trial_script == NULL)
+		return pstrdup("echo 'The script trial_start is missing. Install pgraft again, and restart the server.'");
+	return pnstrdup(trial_script->content, trial_script->status.st_size);
 }
 
 /* Returns the path of a copy in memory.  It needs no disk space, and disappears with the worker. */

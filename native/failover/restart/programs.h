@@ -5,6 +5,7 @@
 extern void pgraft_programs_install(void);
 extern void pgraft_programs_note_java(void);
 extern const char *pgraft_programs_directory(void);
+extern char *pgraft_programs_trial_script(void);
 extern char *pgraft_programs_class_path(bool copies);
 extern bool pgraft_programs_jars_replaced(void);
 extern bool pgraft_programs_replaced(void);

@@ -7,7 +7,7 @@
  * try to start: "postgres -C shared_memory_size" reads the settings, loads the libraries
  * and the certificates, and exits before it uses memory, ports or data.  It would refuse
  * the data directory of a running server, so it gets a temporary one.  start_needs.c adds
- * what PostgreSQL finds out only later.
+ * what PostgreSQL finds out only later.  The script is packaging/installed/trial_start.
  *
  * A trial runs after a change of the files, before a restart, and once per minute.  The
  * worker never blocks on it.  If a trial cannot run, the server may restart.
@@ -26,6 +26,7 @@
 #include "common/hashfn.h"
 #include "utils/guc.h"
 
+#include "failover/restart/programs.h"
 #include "failover/restart/restart.h"
 #include "failover/restart/start_check.h"
 #include "guc.h"
@@ -42,41 +43,6 @@
 /* The first character of the script's output.  Any other one means that there was no trial. */
 #define STARTS	'+'
 #define REFUSES '-'
-
-/*
- * The script's arguments are the data directory, the pgraft directory, and the command line
- * of the server.  The temporary directory has links to the top-level files, such as
- * postgresql.auto.conf.  Its subdirectories are empty, so no library can change real data.
- *
- * The exit status is always 0.  If the worker exits meanwhile, the postmaster of a container
- * inherits this process, and would take any other status for a crash.
- */
-static const char script[] =
-	"data=$1 own=$2; shift 2\n"
-	"trap '[ -z \"$trial\" ] || rm -rf \"$trial\"; exit 0' EXIT\n"
-	"trap '' PIPE\n"
-	"command -v timeout >/dev/null || exit\n"
-	"trial=$(mktemp -d 2>/dev/null || mktemp -d -p \"$own/tmp\") || exit\n"
-	"files=() directories=()\n"
-	"for path in \"$data\"/*; do\n"
-	"  if [ -d \"$path\" ]; then directories+=(\"$trial/${path##*/}\")\n"
-	"  elif [[ ${path##*/} != postmaster.* ]]; then files+=(\"$path\"); fi\n"
-	"done\n"
-	"mkdir \"${directories[@]}\" && ln -s \"${files[@]}\" \"$trial\" || exit\n"
-	"cp \"$data/global/pg_control\" \"$trial/global\" || exit\n"
-	"output=$(" PGRAFT_TRIAL_VARIABLE "=$data timeout --foreground -s KILL 30 \"$@\" \\\n"
-	"  -c data_directory=\"$trial\" -c fsync=off -c log_destination=stderr -c log_line_prefix= \\\n"
-	"  -c log_min_messages=log -c log_error_verbosity=default -C shared_memory_size 2>&1 >/dev/null)\n"
-	"case $? in\n"
-	"  0) echo + ;;\n"
-	"  125) echo \"$output\" ;;\n"
-	"  137) echo 'The trial has not ended in time.' ;;\n"
-	/* PostgreSQL may only have lacked the space for its lock file. */
-	"  *) cp \"$trial/global/pg_control\" \"$trial/space\" || exit\n"
-	"     output=${output//\"$trial\"/\"$data\"}\n"
-	"     [ ${#output} -le 900 ] || output=${output: -900}\n"
-	"     printf -- '-%s' \"${output//$'\\n'/ }\" ;;\n"
-	"esac\n";
 
 /* The trial that runs. */
 static pid_t process = 0;
@@ -134,13 +100,18 @@ report_no_trial(const char *reason)
 static char **
 trial_arguments(void)
 {
-	char *shell[] = {
-		"bash", "--norc", "-c", unconstify(char *, &script[0]), "pgraft", DataDir, pstrdup(pgraft_data_directory())};
+	char *shell[] = {"bash",
+					 "--norc",
+					 "-c",
+					 pgraft_programs_trial_script(),
+					 "trial_start",
+					 psprintf("--trial-data=%s", DataDir),
+					 psprintf("--trial-tmp=%s/tmp", pgraft_data_directory())};
 	char **arguments = palloc(sizeof(shell) + PGRAFT_ARGUMENTS_MAX * sizeof(char *));
 
 	memcpy(arguments, shell, sizeof(shell));
 	pgraft_restart_arguments(&arguments[lengthof(shell)]);
-	arguments[lengthof(shell)] = my_exec_path;
+	arguments[lengthof(shell)] = psprintf("--trial-program=%s", my_exec_path);
 	return arguments;
 }
 

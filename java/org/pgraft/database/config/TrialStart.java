@@ -14,7 +14,7 @@ import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.ConfigException;
 
 /**
- * Lets PostgreSQL try to start with other configuration files; see {@code native/failover/restart/start_check.c}.
+ * Lets PostgreSQL try to start with other configuration files; see {@code packaging/installed/trial_start}.
  *
  * <p>Blocks for up to 30 seconds. Only one trial may run at a time.
  */
@@ -76,10 +76,7 @@ record TrialStart(Settings settings, ManagedFiles files) {
     static Map<String, ServerSetting> run(Settings settings, Path postgres, Path data)
             throws ConfigException, IOException, InterruptedException {
         final List<String> command = command(settings);
-        // The arguments of the script follow its name: data directory, pgraft directory, and the command line.
-        final int name = command.indexOf("pgraft");
-        command.set(name + 1, data.toString());
-        command.set(name + 3, postgres.toString());
+        command.addAll(List.of("--trial-program=" + postgres, "--trial-data=" + data));
         final Path result = Files.createTempFile("trial", "");
         try {
             return execute(command, result);
