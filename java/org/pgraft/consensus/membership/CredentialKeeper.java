@@ -2,7 +2,10 @@ package org.pgraft.consensus.membership;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -15,6 +18,7 @@ import org.pgraft.node.tls.Credentials;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.SharedCredentials;
 import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.os.Program;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -190,22 +194,19 @@ public final class CredentialKeeper {
     }
 
     private static void run(String... command) throws IOException {
-        final ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().keySet().removeAll(Set.of("JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"));
-        final Process process = builder.start();
+        final List<String> output = new ArrayList<>();
         try {
-            if (!process.waitFor(PROGRAM_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException(command[0] + " has not ended within " + PROGRAM_SECONDS + " seconds");
-            }
-            if (process.exitValue() != 0) {
-                throw new IOException(
-                        command[0] + " failed: " + process.inputReader().readLine());
-            }
+            Program.of(List.of(command))
+                    .withInheritedLocale()
+                    .without(Set.of("JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS")::contains)
+                    .within(Duration.ofSeconds(PROGRAM_SECONDS))
+                    .runOrFail(output::add);
+        } catch (IOException e) {
+            // The first line of a stack trace has the reason.
+            throw output.isEmpty() ? e : new IOException(command[0] + " failed: " + output.get(0), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IOException(command[0] + " was interrupted", e);
-        } finally {
-            process.destroyForcibly();
         }
     }
 }

@@ -89,7 +89,7 @@ final class MemberLines {
         if (!libraries.contains("pgraft")) {
             missing.add(line(LIBRARIES, libraries.isEmpty() ? "pgraft" : libraries + ", pgraft"));
         }
-        if (Program.run(query("pgraft.credentials_dir", main), LOG::debug) != 0) {
+        if (Program.of(query("pgraft.credentials_dir", main)).run(LOG::debug) != 0) {
             missing.add(line("include_if_exists", ownFile().toString()));
         }
         if (!listenAddresses.equals("localhost") && value("listen_addresses").equals("localhost")) {
@@ -122,7 +122,7 @@ final class MemberLines {
         final Path copy = Files.createTempFile("postgresql", ".conf");
         try {
             Files.write(copy, managed.copyIncluding(Path.of("/dev/null")), StandardCharsets.ISO_8859_1);
-            return Program.runOrFail(query(LIBRARIES, copy), LOG::debug);
+            return Program.of(query(LIBRARIES, copy)).runOrFail(LOG::debug);
         } finally {
             Files.deleteIfExists(copy);
         }
@@ -147,7 +147,7 @@ final class MemberLines {
 
     /** The value with which the server would start. */
     private String value(String name) throws IOException, InterruptedException {
-        return Program.runOrFail(query(name, main), LOG::debug);
+        return Program.of(query(name, main)).runOrFail(LOG::debug);
     }
 
     private List<String> query(String name, Path file) {

@@ -1,17 +1,16 @@
 package org.pgraft.database.config;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.os.Program;
 
 /**
  * Lets PostgreSQL try to start with other configuration files; see {@code packaging/installed/trial_start}.
@@ -44,11 +43,11 @@ record TrialStart(Settings settings, ManagedFiles files) {
                     files.copyIncluding(
                             changed.containsKey(files.cluster()) ? draft(files.cluster()) : files.cluster()));
         }
-        final List<String> command = command(settings);
+        final Program trial = Program.of(settings.trialCommand());
         Map.of("config_file", files.main(), "hba_file", files.hba(), "ident_file", files.ident())
                 .forEach((name, file) -> {
                     if (drafts.containsKey(file)) {
-                        command.addAll(List.of("-c", name + "=" + draft(file)));
+                        trial.arguments(List.of("-c", name + "=" + draft(file)));
                     }
                 });
         final Path result = Files.createTempFile("trial", "");
@@ -56,7 +55,7 @@ record TrialStart(Settings settings, ManagedFiles files) {
             for (Map.Entry<Path, List<String>> file : drafts.entrySet()) {
                 Files.write(draft(file.getKey()), file.getValue(), StandardCharsets.ISO_8859_1);
             }
-            return execute(command, result);
+            return execute(trial, result);
         } finally {
             Files.deleteIfExists(result);
             for (Path file : drafts.keySet()) {
@@ -65,21 +64,14 @@ record TrialStart(Settings settings, ManagedFiles files) {
         }
     }
 
-    /** The server signals the process group of the worker, so the trial has its own. */
-    private static List<String> command(Settings settings) {
-        final List<String> command = new ArrayList<>(List.of("setsid", "env", "--default-signal"));
-        command.addAll(settings.trialCommand());
-        return command;
-    }
-
     /** See {@link ServerValues#withRelease}. */
     static Map<String, ServerSetting> run(Settings settings, Path postgres, Path data)
             throws ConfigException, IOException, InterruptedException {
-        final List<String> command = command(settings);
-        command.addAll(List.of("--trial-program=" + postgres, "--trial-data=" + data));
+        final Program trial = Program.of(settings.trialCommand());
+        trial.arguments(List.of("--trial-program=" + postgres, "--trial-data=" + data));
         final Path result = Files.createTempFile("trial", "");
         try {
-            return execute(command, result);
+            return execute(trial, result);
         } finally {
             Files.deleteIfExists(result);
         }
@@ -90,28 +82,26 @@ record TrialStart(Settings settings, ManagedFiles files) {
         return (file.equals(files.main()) ? files.cluster() : file).resolveSibling(DRAFT + file.getFileName());
     }
 
-    private static Map<String, ServerSetting> execute(List<String> command, Path result)
+    private static Map<String, ServerSetting> execute(Program trial, Path result)
             throws ConfigException, IOException, InterruptedException {
-        final ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
-        builder.environment().put("PGRAFT_TRIAL_RESULT", result.toString());
         // Relative paths on the command line start where the server was started.
-        builder.directory(Optional.ofNullable(System.getenv("PWD"))
+        final Path directory = Optional.ofNullable(System.getenv("PWD"))
                 .map(Path::of)
                 .filter(Files::isExecutable)
-                .orElse(Path.of("/"))
-                .toFile());
-        final Process process = builder.start();
-        process.getOutputStream().close();
-        final String output;
-        try (InputStream in = process.getInputStream()) {
-            output = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
-        process.waitFor();
+                .orElse(Path.of("/"));
+        // The script has its own time limit, and must remove its directory.
+        final Program.Captured captured = trial.in(directory)
+                .with("PGRAFT_TRIAL_RESULT", result.toString())
+                .withInheritedLocale()
+                .withDefaultSignals()
+                .inOwnSession()
+                .capture();
+        final String output = captured.output();
         if (output.startsWith("-")) {
             throw new ConfigException(reason(output.substring(1)), "");
         }
         if (!output.startsWith("+")) {
-            throw new IOException("could not run a trial start: " + output.strip());
+            throw new IOException("could not run a trial start: " + (output + " " + captured.errors()).strip());
         }
         final Map<String, ServerSetting> found =
                 ServerSetting.parse(Settings.fields(new String(Files.readAllBytes(result), StandardCharsets.UTF_8)));

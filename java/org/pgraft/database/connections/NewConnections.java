@@ -111,15 +111,14 @@ public record NewConnections(
         final Path programs = Path.of(settings.programs());
         final String replication = "--dbname=" + connection + " dbname=replication replication=true";
         try {
-            Program.runOrFail(
-                    List.of(programs.resolve("psql").toString(), "--no-psqlrc", "--no-password", replication),
-                    line -> {});
+            Program.of(programs.resolve("psql"), "--no-psqlrc", "--no-password", replication)
+                    .runOrFail();
             SourceServer.of(programs, connection);
         } catch (IOException e) {
             // A fenced server refuses the query after the login.
             final boolean admitted = e.getMessage().startsWith("ERROR:");
             final List<String> isReady = List.of(programs.resolve("pg_isready").toString(), replication);
-            if (!admitted && Program.run(isReady, line -> {}) != NOT_READY) {
+            if (!admitted && Program.of(isReady).run() != NOT_READY) {
                 throw e;
             }
         }

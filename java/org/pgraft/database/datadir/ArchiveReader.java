@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -62,9 +61,9 @@ public record ArchiveReader(Path data, String text) {
         Files.createDirectories(target.getParent());
         Files.deleteIfExists(target);
         final String[] last = {""};
-        final int status = Program.run(
-                List.of("env", "--chdir=" + data, "/bin/sh", "-c", expand(name, temporary.toString(), "%")),
-                line -> last[0] = line.isBlank() ? last[0] : line);
+        final int status = Program.shell(expand(name, temporary.toString(), "%"))
+                .in(data)
+                .run(line -> last[0] = line.isBlank() ? last[0] : line);
         return new Answer(status == 0 && Files.exists(target), status, last[0]);
     }
 

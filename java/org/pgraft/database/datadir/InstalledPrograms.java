@@ -2,7 +2,6 @@ package org.pgraft.database.datadir;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.List;
 import org.pgraft.shared.os.Program;
 
 /** The programs in a directory. One thread runs them, and another one can call {@link #stop}. */
@@ -40,17 +39,16 @@ final class InstalledPrograms implements ServerPrograms {
     public void create(Path data, Path wal) throws IOException, InterruptedException {
         begin();
         try {
-            final int status = Program.run(
-                    List.of(
-                            directory.resolve("initdb").toString(),
+            final int status = Program.of(
+                            directory.resolve("initdb"),
                             "--pgdata=" + data,
                             "--waldir=" + wal,
                             "--username=postgres",
                             "--auth=reject",
                             "--encoding=UTF8",
                             "--no-locale",
-                            "--no-instructions"),
-                    Offline::log);
+                            "--no-instructions")
+                    .run(Offline::log);
             if (status != 0) {
                 throw new IOException("initdb failed with status " + status);
             }
@@ -65,7 +63,8 @@ final class InstalledPrograms implements ServerPrograms {
         try {
             // This was also checked when the rewind was planned. But the primary may have changed since then.
             RewindCheck.run(new SourceServer(directory, primary), data);
-            return !Rewind15.applies(data) || Program.run(Rewind15.checkpoint(directory, primary), Offline::log) == 0;
+            return !Rewind15.applies(data)
+                    || Program.of(Rewind15.checkpoint(directory, primary)).run(Offline::log) == 0;
         } catch (IOException e) {
             Offline.log(e.getMessage());
             return false;
@@ -80,14 +79,13 @@ final class InstalledPrograms implements ServerPrograms {
         boolean canceled = false;
         try {
             begin();
-            status = Program.run(
-                    List.of(
-                            directory.resolve("pg_rewind").toString(),
+            status = Program.of(
+                            directory.resolve("pg_rewind"),
                             "--target-pgdata=" + data,
                             "--source-server=" + primary,
                             "--no-ensure-shutdown",
-                            "--progress"),
-                    line -> {
+                            "--progress")
+                    .run(line -> {
                         Offline.log(line);
                         // pg_rewind writes this right before its first change.
                         changing |= line.contains("need to copy");

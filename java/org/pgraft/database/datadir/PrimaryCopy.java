@@ -64,7 +64,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
     }
 
     private static void copy(List<String> command, IntConsumer percent) throws IOException, InterruptedException {
-        Program.runOrFail(command, line -> {
+        Program.of(command).runOrFail(line -> {
             final Matcher progress = PROGRESS.matcher(line);
             if (progress.find()) {
                 percent.accept(Integer.parseInt(progress.group(1)));
@@ -89,7 +89,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
             return Optional.empty();
         }
         if (Rewind15.applies(files.data())) {
-            Program.runOrFail(Rewind15.checkpoint(programs, source.connection()), line -> {});
+            Program.of(Rewind15.checkpoint(programs, source.connection())).runOrFail();
         }
         return Optional.of(source.connection());
     }
@@ -97,15 +97,14 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
     /** Counts the commits in a part of this server's WAL. */
     long commits(long timeline, long from, long to) throws IOException, InterruptedException {
         final AtomicLong commits = new AtomicLong();
-        Program.runOrFail(
-                List.of(
-                        programs.resolve("pg_waldump").toString(),
+        Program.of(
+                        programs.resolve("pg_waldump"),
                         "--path=" + files.data().resolve("pg_wal"),
                         "--timeline=" + timeline,
                         "--start=" + WalEnd.lsn(from),
                         "--end=" + WalEnd.lsn(to),
-                        "--rmgr=Transaction"),
-                line -> {
+                        "--rmgr=Transaction")
+                .runOrFail(line -> {
                     if (line.contains("desc: COMMIT") || line.contains("desc: PREPARE")) {
                         commits.incrementAndGet();
                     }

@@ -43,7 +43,7 @@ public final class RewindCheck {
 
     private static boolean hasChecksums(Path programs, Path data) throws IOException, InterruptedException {
         final List<String> control = new ArrayList<>();
-        Program.runOrFail(List.of(programs.resolve("pg_controldata").toString(), "--pgdata=" + data), control::add);
+        Program.of(programs.resolve("pg_controldata"), "--pgdata=" + data).runOrFail(control::add);
         return control.stream().noneMatch(line -> line.matches("Data page checksum version: +0"));
     }
 

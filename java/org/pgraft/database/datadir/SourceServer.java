@@ -85,13 +85,13 @@ public record SourceServer(Path programs, String connection) {
 
     /** Returns the last row. */
     public String query(String sql) throws IOException, InterruptedException {
-        return Program.runOrFail(psql(sql), line -> {});
+        return Program.of(psql(sql)).runOrFail();
     }
 
     /** Returns all rows, with the columns separated by "|". */
     public List<String> rows(String sql) throws IOException, InterruptedException {
         final List<String> rows = new ArrayList<>();
-        Program.runOrFail(psql(sql), rows::add);
+        Program.of(psql(sql)).runOrFail(rows::add);
         return rows;
     }
 
@@ -136,7 +136,7 @@ public record SourceServer(Path programs, String connection) {
     private Map<String, Long> readFiles(String entered, String skipped) throws IOException, InterruptedException {
         final Map<String, Long> sizes = new TreeMap<>();
         try {
-            Program.runOrFail(psql(String.format(READ_FILES, entered, skipped)), line -> {
+            Program.of(psql(String.format(READ_FILES, entered, skipped))).runOrFail(line -> {
                 final int separator = line.indexOf('|');
                 if (separator > 0 && line.substring(0, separator).chars().allMatch(Character::isDigit)) {
                     sizes.put(line.substring(separator + 1), Long.parseLong(line.substring(0, separator)));

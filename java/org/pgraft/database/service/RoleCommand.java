@@ -6,14 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.pgraft.database.rules.RoleCall;
 import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.shared.os.Program;
 
 /**
  * Runs {@code pgraft.role_command}. Nothing waits for the command, so it can outlast the worker and the server.
@@ -27,11 +28,6 @@ import org.pgraft.node.runtime.EngineThreads;
  * reads its output.
  */
 public final class RoleCommand {
-    /**
-     * The server signals the process group of the worker, so a call gets its own session. The worker's threads block
-     * and ignore signals, which a program would inherit. The JVM closes the worker's file descriptors.
-     */
-    private static final List<String> DETACH = List.of("setsid", "env", "--default-signal");
 
     /** The signal that stops the worker also ends a new process that has no session of its own yet. */
     private static final int ATTEMPTS = 3;
@@ -65,7 +61,7 @@ public final class RoleCommand {
         printf '%s\\n' "$line" || printf '%s\\n' "$line" >>"$file.failed"
         """;
 
-    private final List<String> detach;
+    private final UnaryOperator<Program> detach;
     private final Path file;
     private final Consumer<String> failures;
     private final Executor starter = EngineThreads.single("pgraft-role");
@@ -76,10 +72,11 @@ public final class RoleCommand {
      * @param failures receives a description of each failure, on any thread
      */
     public RoleCommand(Path directory, Consumer<String> failures) {
-        this(DETACH, directory, failures);
+        // The JVM closes the worker's file descriptors.
+        this(program -> program.inOwnSession().withDefaultSignals(), directory, failures);
     }
 
-    RoleCommand(List<String> detach, Path directory, Consumer<String> failures) {
+    RoleCommand(UnaryOperator<Program> detach, Path directory, Consumer<String> failures) {
         this.detach = detach;
         this.file = directory.resolve("role_command");
         this.failures = failures;
@@ -96,16 +93,15 @@ public final class RoleCommand {
 
     private void startProcess(RoleCall call, long limitMillis) {
         final String id = UUID.randomUUID().toString();
-        final List<String> line = new ArrayList<>(detach);
-        line.addAll(List.of("bash", "--norc", "-o", "pipefail", "-c"));
-        line.addAll(
-                List.of(SCRIPT, "pgraft", file.toString(), id, Double.toString(limitMillis / 1000.0), call.command()));
-        line.addAll(call.arguments());
+        final Program program = detach.apply(Program.of("bash", "--norc", "-o", "pipefail", "-c", SCRIPT, "pgraft")
+                .arguments(List.of(file, id, limitMillis / 1000.0, call.command()))
+                .arguments(call.arguments())
+                .withInheritedLocale());
         try {
             // All ids have the same length. The file is not truncated, so that this also works on a full disk.
             Files.writeString(file, id, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             for (int i = 0; i < ATTEMPTS; i++) {
-                if (tryStart(line)) {
+                if (tryStart(program)) {
                     return;
                 }
             }
@@ -116,9 +112,8 @@ public final class RoleCommand {
     }
 
     /** Returns false if the process ends without any output. */
-    private boolean tryStart(List<String> line) throws IOException {
-        final Process process =
-                new ProcessBuilder(line).redirectErrorStream(true).start();
+    private boolean tryStart(Program program) throws IOException {
+        final Process process = program.builder().redirectErrorStream(true).start();
         process.getOutputStream().close();
         final BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
         final String first = output.readLine();

@@ -59,7 +59,7 @@ record OtherSystems(Job job) {
     private boolean canStartWorkers(String library) throws IOException, InterruptedException {
         final Path file = job.running().libraries().resolve(Release.libraryFile(library));
         final List<String> search = List.of("grep", "-qsE", "Register(Dynamic)?BackgroundWorker", file.toString());
-        return Program.run(search, line -> {}) != NO_MATCH;
+        return Program.of(search).run() != NO_MATCH;
     }
 
     /** A publisher sends each change once. So a subscription continues only if this cluster is its present user. */

@@ -94,10 +94,10 @@ record PgBackRest(Facts facts, String program, int repository, String archive, l
     }
 
     private static String run(String program, List<String> arguments) throws IOException, InterruptedException {
-        final List<String> command = new ArrayList<>(List.of("sh", "-c", "exec " + program + " \"$@\"", "sh"));
-        command.addAll(arguments);
+        final Program command =
+                Program.shell("exec " + program + " \"$@\"", "sh").arguments(arguments);
         final StringBuilder output = new StringBuilder();
-        if (Program.run(command, line -> output.append(line).append('\n')) != 0) {
+        if (command.run(line -> output.append(line).append('\n')) != 0) {
             throw new IOException("pgBackRest has failed: " + output.toString().strip());
         }
         return output.toString();

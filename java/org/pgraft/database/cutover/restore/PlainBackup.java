@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -44,9 +45,6 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
 
     private static final int RESPONSE_SECONDS = 30;
 
-    /** The lowest exit status of {@code timeout} for a program that has not ended by itself. */
-    private static final int TIMED_OUT = 124;
-
     /** @param place a backup, or the parent of several */
     static List<Backup> list(Path place, ArchiveReader command) throws IOException, InterruptedException {
         checkResponse(place);
@@ -67,16 +65,11 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
 
     /** A thread that waits for a lost file server cannot be interrupted. A process can be killed, so it goes first. */
     private static void checkResponse(Path place) throws IOException, InterruptedException {
-        final List<String> command = List.of(
-                "timeout",
-                "--foreground",
-                "--signal=KILL",
-                Integer.toString(RESPONSE_SECONDS),
-                "sh",
-                "-c",
-                "exec cat \"$0\"/backup_label \"$0\"/*/backup_label >/dev/null",
-                place.toString());
-        if (Program.run(command, line -> {}) >= TIMED_OUT) {
+        try {
+            Program.shell("exec cat \"$0\"/backup_label \"$0\"/*/backup_label >/dev/null", place)
+                    .within(Duration.ofSeconds(RESPONSE_SECONDS))
+                    .run();
+        } catch (Program.TimeLimitException e) {
             throw new Refusal(
                     "directory \"" + place + "\" does not respond within " + RESPONSE_SECONDS + " s",
                     "Check its file system on this machine, or name another directory.");
@@ -189,8 +182,7 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
     }
 
     private static void copy(String from, String to) throws IOException, InterruptedException {
-        Program.runOrFail(
-                List.of("cp", "--recursive", "--dereference", "--no-preserve=mode", "--reflink=auto", from, to),
-                line -> {});
+        Program.of("cp", "--recursive", "--dereference", "--no-preserve=mode", "--reflink=auto", from, to)
+                .runOrFail();
     }
 }

@@ -246,18 +246,14 @@ record Recovery(Settings settings, String name) {
 
     /** @param script for bash, in which $0 is the program of the server */
     private void run(String script, Consumer<String> output) throws IOException, InterruptedException {
-        final List<String> command = Release.in(folder());
-        command.addAll(List.of(
-                "PGRAFT_RECOVERY_FOLDER=" + name,
-                "bash",
-                "--norc",
-                "-c",
-                script,
-                release().program("postgres").toString()));
+        final Program server = Release.forOtherServer(
+                        Program.of("bash", "--norc", "-c", script, release().program("postgres")))
+                .in(folder())
+                .with("PGRAFT_RECOVERY_FOLDER", name);
         final Path file = settings.dataDir().resolve("recovery.log");
         final List<String> errors = new ArrayList<>();
         try (PrintWriter log = new PrintWriter(Files.newBufferedWriter(file), true)) {
-            final int status = Program.run(command, line -> {
+            final int status = server.run(line -> {
                 log.println(line);
                 output.accept(line);
                 final Matcher error = ERROR.matcher(line);

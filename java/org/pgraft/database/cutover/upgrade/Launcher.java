@@ -62,16 +62,9 @@ record Launcher(Job job, Release next) {
         }
         final String unit = group.group(1);
         final StringBuilder commands = new StringBuilder();
-        Program.run(
-                List.of(
-                        "env",
-                        "--unset=NOTIFY_SOCKET",
-                        "systemctl",
-                        "show",
-                        "--property=ExecStart,ExecStartPre",
-                        "--",
-                        unit),
-                line -> commands.append(line).append('\n'));
+        Program.of("systemctl", "show", "--property=ExecStart,ExecStartPre", "--", unit)
+                .without("NOTIFY_SOCKET"::equals)
+                .run(line -> commands.append(line).append('\n'));
         final boolean usesScript = commands.indexOf(script() + " ") >= 0;
         final Matcher program = PROGRAM.matcher(commands);
         final List<String> remedies = new ArrayList<>();
@@ -110,7 +103,7 @@ record Launcher(Job job, Release next) {
     private void tryOut(Path draft) throws IOException, InterruptedException {
         write(draft);
         try {
-            Program.runOrFail(List.of(draft.toString(), "--version"), line -> {});
+            Program.of(draft, "--version").runOrFail();
         } finally {
             Files.delete(draft);
         }

@@ -131,7 +131,7 @@ record NewRelease(Job job, Release release) {
     }
 
     void copyEmptyServer(Path target) throws IOException, InterruptedException {
-        Program.runOrFail(List.of("cp", "-rp", emptyServer().toString(), target.toString()), line -> {});
+        Program.of("cp", "-rp", emptyServer(), target).runOrFail();
     }
 
     /**

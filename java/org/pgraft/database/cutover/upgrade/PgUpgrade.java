@@ -49,10 +49,10 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
 
     void run() throws IOException, InterruptedException {
         final Path sockets = TemporaryServer.createSocketDirectory(job);
-        final List<String> command = Release.in(newData.getParent());
-        command.addAll(List.of(
-                "PGOPTIONS=" + TemporaryServer.sessionOptions(job),
-                next.program("pg_upgrade").toString(),
+        final Program upgrade = Release.forOtherServer(Program.of(next.program("pg_upgrade")))
+                .in(newData.getParent())
+                .with("PGOPTIONS", TemporaryServer.sessionOptions(job));
+        upgrade.arguments(List.of(
                 "--link",
                 "--no-sync",
                 "--jobs=" + Math.max(2, Math.min(JOBS_MAX, Runtime.getRuntime().availableProcessors())),
@@ -64,7 +64,7 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
                 "--username=" + job.server().rows("SELECT pg_get_userbyid(10)").get(0)));
         final List<String> output = new ArrayList<>();
         try {
-            if (Program.run(command, output::add) != 0) {
+            if (upgrade.run(output::add) != 0) {
                 throw failure(output);
             }
         } finally {
@@ -100,7 +100,7 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
                 Files.copy(file, logs.resolve(file.getFileName()));
                 final String wanted = file.toString().endsWith(".txt") ? "." : "(error:|FATAL:|from TOC entry)";
                 // A line can be too long for the heap.
-                Program.run(List.of("grep", "-aoEm5", wanted + ".{0,200}", file.toString()), reasons::add);
+                Program.of("grep", "-aoEm5", wanted + ".{0,200}", file).run(reasons::add);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -145,15 +145,14 @@ final class Skeleton {
         copyWal(control, control.redo(), end);
         // The replay of such a record would use the real directory of the tablespace.
         final List<String> records = new ArrayList<>();
-        Program.run(
-                List.of(
-                        job.running().program("pg_waldump").toString(),
+        Program.of(
+                        job.running().program("pg_waldump"),
                         "--path=" + data.resolve("pg_wal"),
                         "--timeline=" + control.timeline(),
                         "--start=" + WalEnd.lsn(control.redo()),
                         "--rmgr=Tablespace",
-                        "--limit=1"),
-                records::add);
+                        "--limit=1")
+                .run(records::add);
         if (control.timeline() != job.own().end().epoch()
                 || records.stream().anyMatch(line -> line.startsWith("rmgr:"))) {
             throw new Refusal("the primary or a tablespace has just changed", "Repeat the command.");

@@ -3,7 +3,6 @@ package org.pgraft.database.cutover.upgrade;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -106,9 +105,8 @@ record TemporaryServer(Job job, Release release, Path sockets) {
                 release.run("pg_ctl", "-D", data, "-l", log, "-o", "-p 5432 -k '" + directory + "'", "start");
             } catch (IOException e) {
                 final StringBuilder reason = new StringBuilder();
-                Program.run(
-                        List.of("tail", "-c", "500", log.toString()),
-                        line -> reason.append(' ').append(line));
+                Program.of("tail", "-c", "500", log)
+                        .run(line -> reason.append(' ').append(line));
                 throw new IOException(
                         "a temporary server of PostgreSQL " + release.number() + " has failed:" + reason, e);
             }

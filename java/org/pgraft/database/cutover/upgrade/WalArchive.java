@@ -1,7 +1,7 @@
 package org.pgraft.database.cutover.upgrade;
 
 import java.io.IOException;
-import java.util.List;
+import java.time.Duration;
 import java.util.Optional;
 import org.pgraft.database.cutover.work.CurrentWal;
 import org.pgraft.database.cutover.work.Job;
@@ -53,7 +53,7 @@ record WalArchive(Job job) {
         if (pgBackRest.isPresent()) {
             final String upgrade = pgBackRest.get() + " stanza-upgrade";
             try {
-                Program.runOrFail(List.of("timeout", "--signal=KILL", "120", "sh", "-c", upgrade), line -> {});
+                Program.shell(upgrade).within(Duration.ofMinutes(2)).runOrFail();
             } catch (IOException e) {
                 job.error("pgBackRest archives no WAL: " + e.getMessage(), "Run " + upgrade + " on the primary.");
             }

@@ -80,7 +80,7 @@ public record Folders(ServerFiles files, long id) {
                 path(purpose).toString(),
                 files.walFolders().getParent().toString()));
         Tablespaces.directories(path(purpose)).forEach(directory -> command.add(directory.toString()));
-        Program.runOrFail(command, line -> {});
+        Program.of(command).runOrFail();
     }
 
     /** Deletes the folders of all cutovers, except the catalog of one. */
@@ -126,13 +126,12 @@ public record Folders(ServerFiles files, long id) {
                 final Path directory = Path.of("/proc/" + pid.replaceAll("\\D", "") + "/cwd");
                 if (Files.exists(directory) && Files.isSameFile(directory, lock.getParent())) {
                     // In a container, the main server inherits the process, and takes a SIGKILL for a crash.
-                    Program.run(
-                            List.of(
+                    Program.of(
                                     "bash",
                                     "-c",
                                     "kill -QUIT $0; timeout -s KILL 10 tail -s 0.05 --pid=$0 -f /dev/null",
-                                    pid.replaceAll("\\D", "")),
-                            line -> {});
+                                    pid.replaceAll("\\D", ""))
+                            .run();
                 }
             }
         } catch (InterruptedException e) {

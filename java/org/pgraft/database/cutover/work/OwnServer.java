@@ -79,7 +79,7 @@ public record OwnServer(Release release, String connection, String database, lon
     private static void awaitStart(Release release, String connection) throws IOException, InterruptedException {
         final List<String> command =
                 List.of(release.program("pg_isready").toString(), "--dbname=" + connection + " dbname=template1");
-        for (int seconds = 0; Program.run(command, LOG::debug) == REJECTS_CONNECTIONS; seconds++) {
+        for (int seconds = 0; Program.of(command).run(LOG::debug) == REJECTS_CONNECTIONS; seconds++) {
             if (seconds == 0) {
                 LOG.warn("the upgrade or restore waits until this server accepts connections");
             } else if (seconds == START_SECONDS_MAX) {
@@ -162,7 +162,7 @@ public record OwnServer(Release release, String connection, String database, lon
                 "--dbname=" + connection));
         Stream.of(statements).map(sql -> "--command=" + sql).forEach(command::add);
         final StringBuilder output = new StringBuilder();
-        final int status = Program.run(command, line -> output.append(line).append('\n'));
+        final int status = Program.of(command).run(line -> output.append(line).append('\n'));
         if (output.length() >= OUTPUT_BYTES_MAX
                 || output.chars().filter(c -> c == '\n').count() > ROWS_MAX) {
             throw new IOException("the result of a query is too large");

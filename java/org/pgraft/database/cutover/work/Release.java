@@ -2,9 +2,7 @@ package org.pgraft.database.cutover.work;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.Program;
@@ -60,24 +58,17 @@ public record Release(int number, Path programs) {
         return library.replaceFirst("^\\$libdir/", "").replaceFirst("(\\.so)?$", ".so");
     }
 
-    /** The beginning of a command line that runs a program in a directory. Variables and the program follow. */
-    public static List<String> in(Path directory) {
-        final List<String> command = new ArrayList<>(List.of("env", "--default-signal", "--chdir=" + directory));
-        NOT_INHERITED.forEach(name -> command.add("--unset=" + name));
-        return command;
+    /** Lets a program work with another server than this one. */
+    public static Program forOtherServer(Program program) {
+        return program.withDefaultSignals().without(NOT_INHERITED::contains);
     }
 
     /** Runs one of its programs, which must succeed, and returns the output. */
     public List<String> run(String name, Object... arguments) throws IOException, InterruptedException {
-        final List<String> command = in(Path.of("/"));
-        command.add(program(name).toString());
-        Stream.of(arguments).map(String::valueOf).forEach(command::add);
-        final List<String> lines = new ArrayList<>();
-        if (Program.run(command, lines::add) != 0) {
-            throw new IOException(name + " has failed: "
-                    + String.join(" ", lines.subList(Math.max(0, lines.size() - 4), lines.size())));
-        }
-        return lines;
+        return forOtherServer(Program.of(program(name)))
+                .arguments(List.of(arguments))
+                .in(Path.of("/"))
+                .lines();
     }
 
     public ControlData control(Path data) throws IOException, InterruptedException {

@@ -72,7 +72,10 @@ final class RoleCommandTest {
     @Test
     void when_a_signal_ends_the_process_before_it_is_detached_then_the_command_still_runs() throws Exception {
         String killedOnce = "mkdir \"$0/killed\" 2>/dev/null && kill $$; exec \"$@\"";
-        new RoleCommand(List.of("sh", "-c", killedOnce, directory.toString()), directory, failures::add)
+        new RoleCommand(
+                        program -> program.through("sh", "-c", killedOnce, directory.toString()),
+                        directory,
+                        failures::add)
                 .start(new RoleCall("false", false, ""), HOUR_MILLIS)
                 .join();
 
