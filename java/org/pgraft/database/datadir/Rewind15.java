@@ -3,10 +3,10 @@ package org.pgraft.database.datadir;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.pgraft.shared.postgres.Release;
 
 /**
  * What the {@code pg_rewind} of PostgreSQL 15 needs. It takes the timeline of both servers from their last checkpoints.
@@ -23,7 +23,7 @@ public final class Rewind15 {
 
     /** Whether a server has this version. */
     public static boolean applies(Path data) throws IOException {
-        return Files.readString(data.resolve("PG_VERSION")).strip().equals("15");
+        return Release.version(data).equals("15");
     }
 
     /**

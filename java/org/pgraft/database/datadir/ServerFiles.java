@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.Release;
 import org.pgraft.shared.postgres.UpgradeFiles;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -83,7 +84,7 @@ public record ServerFiles(Path data) {
 
     /** The major version of PostgreSQL. */
     public String version() throws IOException {
-        return Files.readString(data.resolve("PG_VERSION")).strip();
+        return Release.version(data);
     }
 
     Path work() {

@@ -10,12 +10,12 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.Release;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,7 +86,11 @@ public final class BackupWatch implements AutoCloseable {
             route.backup()
                     .checkWal(
                             route.history(),
-                            Release.of(settings).control(settings.pgdata()).segmentBytes());
+                            Release.of(
+                                            settings.pgdata(),
+                                            Path.of(settings.failover().programs()))
+                                    .control(settings.pgdata())
+                                    .segmentBytes());
             return "";
         } catch (Refusal e) {
             // The options of pgraft restore do not help here.

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Release;
 
 /**
  * Keeps restored data away from the systems that its original uses. The restore can make a copy, while the cluster from

@@ -17,7 +17,6 @@ import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.cutover.restore.RecoveryLog.End;
 import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.database.datadir.RewindCheck;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.TablespaceMapping;
@@ -27,6 +26,7 @@ import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.FreeSpace;
 import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.ConfFile;
+import org.pgraft.shared.postgres.Release;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -78,7 +78,7 @@ record Recovery(Settings settings, String name) {
     }
 
     Release release() throws IOException {
-        return Release.of(settings);
+        return Release.of(settings.pgdata(), Path.of(settings.failover().programs()));
     }
 
     /** Whether an entry of a backup is used. The others belong to the server from which it was taken. */

@@ -14,11 +14,11 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.ControlData;
 import org.pgraft.shared.postgres.Preloads;
+import org.pgraft.shared.postgres.Release;
 import org.pgraft.shared.postgres.Requirements;
 
 /**

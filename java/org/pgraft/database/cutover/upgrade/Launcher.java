@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Release;
 
 /**
  * The script {@code postgres} in the pgraft directory. It starts the release that the data directory needs, so the

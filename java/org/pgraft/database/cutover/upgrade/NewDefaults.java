@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.pgraft.database.cutover.work.Job;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.shared.postgres.ConfFile;
+import org.pgraft.shared.postgres.Release;
 import org.pgraft.shared.postgres.UpgradeFiles;
 
 /**

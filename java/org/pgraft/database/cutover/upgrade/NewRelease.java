@@ -9,7 +9,6 @@ import java.util.stream.Stream;
 import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Origin;
 import org.pgraft.shared.os.ConfigException;
@@ -17,6 +16,7 @@ import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.ControlData;
+import org.pgraft.shared.postgres.Release;
 
 /** The release to which this server changes. */
 record NewRelease(Job job, Release release) {

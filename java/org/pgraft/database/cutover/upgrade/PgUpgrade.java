@@ -12,9 +12,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Release;
 
 /** Runs {@code pg_upgrade --link} on two temporary data directories. */
 record PgUpgrade(Job job, Release next, Path oldData, Path newData) {

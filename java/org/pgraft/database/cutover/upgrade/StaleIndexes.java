@@ -7,7 +7,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
-import org.pgraft.database.cutover.work.Release;
+import org.pgraft.shared.postgres.Release;
 import org.pgraft.shared.postgres.UpgradeFiles;
 
 /**

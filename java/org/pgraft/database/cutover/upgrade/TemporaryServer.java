@@ -10,10 +10,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
-import org.pgraft.database.cutover.work.Release;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.ConfFile;
+import org.pgraft.shared.postgres.Release;
 
 /**
  * A server in a folder of the upgrade, on which a check tries something. Only the user of the real server can connect.

@@ -14,6 +14,7 @@ import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.settings.Settings;
+import org.pgraft.shared.postgres.Release;
 
 /** What a task knows about the cluster and this server at its start, and what it reports. Not thread-safe. */
 public final class Job {

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Release;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

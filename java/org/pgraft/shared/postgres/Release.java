@@ -1,12 +1,10 @@
-package org.pgraft.database.cutover.work;
+package org.pgraft.shared.postgres;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.pgraft.database.datadir.ServerFiles;
-import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.Program;
-import org.pgraft.shared.postgres.ControlData;
 
 /** An installed major release of PostgreSQL. */
 public record Release(int number, Path programs) {
@@ -22,11 +20,14 @@ public record Release(int number, Path programs) {
             "PGSERVICE",
             "PG_GRANDPARENT_PID");
 
-    /** The release of the server with these settings. */
-    public static Release of(Settings settings) throws IOException {
-        return new Release(
-                Integer.parseInt(new ServerFiles(settings.pgdata()).version()),
-                Path.of(settings.failover().programs()));
+    /** The release of a data directory. */
+    public static Release of(Path data, Path programs) throws IOException {
+        return new Release(Integer.parseInt(version(data)), programs);
+    }
+
+    /** The major version of a data directory. */
+    public static String version(Path data) throws IOException {
+        return Files.readString(data.resolve("PG_VERSION")).strip();
     }
 
     /**

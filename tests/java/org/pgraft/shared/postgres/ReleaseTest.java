@@ -1,4 +1,4 @@
-package org.pgraft.database.cutover.work;
+package org.pgraft.shared.postgres;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
