@@ -7,12 +7,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.FreeSpace;
-import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.ControlData;
 
 /** Finds out what would make pg_rewind fail. If it stops in the middle, PostgreSQL cannot start with the files. */
 public final class RewindCheck {
@@ -36,15 +34,10 @@ public final class RewindCheck {
      * checksums, the other pages of this server could no longer be read.
      */
     private static void checkChecksums(SourceServer source, Path data) throws IOException, InterruptedException {
-        if (!source.query("SHOW data_checksums").equals("off") && !hasChecksums(source.programs(), data)) {
+        if (!source.query("SHOW data_checksums").equals("off")
+                && !ControlData.read(source.programs(), data).hasChecksums()) {
             throw new SourceServer.UnsuitableException("the primary has data checksums, and this server does not");
         }
-    }
-
-    private static boolean hasChecksums(Path programs, Path data) throws IOException, InterruptedException {
-        final List<String> control = new ArrayList<>();
-        Program.of(programs.resolve("pg_controldata"), "--pgdata=" + data).runOrFail(control::add);
-        return control.stream().noneMatch(line -> line.matches("Data page checksum version: +0"));
     }
 
     /** The exchange also moves these files, so a copy needs the same. */

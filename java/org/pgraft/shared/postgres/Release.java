@@ -73,6 +73,6 @@ public record Release(int number, Path programs) {
     }
 
     public ControlData control(Path data) throws IOException, InterruptedException {
-        return new ControlData(run("pg_controldata", data));
+        return ControlData.read(programs, data);
     }
 }

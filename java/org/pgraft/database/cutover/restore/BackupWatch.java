@@ -15,7 +15,7 @@ import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
-import org.pgraft.shared.postgres.Release;
+import org.pgraft.shared.postgres.ControlData;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -86,10 +86,7 @@ public final class BackupWatch implements AutoCloseable {
             route.backup()
                     .checkWal(
                             route.history(),
-                            Release.of(
-                                            settings.pgdata(),
-                                            Path.of(settings.failover().programs()))
-                                    .control(settings.pgdata())
+                            ControlData.read(Path.of(settings.failover().programs()), settings.pgdata())
                                     .segmentBytes());
             return "";
         } catch (Refusal e) {
