@@ -22,7 +22,7 @@ import org.pgraft.database.datadir.SourceServer;
 import org.pgraft.node.runtime.HostNames;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.os.HostPort;
-import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Psql;
 
 /**
  * Connects to another member as an election, a standby and {@code pg_rewind} do. Open connections prove nothing,
@@ -43,9 +43,6 @@ public record NewConnections(
 
     private static final int CONNECT_MILLIS = 3000;
     private static final int RESPONSE_SECONDS = 10;
-
-    /** The exit status of {@code pg_isready} for a server that admits no client at present. */
-    private static final int NOT_READY = 1;
 
     @Override
     public Result test(OtherMember member, boolean logIn) throws InterruptedException {
@@ -109,16 +106,14 @@ public record NewConnections(
     /** A standby that admits no client at all can still take over, so that is not a failure. */
     private void logIn(String connection) throws IOException, InterruptedException {
         final Path programs = Path.of(settings.programs());
-        final String replication = "--dbname=" + connection + " dbname=replication replication=true";
+        final Psql replication = new Psql(programs, connection + " dbname=replication replication=true");
         try {
-            Program.of(programs.resolve("psql"), "--no-psqlrc", "--no-password", replication)
-                    .runOrFail();
+            replication.command().runOrFail();
             SourceServer.of(programs, connection);
         } catch (IOException e) {
             // A fenced server refuses the query after the login.
             final boolean admitted = e.getMessage().startsWith("ERROR:");
-            final List<String> isReady = List.of(programs.resolve("pg_isready").toString(), replication);
-            if (!admitted && Program.of(isReady).run() != NOT_READY) {
+            if (!admitted && !replication.rejectsConnections()) {
                 throw e;
             }
         }

@@ -64,7 +64,7 @@ final class InstalledPrograms implements ServerPrograms {
             // This was also checked when the rewind was planned. But the primary may have changed since then.
             RewindCheck.run(new SourceServer(directory, primary), data);
             return !Rewind15.applies(data)
-                    || Program.of(Rewind15.checkpoint(directory, primary)).run(Offline::log) == 0;
+                    || Rewind15.checkpoint(directory, primary).run(Offline::log) == 0;
         } catch (IOException e) {
             Offline.log(e.getMessage());
             return false;

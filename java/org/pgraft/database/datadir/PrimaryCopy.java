@@ -89,7 +89,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
             return Optional.empty();
         }
         if (Rewind15.applies(files.data())) {
-            Program.of(Rewind15.checkpoint(programs, source.connection())).runOrFail();
+            Rewind15.checkpoint(programs, source.connection()).runOrFail();
         }
         return Optional.of(source.connection());
     }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.zip.CRC32C;
+import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.Release;
 
 /**
@@ -33,7 +33,7 @@ public final class Rewind15 {
      * @param programs the directory of PostgreSQL's programs
      * @param primary connection string with a database
      */
-    public static List<String> checkpoint(Path programs, String primary) {
+    public static Program checkpoint(Path programs, String primary) {
         return new SourceServer(programs, primary).psql("SELECT WHERE pg_current_wal_lsn() IS NULL; CHECKPOINT");
     }
 

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Psql;
 
 /**
  * The primary, from which files are copied. Its files are checked first, because an error in the middle makes a copy
@@ -67,16 +68,14 @@ public record SourceServer(Path programs, String connection) {
             usual.query("SELECT 1");
             return usual;
         } catch (IOException e) {
-            return new SourceServer(programs, primary + " dbname='" + findDatabase(programs, primary, e) + "'");
+            return new SourceServer(programs, primary + " dbname=" + Psql.quote(findDatabase(programs, primary, e)));
         }
     }
 
     private static String findDatabase(Path programs, String primary, IOException failure)
             throws IOException, InterruptedException {
         try {
-            return new SourceServer(programs, primary + " dbname=template1")
-                    .query(FIND_DATABASE)
-                    .replaceAll("['\\\\]", "\\\\$0");
+            return new SourceServer(programs, primary + " dbname=template1").query(FIND_DATABASE);
         } catch (IOException e) {
             failure.addSuppressed(e);
             throw failure;
@@ -85,33 +84,21 @@ public record SourceServer(Path programs, String connection) {
 
     /** Returns the last row. */
     public String query(String sql) throws IOException, InterruptedException {
-        return Program.of(psql(sql)).runOrFail();
+        return psql(sql).runOrFail();
     }
 
     /** Returns all rows, with the columns separated by "|". */
     public List<String> rows(String sql) throws IOException, InterruptedException {
         final List<String> rows = new ArrayList<>();
-        Program.of(psql(sql)).runOrFail(rows::add);
+        psql(sql).runOrFail(rows::add);
         return rows;
     }
 
     /**
      * The command for all queries. The server also replaces the defaults of the database; see {@code own_settings.c}.
      */
-    List<String> psql(String sql) {
-        return List.of(
-                programs.resolve("psql").toString(),
-                "--no-psqlrc",
-                "--no-align",
-                "--tuples-only",
-                "--no-password",
-                "--quiet",
-                "--set=ON_ERROR_STOP=1",
-                "--set=VERBOSITY=terse",
-                "--dbname=" + connection,
-                "--command=SET search_path = pg_catalog",
-                "--command=SET statement_timeout = 0",
-                "--command=" + sql);
+    Program psql(String sql) {
+        return new Psql(programs, connection).command("SET search_path = pg_catalog", "SET statement_timeout = 0", sql);
     }
 
     /** Checks that pg_basebackup can read all files. */
@@ -136,7 +123,7 @@ public record SourceServer(Path programs, String connection) {
     private Map<String, Long> readFiles(String entered, String skipped) throws IOException, InterruptedException {
         final Map<String, Long> sizes = new TreeMap<>();
         try {
-            Program.of(psql(String.format(READ_FILES, entered, skipped))).runOrFail(line -> {
+            psql(String.format(READ_FILES, entered, skipped)).runOrFail(line -> {
                 final int separator = line.indexOf('|');
                 if (separator > 0 && line.substring(0, separator).chars().allMatch(Character::isDigit)) {
                     sizes.put(line.substring(separator + 1), Long.parseLong(line.substring(0, separator)));

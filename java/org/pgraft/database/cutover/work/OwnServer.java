@@ -2,16 +2,15 @@ package org.pgraft.database.cutover.work;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Psql;
 import org.pgraft.shared.postgres.Release;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,9 +44,6 @@ public record OwnServer(Release release, String connection, String database, lon
     /** The exit status of {@code timeout}. */
     private static final int TIMED_OUT = 124;
 
-    /** The exit status of {@code pg_isready} while a server starts or stops. */
-    private static final int REJECTS_CONNECTIONS = 1;
-
     /** See {@code sessions.c}. */
     private static final String APPLICATION = "pgraft cutover";
 
@@ -58,9 +54,9 @@ public record OwnServer(Release release, String connection, String database, lon
     static OwnServer find(Job job, String memberRole) throws IOException, InterruptedException {
         final FailoverSettings failover = job.settings().failover();
         final String socket =
-                job.value("unix_socket_directories").split(",", 2)[0].strip().replaceAll("['\\\\]", "\\\\$0");
-        final String local =
-                "host='" + socket + "' port=" + failover.serverPort() + " application_name='" + APPLICATION + "'";
+                job.value("unix_socket_directories").split(",", 2)[0].strip();
+        final String local = "host=" + Psql.quote(socket) + " port=" + failover.serverPort() + " application_name='"
+                + APPLICATION + "'";
         final String member = failover.connection(job.own().member().address(), APPLICATION)
                         .replaceAll("(^|\\s)dbname\\s*=\\s*('[^']*'|\\S*)", " ")
                 + (memberRole.isEmpty() ? "" : " user=" + memberRole);
@@ -78,9 +74,8 @@ public record OwnServer(Release release, String connection, String database, lon
     }
 
     private static void awaitStart(Release release, String connection) throws IOException, InterruptedException {
-        final List<String> command =
-                List.of(release.program("pg_isready").toString(), "--dbname=" + connection + " dbname=template1");
-        for (int seconds = 0; Program.of(command).run(LOG::debug) == REJECTS_CONNECTIONS; seconds++) {
+        final Psql server = new Psql(release.programs(), connection + " dbname=template1");
+        for (int seconds = 0; server.rejectsConnections(); seconds++) {
             if (seconds == 0) {
                 LOG.warn("the upgrade or restore waits until this server accepts connections");
             } else if (seconds == START_SECONDS_MAX) {
@@ -141,29 +136,15 @@ public record OwnServer(Release release, String connection, String database, lon
 
     /** Runs statements in one session, and returns all rows. "|" separates the columns. */
     public List<String> rows(String... statements) throws IOException, InterruptedException {
+        // The time limit also holds if the worker ends.
         final String script = "set -o pipefail; PGDATABASE=$'" + database.replaceAll("..", "\\\\x$0")
                 + "' timeout --foreground \"$0\" \"$@\" 2>&1 | head -c " + OUTPUT_BYTES_MAX;
-        final List<String> command = new ArrayList<>(List.of(
-                // The threads of the engine block the signal that ends psql.
-                "env",
-                "--default-signal",
-                "bash",
-                "--norc",
-                "-c",
-                script,
-                Double.toString(limitMillis / 1000.0),
-                release.program("psql").toString(),
-                "--no-psqlrc",
-                "--no-align",
-                "--tuples-only",
-                "--quiet",
-                "--no-password",
-                "--set=ON_ERROR_STOP=1",
-                "--set=VERBOSITY=terse",
-                "--dbname=" + connection));
-        Stream.of(statements).map(sql -> "--command=" + sql).forEach(command::add);
+        final Program psql = new Psql(release.programs(), connection)
+                .command(statements)
+                .through("bash", "--norc", "-c", script, Double.toString(limitMillis / 1000.0))
+                .withDefaultSignals();
         final StringBuilder output = new StringBuilder();
-        final int status = Program.of(command).run(line -> output.append(line).append('\n'));
+        final int status = psql.run(line -> output.append(line).append('\n'));
         if (output.length() >= OUTPUT_BYTES_MAX
                 || output.chars().filter(c -> c == '\n').count() > ROWS_MAX) {
             throw new IOException("the result of a query is too large");
