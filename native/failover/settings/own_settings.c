@@ -7,6 +7,8 @@
  * a serializable transaction can wait for others.  The owner of a database can also use
  * them to make a superuser run the owner's functions.
  *
+ * SessionSettings.java has the same list for servers without pgraft.
+ *
  * Threads: the main thread of a background worker, or of a session of another member.
  * Locks: none.
  */

@@ -14,6 +14,7 @@ import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.shared.postgres.Release;
+import org.pgraft.shared.postgres.SessionSettings;
 
 /**
  * A server in a folder of the upgrade, on which a check tries something. Only the user of the real server can connect.
@@ -52,16 +53,6 @@ record TemporaryServer(Job job, Release release, Path sockets) {
          log_line_prefix = ''
          """;
 
-    /** The owner of a database can set other defaults. With SQL_ASCII, names and comments are not converted. */
-    private static final String SESSIONS = "-c role=none -c local_preload_libraries= -c idle_session_timeout=0 -c"
-            + " statement_timeout=0 -c exit_on_error=off -c standard_conforming_strings=on"
-            + " -c lock_timeout=0 -c idle_in_transaction_session_timeout=0"
-            + " -c default_transaction_read_only=off"
-            + " -c array_nulls=on -c client_min_messages=error -c client_encoding=SQL_ASCII";
-
-    /** This release has added {@code transaction_timeout}, and triggers for logins, which would read the stand-ins. */
-    private static final int LOGIN_TRIGGERS = 17;
-
     private static final int SEGMENTS_MAX = 8;
 
     /** Writes the configuration, given the settings that the real server has or will have. */
@@ -82,8 +73,7 @@ record TemporaryServer(Job job, Release release, Path sockets) {
 
     /** The options for the sessions of a superuser, which both releases accept. */
     static String sessionOptions(Job job) {
-        return SESSIONS
-                + (job.running().number() >= LOGIN_TRIGGERS ? " -c transaction_timeout=0 -c event_triggers=off" : "");
+        return SessionSettings.superuserOptions(job.running().number());
     }
 
     /** The path of a socket must be short. Only this user can enter the directory. */
@@ -124,7 +114,7 @@ record TemporaryServer(Job job, Release release, Path sockets) {
                         .rows("SELECT encode(namesend(pg_get_userbyid(10)), 'hex')")
                         .get(0),
                 database,
-                sessionOptions(job) + " -c search_path=pg_catalog,pg_temp");
+                sessionOptions(job));
     }
 
     /** A login like that of an application. */
