@@ -61,6 +61,8 @@ final class InstalledToolTest {
         String help = new Tool().text("help", "pooler", "setup");
         assertTrue(help.contains("--max-lag SECONDS"), help);
         assertEquals(help, new Tool().text("pooler", "setup", "--help"));
+        String all = new Tool().text("--help");
+        assertTrue(all.matches("(?s).*\nDaily operation:\n  status .*\nMaintenance:\n.*"), all);
         assertEquals("See pgraft help.", new Tool().error(2, ".hint", "help", "nonsense"));
     }
 
