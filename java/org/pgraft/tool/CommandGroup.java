@@ -4,13 +4,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.pgraft.tool.certificates.CertificatesCommand;
-import org.pgraft.tool.cluster.AddCommand;
 import org.pgraft.tool.cluster.FailoverCommand;
 import org.pgraft.tool.cluster.HistoryCommand;
 import org.pgraft.tool.cluster.PauseCommand;
 import org.pgraft.tool.cluster.ReinitCommand;
 import org.pgraft.tool.cluster.RemoveCommand;
-import org.pgraft.tool.cluster.ReplaceCommand;
 import org.pgraft.tool.cluster.RestartCommand;
 import org.pgraft.tool.cluster.ResumeCommand;
 import org.pgraft.tool.cluster.SnapshotCommand;
@@ -54,8 +52,6 @@ record CommandGroup(String title, List<Map.Entry<String, Class<?>>> commands) {
                             Map.entry("token", TokenCommand.class),
                             Map.entry("leave", LeaveCommand.class),
                             Map.entry("remove", RemoveCommand.class),
-                            Map.entry("add", AddCommand.class),
-                            Map.entry("replace", ReplaceCommand.class),
                             Map.entry("pooler", PoolerCommand.class))),
             new CommandGroup(
                     "Maintenance",

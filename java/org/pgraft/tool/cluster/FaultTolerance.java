@@ -28,7 +28,7 @@ public record FaultTolerance(Boolean survives, String message) {
             return new FaultTolerance(false, "This server knows no leader. " + Members.NO_LEADER_HINT);
         }
         if (voters.size() < VOTERS_NEEDED) {
-            final String command = cluster.hasFailover() ? "pgraft join." : "pgraft add.";
+            final String command = cluster.hasFailover() ? "pgraft join." : "pgraft_add_node().";
             return new FaultTolerance(
                     false,
                     "The cluster cannot yet survive the failure of a server: "

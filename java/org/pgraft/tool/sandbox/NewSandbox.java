@@ -21,7 +21,6 @@ import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
-import org.pgraft.tool.machine.Sandbox.Node;
 import org.pgraft.tool.root.SandboxSteps;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -111,8 +110,7 @@ final class NewSandbox {
                         : run,
                 List.of(),
                 common);
-        // An interrupted restore leaves its first server running.
-        Nodes.stop(sandbox, new Node(1, port, peerPort, directory, run), Nodes.Mode.IMMEDIATE);
+
         deleteAllExcept(directory.resolve(INCOMPLETE));
 
         Files.createDirectories(sandbox.sockets());

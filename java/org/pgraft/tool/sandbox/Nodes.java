@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -24,7 +23,6 @@ import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.NewMember;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.Sandbox;
@@ -40,13 +38,6 @@ final class Nodes {
     private static final int START_ATTEMPTS = 20;
 
     private Nodes() {}
-
-    /** The shutdown modes of PostgreSQL. */
-    enum Mode {
-        FAST,
-        IMMEDIATE,
-        SMART
-    }
 
     interface Task {
         void run(Node node) throws IOException, InterruptedException;
@@ -110,25 +101,6 @@ final class Nodes {
         throw ToolException.failed("there is no free port from " + first, "Use a lower --port or --raft-port.");
     }
 
-    /** Creates a node that forms a cluster with all others when it is started. */
-    static void createMember(Sandbox sandbox, Node node) throws IOException, InterruptedException {
-        create(
-                sandbox,
-                node,
-                List.of("pgraft.initial_cluster="
-                        + sandbox.nodes().stream()
-                                .map(member -> member.name() + "=" + HOST + ":" + member.peerPort())
-                                .collect(Collectors.joining(","))));
-    }
-
-    /** Creates a node that waits until it is added to the cluster. */
-    static void createWaiting(Sandbox sandbox, Node node) throws IOException, InterruptedException {
-        create(
-                sandbox,
-                node,
-                List.of("pgraft.node_id=" + node.id(), "pgraft.address=" + HOST, "pgraft.port=" + node.peerPort()));
-    }
-
     /** Otherwise the lines for all roles would take precedence over the access rules of the cluster. */
     private static void admitMembersFirst(Path file) throws IOException {
         final List<String> lines = new ArrayList<>(Files.readAllLines(file));
@@ -140,8 +112,8 @@ final class Nodes {
         Files.write(file, lines);
     }
 
-    private static void create(Sandbox sandbox, Node node, List<String> identity)
-            throws IOException, InterruptedException {
+    /** Creates a node that forms a cluster with all others when it is started. */
+    static void create(Sandbox sandbox, Node node) throws IOException, InterruptedException {
         final Path data = node.server().data();
         Programs.run(
                         sandbox.installation().program("initdb"),
@@ -162,8 +134,11 @@ final class Nodes {
                 "cluster_name=" + node.name(),
                 "log_line_prefix=%m [%p] ",
                 "shared_preload_libraries=pgraft",
-                "pgraft.name=" + node.name()));
-        settings.addAll(identity);
+                "pgraft.name=" + node.name(),
+                "pgraft.initial_cluster="
+                        + sandbox.nodes().stream()
+                                .map(member -> member.name() + "=" + HOST + ":" + member.peerPort())
+                                .collect(Collectors.joining(","))));
         final NodeCertificates certificates = new NodeCertificates(sandbox);
         settings.addAll(NodeCertificates.SETTINGS);
         certificates.installAuthorities(node);
@@ -214,47 +189,16 @@ final class Nodes {
         });
     }
 
-    /** Starts a server, and waits until it can be added. */
-    static NewMember startWaiting(Sandbox sandbox, Node node) throws IOException, InterruptedException {
-        start(sandbox, node);
-        // With failover, the server has no extension before it is a standby.
-        if (!sandbox.hasFailover()) {
-            awaitWorker(node);
-        } else if (!Wait.until(START_LIMIT, () -> Ports.responds(HOST, node.peerPort()))) {
-            throw notReady(node);
-        }
-        return new NewMember(node.id(), HOST, node.peerPort());
-    }
-
     static void awaitWorker(Node node) throws InterruptedException {
         final Row worker = Wait.value(
                         START_LIMIT,
                         () -> node.ask("SELECT worker_state, message FROM pgraft_node_status() WHERE worker_state IN"
                                 + " ('RUNNING', 'WAITING', 'ERROR')"))
-                .orElseThrow(() -> notReady(node));
+                .orElseThrow(
+                        () -> ToolException.failed(node.name() + " was not ready within 60 seconds", seeLog(node)));
         if (worker.text("worker_state").equals("ERROR")) {
             throw ToolException.failed(node.name() + ": " + worker.text("message"), "Run pgraft doctor.");
         }
-    }
-
-    static void stop(Sandbox sandbox, Node node, Mode mode) throws IOException, InterruptedException {
-        if (node.isRunning()) {
-            final Programs.Result result = Programs.run(
-                    sandbox.installation().program("pg_ctl"),
-                    "stop",
-                    "--silent",
-                    "--pgdata=" + node.server().data(),
-                    "--mode=" + mode.name().toLowerCase(Locale.ROOT));
-            if (node.isRunning()) {
-                result.orFail(
-                        node.name() + " did not stop",
-                        "Try pgraft sandbox stop --mode immediate, or pgraft sandbox kill.");
-            }
-        }
-    }
-
-    private static ToolException notReady(Node node) {
-        return ToolException.failed(node.name() + " was not ready within 60 seconds", seeLog(node));
     }
 
     static String seeLog(Node node) {

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
             "A sandbox is one directory. It contains cluster.conf, the sockets in run, and for each node a data"
                     + " directory (n1), a pgraft directory (n1.pgraft) and a server log (n1.log). The file"
                     + " password is for TCP connections of the user postgres.",
-            "A NODE is a name (n2) or an id (2), or with failover the word primary. Commands such as status and"
+            "A NODE is a name (n2) or an id (2), or with failover the word primary. Commands such as status, remove and"
                     + " switchover also accept --dir."
         },
         subcommands = {
@@ -19,10 +19,6 @@ import picocli.CommandLine.Command;
             Lifecycle.Restart.class,
             Lifecycle.Kill.class,
             Inspection.Status.class,
-            Membership.Add.class,
-            Membership.Remove.class,
-            Membership.Replace.class,
-            Creation.Restore.class,
             Renewal.class,
             Inspection.Psql.class,
             Inspection.Logs.class,

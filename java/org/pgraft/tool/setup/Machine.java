@@ -71,7 +71,8 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
             }
             throw ToolException.failed(
                     "this server is a member of a cluster that was set up by settings",
-                    "Add servers to it with pgraft add, or first remove pgraft as the guide \"Uninstall\" describes.");
+                    "Add servers to it with pgraft_add_node(), or first remove pgraft as the guide"
+                            + " \"Uninstall\" describes.");
         }
     }
 

@@ -154,15 +154,7 @@ final class ReinstalledMemberTest extends ClusterTest {
         assertTrue(cluster.others(leader, lost).get(0).truth("SELECT " + command));
         TestCluster.awaitLocal(lost, "key", "value");
         awaitHealth(leader, lost, "healthy");
-        String id = Integer.toString(lost.number());
-        String repeated = Tool.through(leader)
-                .text(
-                        "replace",
-                        id,
-                        id,
-                        lost.host().address(),
-                        Integer.toString(lost.host().raftPort()));
-        assertEquals("restored n" + id + " with its new pgraft directory", repeated);
+        assertTrue(leader.truth("SELECT " + command), "it can be repeated");
         lost.put("key", "newer");
         assertEquals("newer", leader.get("key"));
         lost.restart();

@@ -41,14 +41,7 @@ final class RemoteToolTest extends ClusterTest {
                 tool.text("status"));
 
         TestNode fourth = cluster.addWaitingNode(Map.of("pgraft.cluster_id", first.text("SHOW pgraft.cluster_id")));
-        assertEquals(
-                "n4",
-                tool.json(
-                        ".added",
-                        "add",
-                        "4",
-                        fourth.host().address(),
-                        Integer.toString(fourth.host().raftPort())));
+        assertTrue(first.truth("SELECT pgraft_add_node(" + fourth.sqlArguments() + ")"));
         assertEquals("the leader is n4", tool.text("transfer", "n4"));
         Await.until(fourth + " has the lease", fourth::leads);
 
@@ -126,15 +119,23 @@ final class RemoteToolTest extends ClusterTest {
         assertEquals(file, tool.json(".backup.file", "snapshot", "save", file));
         assertEquals("58P02", tool.error(1, ".sqlstate", "snapshot", "save", file), "the SQLSTATE of the server");
 
-        // No node listens at this address.
-        assertTrue(tool.error(1, ".detail", "add", "9", node.host().address(), "1", "--timeout", "1")
-                .contains("The node was not added"));
-        CompletableFuture<String> lost = CompletableFuture.supplyAsync(
-                () -> tool.error(4, ".sqlstate", "add", "9", node.host().address(), "1"));
+        // The removal fails with a detail, and then hangs.
+        node.rows("CREATE OR REPLACE FUNCTION " + node.text("""
+                SELECT format('%s.%s(%s)', pronamespace::regnamespace, proname, pg_get_function_arguments(oid))
+                  FROM pg_proc WHERE oid = 'pgraft_remove_node(integer)'::regprocedure
+                """) + """
+                 RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
+                    IF to_regclass('public.hang') IS NOT NULL THEN PERFORM pg_sleep(600); END IF;
+                    RAISE 'refused' USING DETAIL = 'The node was not removed.';
+                END $$""");
+        assertEquals("The node was not removed.", tool.error(1, ".detail", "remove", "n1"));
+        node.rows("CREATE TABLE public.hang ()");
+        CompletableFuture<String> lost =
+                CompletableFuture.supplyAsync(() -> tool.error(4, ".sqlstate", "remove", "n1"));
         Await.until(
                 "the waiting session is terminated",
                 () -> !node.rows("SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-                                + " WHERE query LIKE '%SELECT pgraft_add_node(%' AND pid <> pg_backend_pid()")
+                                + " WHERE wait_event = 'PgSleep'")
                         .isEmpty());
         assertEquals("57P01", lost.get(), "the outcome is unknown");
         assertTrue(tool.error(1, ".message", "transfer").length() > 0, "no other node can lead");

@@ -41,7 +41,7 @@ final class SandboxTest {
     void destroy() {
         if (parent != null) {
             run("sandbox", "destroy", "--yes");
-            Tool.in(parent.resolve("again")).run("sandbox", "destroy", "--yes");
+
             Command.run(List.of("rm", "-rf", parent.toString())).orFail("rm");
         }
     }
@@ -55,9 +55,9 @@ final class SandboxTest {
     }
 
     /** With the options that a new sandbox needs. */
-    private Tool creator(String directory) {
+    private Tool creator() {
         return new Tool(
-                "--dir=" + parent.resolve(directory),
+                "--dir=" + parent.resolve("cluster"),
                 "--pg-config=" + BINDIR + "/pg_config",
                 "--port=" + Ports.take(),
                 "--raft-port=" + Ports.take());
@@ -97,17 +97,17 @@ final class SandboxTest {
 
     @Test
     @Tag("long") // MembershipTest covers the functions that the tool calls
-    void when_nodes_are_added_replaced_and_removed_then_the_cluster_has_the_expected_members() {
-        creator("cluster").text("sandbox", "init", "--nodes", "3", "--set", "application_name=of this cluster");
+    void when_nodes_are_removed_then_the_cluster_has_the_expected_members() {
+        creator().text("sandbox", "init", "--nodes", "5", "--set", "application_name=of this cluster");
         assertEquals(
-                "[\"n1\",\"n2\",\"n3\"]",
-                tool().json("select(.leader | test(\"^n[123]$\")).started", "sandbox", "start"),
+                "[\"n1\",\"n2\",\"n3\",\"n4\",\"n5\"]",
+                tool().json("select(.leader | test(\"^n[1-5]$\")).started", "sandbox", "start"),
                 "start reports the leader");
         assertTrue(sql("n1", "SHOW pgraft.cluster_id").matches("cluster-[0-9a-f]{6}"), "the cluster ID is unique");
         sql("n1", "CREATE EXTENSION IF NOT EXISTS pgraft");
         assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
 
-        for (String surplus : List.of("destroy", "status", "add")) {
+        for (String surplus : List.of("destroy", "status")) {
             Output refused = run("sandbox", surplus, "n2");
             assertTrue(refused.status() == 2 && refused.text().contains("'n2'"), refused.text());
         }
@@ -120,7 +120,6 @@ final class SandboxTest {
                 "without a terminal, destroy needs --yes");
         assertEquals("value", sql("n1", "SELECT pgraft_kv_get('key')"), "the cluster still works");
 
-        assertEquals("added n4", text("sandbox", "add"));
         assertEquals(
                 "of this cluster",
                 Command.run(List.of(
@@ -128,64 +127,52 @@ final class SandboxTest {
                         .orFail("grep")
                         .text()
                         .strip(),
-                "the new node has the common settings");
+                "each node has the common settings");
         String before = leader();
         text("transfer");
         assertNotEquals(before, leader());
         assertEquals("the leader is n4", text("transfer", "n4"));
         assertEquals("t", sql("n4", "SELECT pgraft_is_leader()"), "the tool waits until the leader accepts writes");
 
-        String replaced = text("sandbox", "replace", "n1");
-        assertTrue(replaced.startsWith("replaced n1 with n5"), replaced);
-        assertTrue(text("sandbox", "remove", "n2").startsWith("removed n2"));
+        assertEquals("removed n1; its server is stopped, and its data stays", text("remove", "n1"));
+        assertFalse(Files.exists(parent.resolve("cluster/n1/postmaster.pid")));
+        assertTrue(text("remove", "n2").startsWith("removed n2"));
         assertEquals(
                 "3,4,5", sql("n3", "SELECT string_agg(node_id::text, ',' ORDER BY node_id) FROM pgraft_get_nodes()"));
 
         assertTrue(text("sandbox", "restart").contains("the leader is n"));
         assertTrue(text("sandbox", "restart", "n5").contains("stopped n5"));
         assertEquals("value", sql("n5", "SELECT pgraft_kv_get('key')"));
-        assertEquals("added n6", text("sandbox", "add"), "numbers of removed nodes are not reused");
+
         assertEquals(
-                "there is no node n1 in " + parent + "/cluster",
-                tool().error(2, ".message", "sandbox", "remove", "n1"));
+                "there is no node n1 in " + parent + "/cluster", tool().error(2, ".message", "sandbox", "start", "n1"));
         assertEquals(leader(), tool().json(".members[] | select(.role == \"leader\") | .name", "status"));
 
         String file = parent + "/cluster/saved";
         assertTrue(text("snapshot", "save", file).startsWith("saved and verified " + file + ": 1 keys"));
-        text("sandbox", "stop");
-        assertEquals("there is no leader", tool().error(3, ".message", "sandbox", "add"));
-        Tool again = Tool.in(parent.resolve("again"));
-        assertEquals(
-                "restored " + file + " to n1 n2 in " + parent + "/again",
-                creator("again").text("sandbox", "restore", file, "--nodes", "2"));
-        assertEquals("value", again.text("sandbox", "psql", "n2", "-XAtc", "SELECT pgraft_kv_get('key')"));
-        assertEquals("[1,2]", again.json(".members | map(.id)", "status"));
     }
 
     @Test
     @Tag("long")
-    void when_a_restore_fails_then_no_files_are_left_and_the_old_cluster_still_works() throws Exception {
-        creator("cluster").text("sandbox", "init", "--nodes", "1");
+    void when_a_backup_is_truncated_then_it_is_refused_and_the_cluster_still_works() throws Exception {
+        creator().text("sandbox", "init", "--nodes", "1");
         text("sandbox", "start");
         String file = parent + "/cluster/saved";
         text("snapshot", "save", file);
         Command.run(List.of("truncate", "-s", "-1", file)).orFail("truncate");
         assertEquals("XX001", tool().error(1, ".sqlstate", "snapshot", "verify", file));
-        assertEquals("XX001", creator("again").error(1, ".sqlstate", "sandbox", "restore", file));
-        assertFalse(Files.exists(parent.resolve("again")));
+
         assertEquals("1", sql("n1", "SELECT count(*) FROM pgraft_members() WHERE is_leader"));
         assertEquals(0, run("doctor").status());
     }
 
     @Test
     @Tag("long")
-    void when_init_and_add_are_killed_then_a_repetition_completes_them() throws Exception {
-        killAt("n1/postgresql.conf", creator("cluster"), "init", "--nodes=1");
-        creator("cluster").text("sandbox", "init", "--nodes=1");
+    void when_init_is_killed_then_a_repetition_completes_it() throws Exception {
+        killAt("n1/postgresql.conf", creator(), "init", "--nodes=1");
+        creator().text("sandbox", "init", "--nodes=1");
         text("sandbox", "start");
-        killAt("n2.log", tool(), "add");
-        assertEquals("added n2", text("sandbox", "add"));
-        assertEquals("n1,n2", sql("n1", "SELECT string_agg(name, ',' ORDER BY name) FROM pgraft_members()"));
+        assertEquals("n1", sql("n1", "SELECT string_agg(name, ',' ORDER BY name) FROM pgraft_members()"));
     }
 
     /** Kills a command as soon as it has created a file, and waits for the initdb or pg_ctl that it has started. */
@@ -205,7 +192,7 @@ final class SandboxTest {
     @Test
     @Tag("long") // CertificatesToolTest and TlsTest cover the steps
     void when_a_cluster_uses_tls_then_its_certificates_can_be_renewed_without_restart() {
-        creator("cluster").text("sandbox", "init", "--nodes", "3");
+        creator().text("sandbox", "init", "--nodes", "3");
         text("sandbox", "start");
         assertEquals("on", sql("n1", "SHOW pgraft.tls_enabled"));
         assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
@@ -220,10 +207,9 @@ final class SandboxTest {
 
         // A restarted node connects only with the new certificates.
         text("sandbox", "restart", "n2");
-        assertEquals("added n4", text("sandbox", "add"));
         assertEquals("value", sql("n2", "SELECT pgraft_kv_get('key')"));
         assertEquals("value", sql("n4", "SELECT pgraft_kv_get('key')"));
-        assertEquals("removed n4", text("sandbox", "remove", "n4").replaceFirst(";.*", ""));
+        assertEquals("removed n4", text("remove", "n4").replaceFirst(";.*", ""));
         assertEquals(
                 "renewed the certificates of n1 n2 n3",
                 text("sandbox", "certificates", "--authority"),
@@ -232,7 +218,7 @@ final class SandboxTest {
 
     @Test
     void when_there_are_problems_then_the_doctor_lists_them_with_solutions() throws Exception {
-        creator("cluster").text("sandbox", "init", "--nodes", "3");
+        creator().text("sandbox", "init", "--nodes", "3");
         text("sandbox", "start");
         Await.until("the doctor finds no problems", () -> text("doctor").equals("no problems found on n1 n2 n3"));
         assertEquals(
@@ -269,7 +255,7 @@ final class SandboxTest {
                         .equals("true"),
                 "findings as JSON");
 
-        text("sandbox", "remove", "n2");
+        text("remove", "n2");
         sql("n3", "DROP EXTENSION pgraft");
         String rest = run("doctor").text();
         assertTrue(rest.contains("n3: the extension is not installed in the database postgres"), rest);
@@ -373,7 +359,7 @@ final class SandboxTest {
     private void startWithFailover(String... options) throws InterruptedException {
         List<String> command = new ArrayList<>(List.of("sandbox", "init", "--failover"));
         command.addAll(List.of(options));
-        creator("cluster").text(command.toArray(String[]::new));
+        creator().text(command.toArray(String[]::new));
         text("sandbox", "start");
         Await.until(
                 "commits wait for the standbys",
@@ -398,9 +384,9 @@ final class SandboxTest {
 
     @Test
     @Tag("long")
-    void when_a_sandbox_is_upgraded_then_its_nodes_start_and_new_ones_have_the_new_release() throws Exception {
+    void when_a_sandbox_is_upgraded_then_its_nodes_start_with_the_new_release() throws Exception {
         NextRelease next = NextRelease.local();
-        creator("cluster").text("sandbox", "init", "--failover", "--set", "pgraft.election_timeout=3s");
+        creator().text("sandbox", "init", "--failover", "--set", "pgraft.election_timeout=3s");
         text("sandbox", "start");
         String kept = tool().json("[.members[] | select(.role == \"standby\")][0].name", "status");
         text(next.upgrade("--yes", "--keep", kept));
@@ -408,14 +394,14 @@ final class SandboxTest {
         text("sandbox", "stop");
         text("sandbox", "start");
         assertEquals("[]", tool().json(".pending", "upgrade", "--finish", "--yes"));
-        text("sandbox", "add");
 
         assertEquals(
                 next.number(),
-                Files.readString(parent.resolve("cluster/n4/PG_VERSION")).strip());
+                Files.readString(parent.resolve("cluster/" + kept + "/PG_VERSION"))
+                        .strip());
         Await.until(
                 "all standbys stream",
                 () -> sql("primary", "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")
-                        .equals("3"));
+                        .equals("2"));
     }
 }
