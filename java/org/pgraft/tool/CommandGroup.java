@@ -3,7 +3,6 @@ package org.pgraft.tool;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.pgraft.tool.certificates.CertificatesCommand;
 import org.pgraft.tool.cluster.FailoverCommand;
 import org.pgraft.tool.cluster.HistoryCommand;
 import org.pgraft.tool.cluster.PauseCommand;
@@ -59,8 +58,7 @@ record CommandGroup(String title, List<Map.Entry<String, Class<?>>> commands) {
                             Map.entry("pause", PauseCommand.class),
                             Map.entry("resume", ResumeCommand.class),
                             Map.entry("upgrade", UpgradeCommand.class),
-                            Map.entry("rotate", RotateCommand.class),
-                            Map.entry("certificates", CertificatesCommand.class))),
+                            Map.entry("rotate", RotateCommand.class))),
             new CommandGroup(
                     "Repair and recovery",
                     List.of(

@@ -16,6 +16,7 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.ToolFiles;
+import org.pgraft.tool.sandbox.ContainerSetupCommand;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -53,6 +54,7 @@ public final class Pgraft {
         final Map<String, Class<?>> commands = new LinkedHashMap<>();
         CommandGroup.ALL.forEach(
                 group -> group.commands().forEach(each -> commands.put(each.getKey(), each.getValue())));
+        commands.put("container-setup", ContainerSetupCommand.class);
         return commands;
     }
 
@@ -122,7 +124,7 @@ public final class Pgraft {
     }
 
     private static void checkAvailable(CommandLine command) {
-        if (command.getCommand().getClass().getPackageName().matches(".*\\.(certificates|sandbox|setup)")
+        if (command.getCommand().getClass().getPackageName().matches(".*\\.(sandbox|setup)")
                 && !ToolFiles.areComplete()) {
             throw ToolException.failed(
                     command.getCommandSpec().qualifiedName() + " is not part of the package pgraft-pooler",

@@ -71,7 +71,6 @@ final class ArchitectureTest {
             "tool.sql",
             "tool.machine",
             "tool.root",
-            "tool.certificates",
             "tool.network",
             "tool.cluster",
             "tool.config",

@@ -49,8 +49,8 @@ record CertificateCheck(KeyAndChain own, X509Certificate[] authorities, TlsSetti
             throw new ConfigException(
                     "the certificate in \"" + settings.certificate() + "\" is not valid for " + host
                             + ", where the other members connect to this node",
-                    "It is valid for " + names + ". Create a new one with \"pgraft certificates member NAME " + host
-                            + "\".");
+                    "It is valid for " + names + ". Create a new one with " + host
+                            + " among its subject alternative names.");
         }
     }
 

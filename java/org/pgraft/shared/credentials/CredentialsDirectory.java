@@ -90,6 +90,13 @@ public record CredentialsDirectory(Path path) {
         replace(shared(), credentials.encode());
     }
 
+    /** Writes all files for a new member. Needs Bouncy Castle. */
+    public void install(SharedCredentials credentials, String name, String host) throws IOException {
+        write(credentials);
+        derive(credentials);
+        certify(name, host);
+    }
+
     public void propose(SharedCredentials credentials) throws IOException {
         replace(proposed(), credentials.encode());
     }

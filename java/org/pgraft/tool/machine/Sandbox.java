@@ -222,6 +222,11 @@ public record Sandbox(
         }
     }
 
+    public String clusterId() {
+        final List<String> ids = values(settings, "pgraft.cluster_id=");
+        return ids.get(ids.size() - 1);
+    }
+
     public boolean hasFailover() {
         return settings.contains("pgraft.failover=on");
     }

@@ -48,7 +48,8 @@ final class Creation {
         @Override
         public void run(Output out) throws IOException, InterruptedException {
             final Sandbox sandbox = options.prepare(failover, out);
-            Nodes.inParallel(sandbox.nodes(), node -> Nodes.create(sandbox, node));
+            final LocalCredentials credentials = new LocalCredentials(sandbox.directory(), sandbox.clusterId());
+            Nodes.inParallel(sandbox.nodes(), node -> Nodes.create(sandbox, node, credentials));
             NewSandbox.complete(sandbox);
             out.say("created " + sandbox.nodes().size() + " nodes in " + sandbox.directory()
                     + " (servers of PostgreSQL " + sandbox.installation().version() + ", user "

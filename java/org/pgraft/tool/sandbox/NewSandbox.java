@@ -96,10 +96,7 @@ final class NewSandbox {
         final String clusterId = name.substring(0, Math.min(name.length(), 56)) + "-" + Generation.random(3);
         common.add("pgraft.cluster_id=" + clusterId);
         if (failover) {
-            // The servers reach each other over TCP, with the password of the user postgres.
             common.add("pgraft.failover=on");
-            common.add("pgraft.replication_options=user=postgres passfile='"
-                    + directory.resolve("pgpass").toString().replaceAll("['\\\\]", "\\\\$0") + "'");
         }
         common.addAll(settings);
         Sandbox sandbox = new Sandbox(
@@ -114,12 +111,7 @@ final class NewSandbox {
         deleteAllExcept(directory.resolve(INCOMPLETE));
 
         Files.createDirectories(sandbox.sockets());
-        final String password = Generation.random(18) + "\n";
-        Nodes.write(directory.resolve("password"), password);
-        if (sandbox.hasFailover()) {
-            Nodes.write(directory.resolve("pgpass"), "*:*:*:postgres:" + password);
-        }
-        new NodeCertificates(sandbox).addAuthority();
+        Nodes.write(directory.resolve("password"), Generation.random(18) + "\n");
         for (int id = 1; id <= count; id++) {
             sandbox = Nodes.extended(sandbox, id, port, peerPort);
         }

@@ -102,18 +102,15 @@ final class Nodes {
     }
 
     /** Otherwise the lines for all roles would take precedence over the access rules of the cluster. */
-    private static void admitMembersFirst(Path file) throws IOException {
+    private static void admitSuperuserFirst(Path file) throws IOException {
         final List<String> lines = new ArrayList<>(Files.readAllLines(file));
-        lines.addAll(
-                0,
-                AccessRule.parse(lines).stream()
-                        .map(rule -> rule.text().replaceFirst("^([a-z]+ [a-z]+) all ", "$1 postgres "))
-                        .toList());
+        lines.add(0, "local all postgres trust");
         Files.write(file, lines);
     }
 
     /** Creates a node that forms a cluster with all others when it is started. */
-    static void create(Sandbox sandbox, Node node) throws IOException, InterruptedException {
+    static void create(Sandbox sandbox, Node node, LocalCredentials credentials)
+            throws IOException, InterruptedException {
         final Path data = node.server().data();
         Programs.run(
                         sandbox.installation().program("initdb"),
@@ -126,7 +123,8 @@ final class Nodes {
                         "--auth-host=scram-sha-256",
                         "--pwfile=" + sandbox.directory().resolve("password"))
                 .orFail("initdb failed for " + node.name(), "Correct this problem, and repeat the command.");
-        admitMembersFirst(data.resolve("pg_hba.conf"));
+        admitSuperuserFirst(data.resolve("pg_hba.conf"));
+        credentials.setUp(data, node.name(), HOST);
         final List<String> settings = new ArrayList<>(List.of(
                 "listen_addresses=" + HOST,
                 "port=" + node.port(),
@@ -139,10 +137,7 @@ final class Nodes {
                         + sandbox.nodes().stream()
                                 .map(member -> member.name() + "=" + HOST + ":" + member.peerPort())
                                 .collect(Collectors.joining(","))));
-        final NodeCertificates certificates = new NodeCertificates(sandbox);
-        settings.addAll(NodeCertificates.SETTINGS);
-        certificates.installAuthorities(node);
-        certificates.installNew(node);
+
         settings.addAll(sandbox.settings());
         Files.write(
                 data.resolve("postgresql.conf"),
@@ -201,7 +196,7 @@ final class Nodes {
         }
     }
 
-    static String seeLog(Node node) {
+    private static String seeLog(Node node) {
         return "See pgraft sandbox logs " + node.name() + ".";
     }
 

@@ -20,9 +20,10 @@ record Node(String clusterId, int id, String name, String host, int port, boolea
         return "pgraft-" + Generation.random(4);
     }
 
-    /** Empty unless this tool has configured the server. */
+    /** Empty unless init or join has configured the server. A sandbox and a container have only credentials. */
     static Optional<Node> of(LocalServer server) throws IOException, InterruptedException {
         return server.setting("pgraft.credentials_dir").isEmpty()
+                        || server.setting("pgraft.node_id").isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Node(
                         server.setting("pgraft.cluster_id"),

@@ -49,7 +49,10 @@ public final class RotateCommand implements Action {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         machine = server.machine().settled();
-        if (machine.member().witness()) {
+        if (!machine.usesCredentials()) {
+            throw Machine.notSetUp();
+        }
+        if (machine.node().filter(Node::witness).isPresent()) {
             throw ToolException.usage(
                     "a witness cannot replace the credentials", "Run this command on another member.");
         }

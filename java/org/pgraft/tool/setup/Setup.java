@@ -43,9 +43,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
                             + credentials.path(),
                     () -> {
                         machine.createDirectories();
-                        credentials.write(shared);
-                        credentials.derive(shared);
-                        credentials.certify(node.name(), node.host());
+                        credentials.install(shared, node.name(), node.host());
                     });
         }
         service.planSettings(plan);

@@ -49,8 +49,7 @@ final class PackageTest extends PackageFixture {
         assertTrue(
                 root(machine, "pgraft pooler setup localhost 2>&1 || true").contains("Connection refused"),
                 "setup finds its programs");
-        assertTrue(root(machine, "pgraft certificates authority 2>&1 || true")
-                .contains("is not part of the package pgraft-pooler"));
+        assertTrue(root(machine, "pgraft init 2>&1 || true").contains("is not part of the package pgraft-pooler"));
 
         root(machine, install + "/srv/install/pgraft.deb");
         assertEquals(

@@ -26,7 +26,15 @@ final class InstalledToolTest {
         String program = prefix + "/bin/pgraft";
         assertTrue(Files.readString(prefix.resolve("share/man/man1/pgraft.1")).startsWith(".TH PGRAFT"));
         assertTrue(Files.exists(prefix.resolve("share/bash-completion/completions/pgraft")));
-        run(program, "certificates", "authority", "--dir", directory + "/c").orFail("authority");
+        Files.createFile(directory.resolve("postgresql.conf"));
+        Files.createFile(directory.resolve("pg_hba.conf"));
+        if (System.getProperty("user.name").equals("root")) {
+            run("chown", "-R", "nobody", directory.toString()).orFail("chown");
+        }
+        run(program, "container-setup", directory.toString(), directory.toString(), "n1", "n1", "orders")
+                .orFail("creating a certificate");
+        run("chown", "-R", System.getProperty("user.name"), directory.toString())
+                .orFail("chown");
 
         // the archive of other jars
         Path home = Path.of(program).toRealPath().getParent();
@@ -47,7 +55,7 @@ final class InstalledToolTest {
         run("find", home.toString(), "-name", "bc*.jar", "-delete").orFail("find");
         String help = run(program, "help").orFail("help").text();
         assertTrue(help.contains("  pooler ") && help.contains("invalid command line"), help);
-        assertTrue(run(program, "certificates", "list").text().contains("is not part of the package pgraft-pooler"));
+        assertTrue(run(program, "init").text().contains("is not part of the package pgraft-pooler"));
 
         make("uninstall");
         assertEquals(

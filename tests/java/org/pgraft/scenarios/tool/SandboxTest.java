@@ -190,30 +190,20 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long") // CertificatesToolTest and TlsTest cover the steps
-    void when_a_cluster_uses_tls_then_its_certificates_can_be_renewed_without_restart() {
-        creator().text("sandbox", "init", "--nodes", "3");
-        text("sandbox", "start");
-        assertEquals("on", sql("n1", "SHOW pgraft.tls_enabled"));
+    @Tag("long") // RotateTest covers the steps
+    void when_the_credentials_are_rotated_then_no_server_restarts() throws Exception {
+        startWithFailover();
         assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
         String workers = workers();
         String authority = authorities();
 
-        assertEquals("renewed the certificates of n1 n2 n3", text("sandbox", "certificates"));
-        assertEquals(authority, authorities());
-        assertEquals("renewed the certificates of n1 n2 n3", text("sandbox", "certificates", "--authority"));
+        new Tool("--pgdata", parent + "/cluster/n1").text("rotate", "--yes");
         assertNotEquals(authority, authorities());
         assertEquals(workers, workers(), "a worker restarted");
 
         // A restarted node connects only with the new certificates.
         text("sandbox", "restart", "n2");
         assertEquals("value", sql("n2", "SELECT pgraft_kv_get('key')"));
-        assertEquals("value", sql("n4", "SELECT pgraft_kv_get('key')"));
-        assertEquals("removed n4", text("remove", "n4").replaceFirst(";.*", ""));
-        assertEquals(
-                "renewed the certificates of n1 n2 n3",
-                text("sandbox", "certificates", "--authority"),
-                "the removed node n4 gets none");
     }
 
     @Test
@@ -284,8 +274,20 @@ final class SandboxTest {
         assertTrue(table.lines().anyMatch(line -> line.matches(primary + " +127.0.0.1 +primary +running +0")), table);
         Await.until("the doctor finds no problems", () -> text("doctor").equals("no problems found on n1 n2 n3"));
 
+        assertEquals(
+                "2",
+                sql(
+                        "primary",
+                        "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)"
+                                + " WHERE ssl AND usename LIKE 'pgraft_member_%'"),
+                "the standbys connect as after pgraft init");
+
         // Only the line for replication is left.
-        Command.run(List.of("sed", "-i", "/^host  *all /d", parent + "/cluster/" + standby + "/pg_hba.conf"))
+        Command.run(List.of(
+                        "sed",
+                        "-i",
+                        "/^host  *all /d; s/replication,all/replication/",
+                        parent + "/cluster/" + standby + "/pg_hba.conf"))
                 .orFail("sed");
         sql(standby, "SELECT pg_reload_conf()");
         Await.until(
@@ -307,7 +309,8 @@ final class SandboxTest {
                 "--dsn",
                 "host=" + String.join(",", socket, socket, socket) + " port="
                         + tool().json(".nodes | map(.port | tostring) | join(\",\")", "sandbox", "status")
-                        + " user=postgres dbname=postgres passfile=" + parent + "/cluster/pgpass");
+                        + " user=postgres dbname=postgres password="
+                        + Files.readString(parent.resolve("cluster/password")).strip());
 
         Await.until(
                 "the doctor finds no problems", () -> remote.text("doctor").equals("no problems found on n1 n2 n3"));
@@ -377,7 +380,7 @@ final class SandboxTest {
     }
 
     private String authorities() {
-        return Command.run(List.of("cat", parent + "/cluster/n1/pgraft-ca.crt"))
+        return Command.run(List.of("cat", parent + "/cluster/n1.credentials/ca.crt"))
                 .orFail("cat")
                 .text();
     }

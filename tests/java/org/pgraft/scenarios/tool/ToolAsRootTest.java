@@ -106,7 +106,7 @@ final class ToolAsRootTest {
             assertContains(shell("! pgraft " + command), "the user postgres can change " + directory + "/sandbox");
         }
         shell("! pgraft sandbox init --dir sandbox/link/empty");
-        shell("! pgraft certificates authority --dir sandbox/link/empty");
+        shell("! pgraft container-setup sandbox/link/empty sandbox/link/empty n1 n1 orders");
         assertEquals(before, shell("ls -lR private"));
     }
 
