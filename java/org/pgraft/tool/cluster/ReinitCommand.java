@@ -32,7 +32,7 @@ public final class ReinitCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final Members.Member member;
+        final Member member;
         final List<String> losses;
         try (Session session = target.connect()) {
             member = Members.read(session).named(name);
@@ -42,7 +42,7 @@ public final class ReinitCommand implements Action {
             return;
         }
         try (Session session = target.connect()) {
-            session.rows("SELECT pgraft_reinit($1)", member.serverName(session));
+            session.rows("SELECT pgraft_reinit($1)", member.serverName());
         }
         out.say(member.name() + " gets a new copy of the primary; if you interrupt this command, the copy continues");
         Progress.through(target.sessions(), out).awaitStreaming(member.name(), limit.or(Progress.COPY_LIMIT));
@@ -50,11 +50,11 @@ public final class ReinitCommand implements Action {
     }
 
     /** The server itself keeps files with commits that the primary lacks. It does not keep an earlier state. */
-    private static List<String> losses(Members.Member member, Session session) {
+    private static List<String> losses(Member member, Session session) {
         return session.rows("""
                     SELECT replay_held FROM pgraft_failover_status()
                      WHERE name = $1 AND replay_held IS NOT FALSE AND coalesce(role, 'standby') = 'standby'
-                    """, member.serverName(session)).stream()
+                    """, member.serverName()).stream()
                 .map(row -> "the replay on " + member.name() + (row.is("replay_held") ? " is" : " may be")
                         + " delayed or paused; a new copy gives up the rows that the primary"
                         + " has changed or deleted since")

@@ -30,8 +30,8 @@ public final class RemoveCommand implements Action {
     public void run(Output out) throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             final Members members = Members.current(session.limit(limit.or(TimeLimit.CHANGE)));
-            final Optional<Members.Member> member = members.find(Members.resolve(target, name));
-            out.field("removed", member.map(Members.Member::name).orElse(null));
+            final Optional<Member> member = members.find(Members.resolve(target, name));
+            out.field("removed", member.map(Member::name).orElse(null));
             if (member.isPresent()) {
                 session.rows(
                         "SELECT pgraft_remove_node($1::integer)", member.get().id());
@@ -39,7 +39,7 @@ public final class RemoveCommand implements Action {
             final Optional<Sandbox> sandbox = target.sandbox();
             // Also after an interrupted command, which has already removed the member.
             if (sandbox.isPresent()) {
-                sandbox.get().drop(member.map(Members.Member::name).orElse(name));
+                sandbox.get().drop(member.map(Member::name).orElse(name));
             }
             final String server = sandbox.isPresent()
                     ? "its server is stopped, and its data stays"

@@ -7,6 +7,7 @@ import java.util.Objects;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.Restart;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -53,16 +54,16 @@ public final class RestartCommand implements Action {
                 out.field("canceled", canceled);
                 return;
             }
-            final Servers before = Servers.current(session);
+            final Members before = Members.withServers(session);
             final boolean ordered = session.is("SELECT pgraft_restart($1)", pendingOnly);
             if (!ordered) {
                 out.say("a rolling restart is already in progress");
             }
             result = new RestartResult(before, ordered, pendingOnly);
         }
-        final Servers after = follow(result, out);
-        if (!after.withRestart("failed").isEmpty()) {
-            final String name = after.withRestart("failed").get(0);
+        final Members after = follow(result, out);
+        if (!after.withRestart(Restart.FAILED).isEmpty()) {
+            final String name = after.withRestart(Restart.FAILED).get(0);
             throw ToolException.failed(
                             "the rolling restart has stopped at " + name,
                             "Remove the cause, or undo the change with pgraft config revert. Then repeat the command.")
@@ -72,13 +73,13 @@ public final class RestartCommand implements Action {
     }
 
     /** Returns the state after the end. The time limit begins again with each server. */
-    private Servers follow(RestartResult result, Output out) throws IOException, InterruptedException {
+    private Members follow(RestartResult result, Output out) throws IOException, InterruptedException {
         final Progress progress = Progress.through(target.sessions(), out);
         do {
-            final List<String> left = progress.servers().withRestart("waiting", "restarting");
+            final List<String> left = progress.servers().names(Member::isInRestart);
             if (!progress.await(limit.or(USUAL_LIMIT), servers -> {
                 result.restarted(servers).forEach(name -> out.progress(name + " has restarted"));
-                for (String name : servers.withRestart("restarting")) {
+                for (String name : servers.withRestart(Restart.RESTARTING)) {
                     progress.expectRestart(name);
                     out.progress("restarting " + name);
                 }
@@ -87,13 +88,13 @@ public final class RestartCommand implements Action {
                         .forEach(server -> out.progress(server.name() + ": " + server.detail()));
                 return servers.areKnown()
                         && (left.isEmpty()
-                                || !servers.withRestart("waiting", "restarting").equals(left));
+                                || !servers.names(Member::isInRestart).equals(left));
             })) {
                 throw ToolException.unknown(
                         "the rolling restart has not finished yet",
                         "It continues. See pgraft status, repeat the command, or run pgraft restart --cancel.");
             }
-        } while (progress.servers().all().stream().anyMatch(Servers.Server::isInRestart));
+        } while (progress.servers().all().stream().anyMatch(Member::isInRestart));
         return progress.servers();
     }
 
@@ -104,7 +105,7 @@ public final class RestartCommand implements Action {
                     session.unfenced()
                             .text(
                                     "SELECT error FROM pgraft_config() WHERE member = $1 AND error IS NOT NULL",
-                                    Members.read(session).named(name).serverName(session)),
+                                    Members.read(session).named(name).serverName()),
                     log);
         } catch (ToolException e) {
             return log + " The cluster could not report it: " + e.getMessage();

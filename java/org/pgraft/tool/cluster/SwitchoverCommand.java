@@ -6,6 +6,7 @@ import java.util.Optional;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -42,13 +43,13 @@ public final class SwitchoverCommand implements Action {
         final String successor;
         try (Session session = target.connect()) {
             final Members members = Members.read(session);
-            final Members.Member wanted = name == null ? null : members.named(Members.resolve(target, name));
-            final Servers servers = Servers.current(session);
-            old = servers.primary().orElse(null);
+            final Member wanted = name == null ? null : members.named(Members.resolve(target, name));
+            final Members servers = Members.withServers(session);
+            old = servers.primary().map(Member::name).orElse(null);
             successor = wanted != null && wanted.name().equals(old)
                     ? old
                     : members.named(session.text(
-                                    "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName(session)))
+                                    "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName()))
                             .name();
             if (!successor.equals(old) && servers.named(successor).hint() != null) {
                 Output.warn(successor + ": " + servers.named(successor).detail());
@@ -94,7 +95,7 @@ public final class SwitchoverCommand implements Action {
                 limit.or(USUAL_LIMIT),
                 "After 90 seconds, the switchover is canceled. Then the server log of " + old + " says so.");
         if (!progress.await(
-                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is("streaming"))) {
+                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is(State.STREAMING))) {
             throw ToolException.failed(
                     successor + " is the primary, but " + old + " does not stream yet",
                     "Its state is: " + progress.servers().named(old).condition()

@@ -150,7 +150,7 @@ public final class RestoreCommand implements Action {
         }
         final String source = server == null
                 ? null
-                : connection.call(session -> Members.read(session).named(server).serverName(session));
+                : connection.call(session -> Members.read(session).named(server).serverName());
         run.prepare(KIND, options(source), any -> run.hasOrdered());
     }
 

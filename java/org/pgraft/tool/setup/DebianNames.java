@@ -12,6 +12,8 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
@@ -169,7 +171,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
      * @param before the last result. These members remain while they restart
      */
     public static List<String> remaining(Session session, List<String> before) {
-        return Member.all(session).stream()
+        return Members.measured(session).stream()
                 .filter(member -> isMisnamed(member.detail()) || (before.contains(member.name()) && !member.isReady()))
                 .map(Member::name)
                 .toList();

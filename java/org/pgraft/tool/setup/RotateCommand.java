@@ -16,6 +16,9 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -65,7 +68,7 @@ public final class RotateCommand implements Action {
                 .map(row -> row.text("member"))
                 .toList();
         // Only now has the leader noticed a member that has just failed.
-        final List<Member> members = machine.primary().ask(Member::all);
+        final List<Member> members = machine.primary().ask(Members::measured);
         checkMajority(members, off);
 
         final Plan plan = new Plan();
@@ -76,7 +79,7 @@ public final class RotateCommand implements Action {
         off.forEach(name -> plan.note(
                 "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
         members.stream()
-                .filter(member -> member.state().equals("copying"))
+                .filter(member -> member.is(State.COPYING))
                 .forEach(member -> plan.note("warning: " + member.name()
                         + " must begin its copy again; if pgraft join runs there, repeat it"));
         if (plan.carryOut(out, confirmation, "Replace the credentials?")) {
@@ -87,8 +90,9 @@ public final class RotateCommand implements Action {
 
     private static void checkMajority(List<Member> members, List<String> off) {
         final List<Member> voters = members.stream().filter(Member::votes).toList();
-        final List<Member> missing =
-                voters.stream().filter(member -> off.contains(member.name())).toList();
+        final List<Member> missing = voters.stream()
+                .filter(member -> off.contains(member.serverName()))
+                .toList();
         if (2 * missing.size() >= voters.size() || missing.stream().anyMatch(Member::healthy)) {
             throw ToolException.notAccepted(
                     "the cluster needs " + String.join(", ", off)
