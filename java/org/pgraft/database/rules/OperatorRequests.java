@@ -73,13 +73,17 @@ public final class OperatorRequests {
             case RESUME -> new Accepted(resume(orders), 0);
             case DISABLE ->
                 new Accepted(
-                        orders.withMode(Mode.DISABLED).withSuccessor(0, false).withRestart(RollingRestart.NONE), 0);
+                        orders.withMode(Mode.DISABLED)
+                                .withSuccessor(0, false)
+                                .withRestart(orders.restart().canceled()),
+                        0);
             case SWITCHOVER -> switchover(order.server(), state, cluster);
             case FAILOVER -> failover(member(order.server(), cluster, names), order.acceptLoss(), state, cluster);
             case COPY -> copy(member(order.server(), cluster, names), state, cluster);
             case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
             case RESTART_PENDING -> new Accepted(restart(true, state, cluster, voters), 0);
-            case CANCEL_RESTART -> new Accepted(RestartDecision.end(state, RollingRestart.NONE), 0);
+            case CANCEL_RESTART ->
+                new Accepted(RestartDecision.end(state, orders.restart().canceled()), 0);
         };
     }
 
@@ -87,7 +91,10 @@ public final class OperatorRequests {
 
     private static Orders pause(Orders orders) throws PgraftException {
         return switch (orders.mode()) {
-            case ACTIVE -> orders.withMode(Mode.PAUSED).withSuccessor(0, false).withRestart(RollingRestart.NONE);
+            case ACTIVE ->
+                orders.withMode(Mode.PAUSED)
+                        .withSuccessor(0, false)
+                        .withRestart(orders.restart().canceled());
             case PAUSED, DISABLED -> orders;
             case RESUMING ->
                 throw refused(

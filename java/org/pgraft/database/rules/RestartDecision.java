@@ -116,7 +116,7 @@ public record RestartDecision(
             return stop();
         }
         if (order().hasRestarted(self, local.start())) {
-            return counts() ? propose(order().without(self)) : Step.NONE;
+            return counts() ? propose(order().finishedBy(self)) : Step.NONE;
         }
         if (order().isActive() && isPrimary() && local.stalled()) {
             // Operators no longer expect a restart.

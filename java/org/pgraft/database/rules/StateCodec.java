@@ -126,6 +126,8 @@ final class StateCodec {
                 .setTurnStart(restart.turn().start())
                 .setTurnMethod(RollingRestartProto.Method.valueOf(
                         restart.turn().method().name()))
+                .addAllRestarted(sorted(restart.result().restarted()))
+                .addAllCanceled(sorted(restart.result().canceled()))
                 .setFailed(restart.failed());
     }
 
@@ -139,7 +141,8 @@ final class StateCodec {
                         in.getTurnNode(),
                         in.getTurnStart(),
                         RollingRestart.Method.valueOf(in.getTurnMethod().name())),
-                in.getFailed());
+                new RollingRestart.Result(
+                        Set.copyOf(in.getRestartedList()), Set.copyOf(in.getCanceledList()), in.getFailed()));
     }
 
     static WalEndProto.Builder write(WalEnd end) {

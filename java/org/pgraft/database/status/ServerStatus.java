@@ -20,6 +20,7 @@ import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.PrimaryDecision;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.Promotion;
+import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
@@ -89,10 +90,11 @@ public record ServerStatus(
         final ServerReport server = cluster.reports().get(node);
         final String name = names.apply(node);
         final boolean counts = state.isSynchronous(node);
-        final String restart = state.orders().restart().word(node);
+        final RollingRestart restart = state.orders().restart();
         // The last line with a name counts.
-        final String columns =
-                (server == null ? "" : server.columns()) + (restart.isEmpty() ? "" : "restart=" + restart + "\n");
+        final String columns = (server == null ? "" : server.columns())
+                + column("restart", restart.word(node))
+                + column("last_restart", restart.resultWord(node));
         if (server == null) {
             final Obstacle silence = silent(failures.apply(node), node == state.primary() && noPrimary.isNone());
             return new ServerStatus(
@@ -142,6 +144,10 @@ public record ServerStatus(
                         : Math.max(0, primary.end().position() - server.end().position()),
                 leads ? Optional.empty() : Optional.of(counts),
                 server.member().priority());
+    }
+
+    private static String column(String name, String value) {
+        return value.isEmpty() ? "" : name + "=" + value + "\n";
     }
 
     /** A server that does not respond can run, but without a working engine. */

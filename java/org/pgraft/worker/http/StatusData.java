@@ -133,6 +133,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                                 "address",
                                 "host",
                                 "port",
+                                "last_restart",
                                 "start_id",
                                 "reload_id",
                                 "release",

@@ -94,7 +94,10 @@ final class RestartSimulationTest {
                     default -> decide(server);
                 }
             }
-            assertEquals(RollingRestart.NONE, state.orders().restart(), name);
+            assertEquals(
+                    new RollingRestart.Result(servers.keySet(), Set.of(), 0),
+                    state.orders().restart().result(),
+                    name);
             servers.values().forEach(server -> assertTrue(server.start > 1, name));
         }
 

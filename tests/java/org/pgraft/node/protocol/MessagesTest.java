@@ -221,7 +221,7 @@ final class MessagesTest {
                                 Set.of(id()),
                                 new RollingRestart.Prepared(number(), new WalEnd(number(), number())),
                                 new RollingRestart.Turn(id(), number(), any(RollingRestart.Method.values())),
-                                id()),
+                                new RollingRestart.Result(Set.of(id()), Set.of(id()), id())),
                         cutover()),
                 number(),
                 new Origin(
