@@ -62,7 +62,8 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     connections jsonb,
     lacks text,
     replay_held boolean,
-    last_restart text)
+    last_restart text,
+    pause text)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';

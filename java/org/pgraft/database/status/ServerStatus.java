@@ -94,7 +94,8 @@ public record ServerStatus(
         // The last line with a name counts.
         final String columns = (server == null ? "" : server.columns())
                 + column("restart", restart.word(node))
-                + column("last_restart", restart.resultWord(node));
+                + column("last_restart", restart.resultWord(node))
+                + column("pause", pause(state.orders()));
         if (server == null) {
             final Obstacle silence = silent(failures.apply(node), node == state.primary() && noPrimary.isNone());
             return new ServerStatus(
@@ -210,8 +211,12 @@ public record ServerStatus(
                         new Obstacle("could not serve all databases: " + found.cause(), found.hint()));
     }
 
+    private static String pause(Orders orders) {
+        return orders.mode() == Orders.Mode.DISABLED ? "disabled" : orders.paused() ? "paused" : "";
+    }
+
     private static Obstacle paused(Orders orders, Obstacle found) {
-        final String pause = orders.mode() == Orders.Mode.DISABLED ? "failover is disabled" : "failover is paused";
+        final String pause = "failover is " + pause(orders);
         return new Obstacle(
                 found.isNone() ? pause : found.cause() + "; " + pause,
                 (found.hint() + " No other server takes over. To change that, run SELECT pgraft_failover_resume().")

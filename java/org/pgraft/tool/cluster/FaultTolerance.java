@@ -1,7 +1,6 @@
 package org.pgraft.tool.cluster;
 
 import java.util.List;
-import java.util.Objects;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cluster.Member.Restart;
 import org.pgraft.tool.cluster.Member.State;
@@ -74,12 +73,9 @@ public record FaultTolerance(Boolean survives, String message) {
         if (cluster.primary().isEmpty()) {
             return new FaultTolerance(false, "The cluster has no primary. If this lasts, run pgraft doctor.");
         }
-        // SQL shows a pause only in this text.
-        final String detail = Objects.toString(cluster.primary().get().detail(), "");
-        for (String pause : List.of("failover is paused", "failover is disabled")) {
-            if (detail.endsWith(pause)) {
-                return cannot(pause, "Run pgraft resume.");
-            }
+        final String pause = cluster.primary().get().row().text("pause");
+        if (pause != null) {
+            return cannot("failover is " + pause, "Run pgraft resume.");
         }
         final long successors = voters.stream()
                 .filter(server -> server.is(State.STREAMING) && server.eligible())

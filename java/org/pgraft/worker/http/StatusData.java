@@ -134,6 +134,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                                 "host",
                                 "port",
                                 "last_restart",
+                                "pause",
                                 "start_id",
                                 "reload_id",
                                 "release",

@@ -268,7 +268,10 @@ final class ConfigTest extends ConfigFixture {
         standby.reload();
         Await.until(
                 "the doctor notes it",
-                () -> ask("SELECT problem FROM pgraft_doctor()").toString().contains("the members differ in work_mem"));
+                () -> ask("SELECT problem FROM pgraft_doctor() WHERE code = 'settings_differ'"
+                                + " AND subjects ~ 'work_mem'")
+                        .toString()
+                        .contains("the members differ in work_mem"));
         assertContains(
                 messages(primary, "SELECT pgraft_config_set('work_mem', '8MB')"), "(ALTER SYSTEM) on " + standby);
 

@@ -109,7 +109,10 @@ final class LiveStatusTest extends ClusterTest {
             node.reload();
             JsonElement shown = read(node).get("findings");
             return shown.toString().contains("no effect yet: shared_buffers")
-                    && shown.equals(view(node, "SELECT json_agg(d ORDER BY severity DESC) FROM pgraft_doctor() d"));
+                    && shown.equals(view(
+                            node,
+                            "SELECT json_agg(d ORDER BY severity DESC) FROM"
+                                    + " (SELECT member, severity, problem, hint FROM pgraft_doctor()) d"));
         });
         Await.until(
                 "the metric counts them",

@@ -147,11 +147,17 @@ final class DoctorTest {
         answer(
                 "n1",
                 "pgraft_doctor",
-                row("member problem hint", "n3", "n3 does not use the cluster's value of archive_command", "Reset."));
+                row(
+                        "member problem hint code subjects",
+                        "n3",
+                        "n3 does not use the cluster's value of archive_command",
+                        "Reset.",
+                        "setting_overridden",
+                        "archive_command"));
         answer(
                 "n3",
                 "pgraft_doctor",
-                row("member problem hint", null, "the members differ in archive_mode; see pgraft config show", null));
+                row("member problem hint code subjects", null, "any text", null, "settings_differ", "archive_mode"));
         assertEquals("""
     n3 does not use the cluster's value of archive_command
       Reset.
