@@ -94,7 +94,7 @@ public final class Backups {
     }
 
     private ByteBuffer finish(Path target, long tail, BooleanSupplier expired) throws PgraftException, IOException {
-        final DetachedStore.Content content = content(staging, "the store of node " + self + " is corrupted");
+        final DetachedStore.Content content = content(staging, "the store of this server is corrupted");
         if (!trustsConfiguration.getAsBoolean() && DetachedStore.removeConfiguration(staging)) {
             LOG.warn("the backup omits the configuration of the cluster, because this node does not use it");
         }

@@ -7,6 +7,7 @@ import java.util.stream.Collectors;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.node.settings.ClusterMember;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.HostPort;
@@ -95,7 +96,8 @@ public final class ExistingCluster {
     public Optional<Failure> objection() {
         final int peer = configured;
         if (peer != 0) {
-            return Optional.of(exists("Node " + peer + " of pgraft.initial_cluster is a member of it."));
+            return Optional.of(exists(
+                    "It has the member " + new NodeLabels(settings::nameOf).of(peer) + " of pgraft.initial_cluster."));
         }
         final Contact last = contact;
         return isContacted()

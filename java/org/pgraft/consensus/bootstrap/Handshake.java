@@ -91,7 +91,7 @@ public record Handshake(
         }
         final KnownDirectory known = record.get();
         if (known.removed()) {
-            throw new RemovedException(nodeId);
+            throw new RemovedException();
         }
         final String replace = Errors.replaceLostDirectory(nodeId);
         if (!known.directory().equals(mine.directory())) {
@@ -103,7 +103,7 @@ public record Handshake(
                     "Restore the node's own directory. " + replace);
         }
         throw new EngineException(
-                "the directory of node " + nodeId + " is an old copy: the cluster recorded start "
+                "the directory of this server is an old copy: the cluster recorded start "
                         + Incarnations.start(known.run()) + ", but the last start in the directory is "
                         + Incarnations.start(mine.previous()),
                 "Restore the newest directory. " + replace);

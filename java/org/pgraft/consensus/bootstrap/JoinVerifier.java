@@ -14,6 +14,7 @@ import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.identity.PresentedDirectory;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.runtime.NodeLabels;
 
 /**
  * Decides when this node may participate. Its votes and acknowledged entries must not be lost (Raft paper, section 5.2:
@@ -267,7 +268,6 @@ public final class JoinVerifier {
     }
 
     private String describe(int node) {
-        final String name = names.apply(node);
-        return name.isEmpty() ? "node " + node : name;
+        return new NodeLabels(names).of(node);
     }
 }

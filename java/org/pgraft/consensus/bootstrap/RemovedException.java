@@ -7,7 +7,7 @@ import org.pgraft.node.runtime.Errors;
 public final class RemovedException extends EngineException {
     private static final long serialVersionUID = 1L;
 
-    RemovedException(int node) {
-        super("node " + node + " was removed from the cluster", Errors.ADD_REMOVED_NODE);
+    RemovedException() {
+        super("this server was removed from the cluster", Errors.ADD_REMOVED_NODE);
     }
 }

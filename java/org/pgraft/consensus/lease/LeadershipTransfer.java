@@ -101,8 +101,8 @@ public final class LeadershipTransfer {
      */
     private CompletableFuture<PeerMessage.Answer> afterFailure(int next, long term, Throwable failure) {
         LOG.warn(
-                "could not transfer leadership to node {}: {}",
-                next,
+                "could not transfer leadership to {}: {}",
+                new NodeLabels(this::nameOf).of(next),
                 EngineThreads.cause(failure).toString());
         if (raft.currentTerm() != term) {
             return CompletableFuture.completedFuture(ChangeResult.incomplete());

@@ -32,11 +32,13 @@ final class LearnerCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(LearnerCatchUp.class);
 
     private final RaftGroup raft;
+    private final MembershipErrors errors;
     private final Supplier<List<MemberStatus>> members;
     private final AtomicReference<Learner> current = new AtomicReference<>();
 
     /** @param members status of the members and learners, on the leader */
-    LearnerCatchUp(RaftGroup raft, Supplier<List<MemberStatus>> members) {
+    LearnerCatchUp(RaftGroup raft, Supplier<List<MemberStatus>> members, MembershipErrors errors) {
+        this.errors = errors;
         this.raft = raft;
         this.members = members;
     }
@@ -95,7 +97,7 @@ final class LearnerCatchUp {
         CompletableFuture<Answer> awaitCompletion(long timeoutNanos) {
             return awaitChange(timeoutNanos)
                     .handle((nothing, failure) -> isTimeout(failure)
-                            ? ChangeResult.failed(MembershipErrors.stillCatchingUp(id(), position(), lastIndex()))
+                            ? ChangeResult.failed(errors.stillCatchingUp(id(), position(), lastIndex()))
                             : toResponse(failure));
         }
 
@@ -106,7 +108,7 @@ final class LearnerCatchUp {
         CompletableFuture<Answer> retryAfterwards(long timeoutNanos) {
             return awaitChange(timeoutNanos)
                     .handle((nothing, failure) -> isTimeout(failure)
-                            ? ChangeResult.failed(MembershipErrors.changeInProgress(id()))
+                            ? ChangeResult.failed(errors.changeInProgress(id()))
                             : ChangeResult.retry());
         }
 
@@ -119,7 +121,7 @@ final class LearnerCatchUp {
                     && EngineThreads.cause(failure) instanceof MemberChangeException change
                     && change.reason() == MemberChangeException.Reason.MEMBER_SILENT) {
                 LOG.warn("could not change the membership: {}", change.toString());
-                return ChangeResult.failed(MembershipErrors.learnerStoppedResponding(id(), peer.address()));
+                return ChangeResult.failed(errors.learnerStoppedResponding(id(), peer.address()));
             }
             return ChangeResult.ofVoters(failure);
         }

@@ -15,6 +15,7 @@ import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.EngineException;
+import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.store.MemberRecord;
 import org.slf4j.Logger;
@@ -92,7 +93,8 @@ public final class MemberRegistration {
                 && Incarnations.start(entered.start()) >= Incarnations.start(incarnation);
         if (copy) {
             failed.accept(new EngineException(
-                    "another server was started with a copy of the directory of node " + self,
+                    "another server was started with a copy of the directory of "
+                            + NodeLabels.of(self, settings.name()),
                     "Stop one of the two servers, and delete its pgraft directory."));
         }
     }
@@ -115,7 +117,8 @@ public final class MemberRegistration {
                 return;
             }
             failed.accept(new EngineException(
-                    "the cluster rejected node " + self + ": " + failure.message(), failure.hint()));
+                    "the cluster rejected " + NodeLabels.of(self, settings.name()) + ": " + failure.message(),
+                    failure.hint()));
         } catch (PgraftException e) {
             failed.accept(e);
         }

@@ -67,6 +67,7 @@ public final class Membership {
     private final IntFunction<Optional<MemberRecord>> table;
     private final NodeJoin.Log log;
     private final BootClock clock;
+    private final MembershipErrors errors;
     private final NodeLabels labels;
     private final LeadershipTransfer leadershipTransfer;
     private final LearnerCatchUp learnerCatchUp;
@@ -89,10 +90,10 @@ public final class Membership {
         this.table = table;
         this.log = log;
         this.clock = clock;
-        this.labels =
-                new NodeLabels(id -> table.apply(id).map(MemberRecord::name).orElse(""));
+        this.errors = MembershipErrors.of(table);
+        this.labels = errors.labels();
         this.leadershipTransfer = leadershipTransfer;
-        this.learnerCatchUp = new LearnerCatchUp(raft, members);
+        this.learnerCatchUp = new LearnerCatchUp(raft, members, errors);
     }
 
     /**
@@ -180,7 +181,7 @@ public final class Membership {
                         return voter ? done() : add(member, true, left);
                     }
                     if (voter && handshake.member()) {
-                        return failed(MembershipErrors.memberOfOtherCluster(id, member.address()));
+                        return failed(errors.memberOfOtherCluster(id, member.address()));
                     }
                     return voter
                                     || table.apply(id)
@@ -222,7 +223,7 @@ public final class Membership {
                 return retry();
             }
             if (!answers && (old == self || Boolean.TRUE.equals(reachable(old)))) {
-                return failed(MembershipErrors.newNodeDown(successor, old));
+                return failed(errors.newNodeDown(successor, old));
             }
         }
         return remove(old, timeoutNanos);
@@ -254,7 +255,7 @@ public final class Membership {
         final Optional<Member> existing = find(all(), id);
         if (existing.isPresent() && !existing.get().equals(newNode)) {
             return refused(
-                    "node " + id + " is already a member, at " + existing.get().address()
+                    labels.of(id) + " is already a member, at " + existing.get().address()
                             + ": to move it, replace it by a node with another id at the new address");
         }
         if (existing.isPresent()) {
@@ -329,8 +330,7 @@ public final class Membership {
         return join.identify(
                 member,
                 timeoutNanos,
-                (handshake, known) ->
-                        known ? done() : failed(MembershipErrors.reinstalled(member.node(), member.address())),
+                (handshake, known) -> known ? done() : failed(errors.reinstalled(member.node(), member.address())),
                 failure -> done());
     }
 

@@ -1,22 +1,30 @@
 package org.pgraft.consensus.membership;
 
+import java.util.Optional;
+import java.util.function.IntFunction;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.runtime.NodeLabels;
+import org.pgraft.store.MemberRecord;
 
-/** Errors of membership changes. Stateless. */
-final class MembershipErrors {
-    private MembershipErrors() {}
+/** Errors of membership changes. Immutable. */
+record MembershipErrors(NodeLabels labels) {
+    /** With the names in the member table. */
+    static MembershipErrors of(IntFunction<Optional<MemberRecord>> table) {
+        return new MembershipErrors(
+                new NodeLabels(id -> table.apply(id).map(MemberRecord::name).orElse("")));
+    }
 
     /**
      * @param matchIndex highest index in the learner's log, -1 if the log is empty
      * @param lastIndex highest index in the leader's log
      */
-    static Failure stillCatchingUp(int learner, long matchIndex, long lastIndex) {
+    Failure stillCatchingUp(int learner, long matchIndex, long lastIndex) {
         return new Failure(
                 SqlState.OUTCOME_UNKNOWN,
-                "node " + learner + " is not a member yet: it is still catching up",
+                labels.of(learner) + " is not a member yet: it is still catching up",
                 (matchIndex < 0 ? "The end of its log is not known yet" : "Its log ends at index " + matchIndex)
                         + "; the leader's log ends at index " + lastIndex
                         + ". The node becomes a member automatically when it has caught up.",
@@ -24,33 +32,35 @@ final class MembershipErrors {
                         + " pgraft_members() shows the progress. To cancel, run " + removeCommand(learner) + ".");
     }
 
-    static Failure learnerStoppedResponding(int learner, String address) {
+    Failure learnerStoppedResponding(int learner, String address) {
         return new Failure(
                 SqlState.WRONG_STATE,
-                "node " + learner + " was not added: it stopped responding while it was catching up",
+                labels.of(learner) + " was not added: it stopped responding while it was catching up",
                 "The members of the cluster are unchanged.",
                 "Check that the server is running and that the members can connect to " + address
                         + ". Then run the same call" + " again.");
     }
 
     /** The new node of a replacement is a member, but is down. */
-    static Failure newNodeDown(int newNode, int oldNode) {
+    Failure newNodeDown(int newNode, int oldNode) {
         return new Failure(
                 SqlState.WRONG_STATE,
-                "node " + oldNode + " was not removed: node " + newNode + ", which replaces it, does not respond",
-                "Node " + newNode + " is already a member. Without node " + oldNode
+                labels.of(oldNode) + " was not removed: " + labels.of(newNode)
+                        + ", which replaces it, does not respond",
+                "The new node is already a member. Without " + labels.of(oldNode)
                         + ", the cluster would tolerate fewer failures" + " than before.",
-                "Start the server of node " + newNode + ", and run the same call again. To cancel the replacement, run "
-                        + removeCommand(newNode) + ".");
+                "Start the server of " + labels.of(newNode)
+                        + ", and run the same call again. To cancel the replacement, run " + removeCommand(newNode)
+                        + ".");
     }
 
-    static Failure changeInProgress(int learner) {
+    Failure changeInProgress(int learner) {
         return new Failure(
                 SqlState.NOT_ACCEPTED,
                 "another membership change is in progress",
-                "Node " + learner + " is catching up to become a member. Nothing was changed.",
-                "Retry when pgraft_members() shows node " + learner + " as a voter. To cancel the other change, run "
-                        + removeCommand(learner) + ".");
+                "At present, " + labels.of(learner) + " is catching up to become a member. Nothing was changed.",
+                "Retry when pgraft_members() shows " + labels.of(learner)
+                        + " as a voter. To cancel the other change, run " + removeCommand(learner) + ".");
     }
 
     /**
@@ -69,10 +79,10 @@ final class MembershipErrors {
     }
 
     /** Another directory answers at a member's address. */
-    static Failure reinstalled(int node, String address) {
+    Failure reinstalled(int node, String address) {
         return new Failure(
                 SqlState.WRONG_STATE,
-                "node " + node + " is a member, but its server at " + address + " has another pgraft directory",
+                labels.of(node) + " is a member, but its server at " + address + " has another pgraft directory",
                 "The votes and the log of the member are in its original directory.",
                 "Restore the original directory. If it is lost, run pgraft join --replace NAME there. Without"
                         + " pgraft init or without a primary, run "
@@ -80,10 +90,10 @@ final class MembershipErrors {
     }
 
     /** The server of a lost member has created a second cluster. */
-    static Failure memberOfOtherCluster(int node, String address) {
+    Failure memberOfOtherCluster(int node, String address) {
         return new Failure(
                 SqlState.WRONG_STATE,
-                "node " + node + " at " + address + " is a member of another cluster with the same name",
+                labels.of(node) + " at " + address + " is a member of another cluster with the same name",
                 "Nothing was changed.",
                 "Stop its server, delete its pgraft directory and the file pgraft.identity in its data directory,"
                         + " start it, and run the same call again.");
@@ -112,10 +122,10 @@ final class MembershipErrors {
                         + " file pgraft.identity in its data directory.");
     }
 
-    static Failure addressInUse(int member, String address) {
+    Failure addressInUse(int member, String address) {
         return new Failure(
                 SqlState.WRONG_STATE,
-                "node " + member + " is already a member at " + address,
+                labels.of(member) + " is already a member at " + address,
                 "",
                 "Specify pgraft.address and pgraft.port of the new node.");
     }

@@ -76,7 +76,7 @@ public final class NodeJoin {
         return voters.stream()
                 .filter(voter -> voter.address().equals(newNode.address()))
                 .findFirst()
-                .map(voter -> MembershipErrors.addressInUse(voter.node(), newNode.address()))
+                .map(voter -> MembershipErrors.of(table).addressInUse(voter.node(), newNode.address()))
                 .or(() -> addressConflict(newNode));
     }
 

@@ -173,8 +173,7 @@ public final class GroupFiles implements GroupStorage {
             throw DiskError.of(e, root).orElseGet(() -> new EngineException(e.getMessage(), StartFailure.CORRUPTED, e));
         }
         throw new EngineException(
-                "the Raft log of node " + identity.identity().nodeId() + " is lost: \"" + votes + "\" is missing",
-                StartFailure.CORRUPTED);
+                "the Raft log of this server is lost: \"" + votes + "\" is missing", StartFailure.CORRUPTED);
     }
 
     @Override

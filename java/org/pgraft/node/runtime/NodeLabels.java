@@ -14,6 +14,11 @@ public record NodeLabels(IntFunction<String> names) {
         return name.equals(Integer.toString(node)) ? "node " + node : name;
     }
 
+    /** The same for a node whose name is at hand. */
+    public static String of(int node, String name) {
+        return new NodeLabels(any -> name).of(node);
+    }
+
     /** For a list: {@code n3} or {@code 3}. */
     public String inList(int node) {
         final String name = names.apply(node);

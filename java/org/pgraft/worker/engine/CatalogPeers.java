@@ -22,9 +22,11 @@ import org.pgraft.node.proto.FailoverProtos.CatalogRequestProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.node.runtime.NodeLabels;
 
 /** Transfers the new catalog of a major upgrade through the peer port. Thread-safe. */
-record CatalogPeers(int self, UUID cluster, RaftGroup raft, PeerClients clients, Path data) implements CatalogSource {
+record CatalogPeers(int self, UUID cluster, RaftGroup raft, PeerClients clients, Path data, NodeLabels labels)
+        implements CatalogSource {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     @Override
@@ -36,7 +38,7 @@ record CatalogPeers(int self, UUID cluster, RaftGroup raft, PeerClients clients,
     public ByteBuffer read(int node, long cutover, long offset) throws IOException, InterruptedException {
         final InetSocketAddress address = raft.members().get(node);
         if (address == null) {
-            throw new IOException("node " + node + " is not a member");
+            throw new IOException(labels.of(node) + " is not a member");
         }
         final ByteBuffer request = Messages.encode(
                 CatalogRequestProto.newBuilder().setCutover(cutover).setOffset(offset));
@@ -45,11 +47,11 @@ record CatalogPeers(int self, UUID cluster, RaftGroup raft, PeerClients clients,
             final Answer answer = Answer.decode(
                     clients.callWhenReachable(address, message, TIMEOUT_NANOS).get());
             if (answer.verdict() != Verdict.ANSWERED) {
-                throw new IOException("node " + node + " does not have it");
+                throw new IOException(labels.of(node) + " does not have it");
             }
             return answer.body();
         } catch (ExecutionException | PeerMessage.MalformedException e) {
-            throw new IOException("node " + node + " does not respond", e);
+            throw new IOException(labels.of(node) + " does not respond", e);
         }
     }
 

@@ -185,7 +185,8 @@ final class Replica {
         // failover, and what only the leader does
         final ConfigStore configStore = new ConfigStore(store::get, this::catchUp, access::propose);
         config = new ConfigKeeper(settings, configStore, host.server(), host.eventSink(), clock);
-        final CatalogPeers catalogs = new CatalogPeers(self, cluster, raft, clients, settings.pgdata());
+        final CatalogPeers catalogs =
+                new CatalogPeers(self, cluster, raft, clients, settings.pgdata(), new NodeLabels(this::nameOf));
         failover = LocalFailover.create(
                 parts,
                 raft,
@@ -250,7 +251,7 @@ final class Replica {
                 credentials,
                 config,
                 catalogs);
-        final NodeLabels labels = new NodeLabels(failover.names());
+        final NodeLabels labels = new NodeLabels(this::nameOf);
         leaders = new LeaderEvents(host.eventSink(), labels);
         reporter = new StatusReporter(
                 self,
@@ -289,7 +290,9 @@ final class Replica {
     }
 
     private void leaveSlowDisk(int node) {
-        LOG.warn("transferring leadership to node {}, because an fsync takes longer than pgraft.fsync_timeout", node);
+        LOG.warn(
+                "transferring leadership to {}, because an fsync takes longer than pgraft.fsync_timeout",
+                new NodeLabels(this::nameOf).of(node));
         transferIfLeader(node);
     }
 
@@ -464,5 +467,9 @@ final class Replica {
         if (access.lease().isRenewing()) {
             membership.transferBeforeStop(TRANSFER_NANOS);
         }
+    }
+
+    private String nameOf(int node) {
+        return failover.names().apply(node);
     }
 }

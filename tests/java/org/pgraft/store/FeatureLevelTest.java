@@ -34,8 +34,7 @@ final class FeatureLevelTest extends StoreFixture {
                     assertThrows(PgraftException.class, () -> members.requireLevel(Op.Log.PUT, OLDER));
             assertEquals(SqlState.NOT_SUPPORTED, rejected.failure().sqlState());
             assertEquals(
-                    "Node 2 runs an older version of pgraft.",
-                    rejected.failure().detail());
+                    "An older version of pgraft runs on n.", rejected.failure().detail());
 
             members.start(txn, start(2, FeatureLevel.CURRENT, 2), OLDER);
             members.requireLevel(Op.Log.PUT, OLDER);

@@ -67,7 +67,7 @@ final class MemberAndLeaseTest extends StoreFixture {
         final Failure rejected = store.rejected(start(FOREIGN, run(2)));
 
         assertEquals(SqlState.WRONG_STATE, rejected.sqlState());
-        assertTrue(rejected.message().contains("node " + NODE), rejected.message());
+        assertTrue(rejected.message().startsWith("name "), rejected.message());
         assertEquals(OWN, store.store.member(NODE).orElseThrow().directory());
     }
 

@@ -89,7 +89,7 @@ final class AddNodeTest extends ClusterTest {
                 // leader changes.
                 SQLException busy = session.failure("SELECT pgraft_remove_node(3)");
                 assertEquals("PGR01", busy.getSQLState(), busy::getMessage);
-                assertTrue(busy.getMessage().contains("Node 4 is catching up"), busy::getMessage);
+                assertTrue(busy.getMessage().contains("node 4 is catching up"), busy::getMessage);
             }
             assertEquals(
                     "false true",

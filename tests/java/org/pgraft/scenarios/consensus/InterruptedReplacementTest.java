@@ -119,8 +119,7 @@ final class InterruptedReplacementTest extends ClusterTest {
         try (Session session = caller.connect()) {
             SQLException failure = session.failure(replacement(old, added));
             assertEquals("55000", failure.getSQLState(), failure::getMessage);
-            assertTrue(
-                    failure.getMessage().contains("node " + old.number() + " was not removed: "), failure::getMessage);
+            assertTrue(failure.getMessage().contains(old.name() + " was not removed: "), failure::getMessage);
         }
         assertMembers(List.of(caller, old), ids(cluster.nodes()), "four members");
 

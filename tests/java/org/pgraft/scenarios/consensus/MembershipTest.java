@@ -165,7 +165,7 @@ final class MembershipTest extends ClusterTest {
         Await.value(
                 "node 4 knows that it was removed",
                 () -> fourth.text("SELECT worker_state || ': ' || message FROM pgraft_node_status()"),
-                message -> message.startsWith("ERROR") && message.contains("node 4 was removed from the cluster"));
+                message -> message.startsWith("ERROR") && message.contains("was removed from the cluster"));
         assertRefused(fourth, "SELECT pgraft_init()");
         assertMembersOf(leader, List.of(1, 2, 3));
     }
