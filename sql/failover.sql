@@ -63,7 +63,8 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     lacks text,
     replay_held boolean,
     last_restart text,
-    pause text)
+    pause text,
+    cutover text)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';

@@ -119,8 +119,9 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .map(node -> new Finding(
                         node,
                         Finding.Level.WARNING,
-                        Finding.ABSENT,
-                        "Install the new release there before you start it. It then copies the primary."))
+                        "does not respond, and was not checked",
+                        "Install the new release there before you start it. It then copies the primary.",
+                        Finding.Code.ABSENT))
                 .toList();
         final Cutover cutover =
                 prepare(Kind.UPGRADE, options, roles(source, kept), responding).with(absent);

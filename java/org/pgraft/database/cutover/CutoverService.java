@@ -162,10 +162,15 @@ public final class CutoverService {
         return Optional.empty();
     }
 
+    /** The code for what {@link #explain} adds, as the column {@code cutover} of the status; can be empty. */
+    public String column() {
+        return failure.map(found -> found.code().word()).orElse(work.isMisnamed() ? "misnamed" : "");
+    }
+
     /** Replaces a condition if the server cannot get or read its new files. Warns of an outdated name on Debian. */
     public Condition explain(Condition condition) {
         return failure.map(found -> new Condition(
-                        found.message().startsWith(Finding.UNVERIFIED) ? condition.state() : ServerState.FAILED,
+                        found.code() == Finding.Code.UNVERIFIED ? condition.state() : ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
                 .orElseGet(() -> work.explain(condition, standbyKept));
     }

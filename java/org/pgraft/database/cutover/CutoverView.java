@@ -40,7 +40,8 @@ public final class CutoverView {
                     .value("member", names.apply(finding.node()))
                     .value("level", finding.level().name().toLowerCase(Locale.ROOT))
                     .value("message", finding.message())
-                    .text("hint", finding.hint()));
+                    .text("hint", finding.hint())
+                    .text("code", finding.code().word()));
         }
         return rows;
     }

@@ -25,4 +25,7 @@ public interface CutoverWork {
 
     /** Adds a warning if the operating system knows the server by an outdated name. */
     Condition explain(Condition condition, boolean standbyKept);
+
+    /** Whether the name of the server on Debian has an outdated release. */
+    boolean isMisnamed();
 }

@@ -156,6 +156,11 @@ public final class TaskRunner implements CutoverWork, AutoCloseable {
     }
 
     @Override
+    public boolean isMisnamed() {
+        return debian.filter(start -> start.isMisnamed(release)).isPresent();
+    }
+
+    @Override
     public Condition explain(Condition condition, boolean standbyKept) {
         return debian.map(start -> start.explain(condition, release, standbyKept))
                 .orElse(condition);

@@ -34,7 +34,8 @@ final class CutoverCodec {
                     .setNode(finding.node())
                     .setLevel(FindingProto.Level.valueOf(finding.level().name()))
                     .setMessage(finding.message())
-                    .setHint(finding.hint()));
+                    .setHint(finding.hint())
+                    .setCode(FindingProto.Code.valueOf(finding.code().name())));
         }
         return out;
     }
@@ -55,7 +56,12 @@ final class CutoverCodec {
     }
 
     private static Finding read(FindingProto in) {
-        return new Finding(in.getNode(), Finding.Level.valueOf(in.getLevel().name()), in.getMessage(), in.getHint());
+        return new Finding(
+                in.getNode(),
+                Finding.Level.valueOf(in.getLevel().name()),
+                in.getMessage(),
+                in.getHint(),
+                Finding.Code.valueOf(in.getCode().name()));
     }
 
     static OriginProto.Builder write(Origin origin) {

@@ -1,20 +1,14 @@
 package org.pgraft.database.rules;
 
+import java.util.Locale;
+
 /**
  * What a member reports to the operator during a {@link Cutover}. Immutable.
  *
  * @param message a clause without a period
  * @param hint full sentences; can be empty
  */
-public record Finding(int node, Level level, String message, String hint) {
-    /** The message for a member that is off. The tool does not wait for it. */
-    public static final String ABSENT = "does not respond, and was not checked";
-
-    /** The same for a delayed standby. */
-    public static final String DELAYED = "keeps the old release until its delay has passed";
-
-    /** How the status of a member begins while it fails to read its tables. The tool does not wait long for it. */
-    public static final String UNVERIFIED = "could not verify the new data";
+public record Finding(int node, Level level, String message, String hint, Code code) {
 
     /** Follows the name of a restored database that refuses logins. If the operator accepts it, it is not verified. */
     public static final String UNUSABLE = " cannot be used: ";
@@ -26,6 +20,26 @@ public record Finding(int node, Level level, String message, String hint) {
         ERROR,
         WARNING,
         INFO
+    }
+
+    /** For programs, which must not read the message. */
+    public enum Code {
+        NONE,
+        /** The member is off. */
+        ABSENT,
+        /** A delayed standby keeps the old release for now. */
+        DELAYED,
+        /** The member has the new data, but fails to read its tables. */
+        UNVERIFIED;
+
+        /** Empty for {@link #NONE}. */
+        public String word() {
+            return this == NONE ? "" : name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public Finding(int node, Level level, String message, String hint) {
+        this(node, level, message, hint, Code.NONE);
     }
 
     /** Users choose the names in the texts, which appear in the terminal of an operator. */

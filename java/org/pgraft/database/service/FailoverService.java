@@ -295,7 +295,7 @@ public final class FailoverService {
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
         final ServerReport described = own.withCondition(
                 explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state))));
-        report(described.withColumn("connections", connections.column()));
+        report(described.withColumn("cutover", cutovers.column()).withColumn("connections", connections.column()));
         coordinate(own);
         if (knowsServers()) {
             servers(state);

@@ -249,7 +249,7 @@ public record ServerStatus(
         for (String line : columns.split("\n", -1)) {
             final int sign = line.indexOf('=');
             if (sign > 0) {
-                row.value(line.substring(0, sign), line.substring(sign + 1));
+                row.text(line.substring(0, sign), line.substring(sign + 1));
             }
         }
         if (!address.isEmpty()) {

@@ -10,9 +10,6 @@ import java.util.regex.Pattern;
  * which an upgrade does not change. The engine and the program pgraft both use this.
  */
 public record DebianCluster(int release, String name) {
-    /** The status of a member contains this text while its name has another release than its data. */
-    public static final String MISNAMED = "Debian still calls this server ";
-
     private static final Pattern DIRECTORY = Pattern.compile("/etc/postgresql/([1-9]\\d)/(\\w[\\w.-]*)");
 
     /** Empty if the directory of {@code postgresql.conf} is not in Debian's layout. */

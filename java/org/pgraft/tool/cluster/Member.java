@@ -146,6 +146,11 @@ public record Member(Row row) {
         return row.text("unreached");
     }
 
+    /** Whether it works, and its name on Debian still has the old release. */
+    public boolean isMisnamed() {
+        return works() && "misnamed".equals(row.text("cutover"));
+    }
+
     /** The major release of its server. */
     public Long release() {
         return (Long) row.values().get("release");

@@ -18,7 +18,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.pgraft.shared.os.DurableFile;
-import org.pgraft.shared.postgres.AccessRule;
 import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;

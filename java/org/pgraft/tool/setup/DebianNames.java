@@ -26,10 +26,6 @@ import org.pgraft.tool.sql.Session;
 public record DebianNames(long release, Output out, Confirmation confirmation) {
     private static final String UNUSED = "manual # set by pgraft upgrade, which has found no data in this server\n";
 
-    static boolean isMisnamed(String detail) {
-        return detail != null && detail.contains(DebianCluster.MISNAMED);
-    }
-
     /** Renames a server that an operator or an interrupted command has stopped. This needs no connection. */
     public void renameStopped(Target target) throws IOException, InterruptedException {
         if (!Account.startedByRoot() || !target.isServerOfMachine()) {
@@ -172,7 +168,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
      */
     public static List<String> remaining(Session session, List<String> before) {
         return Members.measured(session).stream()
-                .filter(member -> isMisnamed(member.detail()) || (before.contains(member.name()) && !member.isReady()))
+                .filter(member -> member.isMisnamed() || (before.contains(member.name()) && !member.isReady()))
                 .map(Member::name)
                 .toList();
     }

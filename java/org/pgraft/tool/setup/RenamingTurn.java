@@ -89,7 +89,7 @@ final class RenamingTurn {
     /** Returns when the server works under its new name. */
     void end(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
-            if (!self.isReady() || DebianNames.isMisnamed(self.detail())) {
+            if (!self.isReady() || self.isMisnamed()) {
                 return waitFor(self.name() + " is not ready.");
             }
             release(session);

@@ -135,6 +135,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                                 "port",
                                 "last_restart",
                                 "pause",
+                                "cutover",
                                 "start_id",
                                 "reload_id",
                                 "release",

@@ -84,7 +84,7 @@ record Checks(Job job, NewRelease next) {
             job.error("its replay is paused", "Run SELECT pg_wal_replay_resume() there.");
         }
         if (!job.value("recovery_min_apply_delay").equals("0")) {
-            job.info(Finding.DELAYED, "");
+            job.add(Finding.Level.INFO, Finding.Code.DELAYED, "keeps the old release until its delay has passed", "");
         } else if (job.cutover().phase() == Cutover.Phase.FLUSHING
                 && job.server()
                         .rows("SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > " + LAG_BYTES_MAX)

@@ -71,17 +71,23 @@ public record DebianStart(DebianCluster cluster) {
     /** Adds a warning to the condition of a server whose name has another release. */
     public Condition explain(Condition condition, int running, boolean standbyKept) {
         final Obstacle other = condition.obstacle();
-        return running == cluster.release() || !condition.state().works()
+        return !isMisnamed(running) || !condition.state().works()
                 ? condition
                 : new Condition(
                         condition.state(),
                         new Obstacle(
-                                (other.isNone() ? "" : other.cause() + "; ") + DebianCluster.MISNAMED + cluster,
+                                (other.isNone() ? "" : other.cause() + "; ") + "Debian still calls this server "
+                                        + cluster,
                                 (other.hint() + (standbyKept ? " After pgraft upgrade --finish, run" : " Run")
                                                 + " pgraft upgrade " + running
                                                 + " as root on {server}. Until then, keep PostgreSQL "
                                                 + cluster.release() + " and its directories.")
                                         .strip()));
+    }
+
+    /** Whether the name of the server contains another release than the one that runs. */
+    public boolean isMisnamed(int running) {
+        return running != cluster.release();
     }
 
     private Path options() throws IOException {

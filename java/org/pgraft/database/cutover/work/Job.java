@@ -97,24 +97,25 @@ public final class Job {
     }
 
     public void error(String message, String hint) {
-        add(Finding.Level.ERROR, message, hint);
+        add(Finding.Level.ERROR, Finding.Code.NONE, message, hint);
     }
 
     public void warning(String message, String hint) {
-        add(Finding.Level.WARNING, message, hint);
+        add(Finding.Level.WARNING, Finding.Code.NONE, message, hint);
     }
 
     public void info(String message, String hint) {
-        add(Finding.Level.INFO, message, hint);
+        add(Finding.Level.INFO, Finding.Code.NONE, message, hint);
     }
 
-    private void add(Finding.Level level, String message, String hint) {
+    /** Reports a finding that a program must recognize. */
+    public void add(Finding.Level level, Finding.Code code, String message, String hint) {
         final long count =
                 findings.stream().filter(finding -> finding.level() == level).count();
         if (count <= FINDINGS_MAX) {
             findings.add(
                     count < FINDINGS_MAX
-                            ? new Finding(own.node(), level, message, hint)
+                            ? new Finding(own.node(), level, message, hint, code)
                             : new Finding(own.node(), level, "there are more findings than these", ""));
         }
     }

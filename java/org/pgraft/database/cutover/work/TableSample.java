@@ -69,7 +69,11 @@ public record TableSample(Job job) {
     }
 
     private void report(String subject, String reason, String remedy) {
-        job.error(Finding.UNVERIFIED + " in " + subject + ": " + reason, remedy);
+        job.add(
+                Finding.Level.ERROR,
+                Finding.Code.UNVERIFIED,
+                "could not verify the new data in " + subject + ": " + reason,
+                remedy);
     }
 
     private String remedy(IOException cause) {

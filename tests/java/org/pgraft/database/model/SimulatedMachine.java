@@ -178,6 +178,11 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
     public void inspectInstallation() {}
 
     @Override
+    public boolean isMisnamed() {
+        return false;
+    }
+
+    @Override
     public Condition explain(Condition condition, boolean standbyKept) {
         return condition;
     }

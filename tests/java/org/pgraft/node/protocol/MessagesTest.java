@@ -243,7 +243,7 @@ final class MessagesTest {
                 any(Cutover.Phase.values()),
                 new Cutover.Roles(id(), id(), id(), Set.of(id())),
                 Set.of(id()),
-                List.of(new Finding(id(), any(Finding.Level.values()), text(), text())),
+                List.of(new Finding(id(), any(Finding.Level.values()), text(), text(), any(Finding.Code.values()))),
                 number(),
                 data());
     }
