@@ -16,7 +16,7 @@ final class SimulationTest {
 
     /** Violations that need many steps in the right order, and the first seeds that are worth trying. */
     private static final Map<String, Integer> RARE = Map.of(
-            "a primary counts by a quorum that an earlier change removes", 9_400,
+            "a primary counts by a quorum that an earlier change removes", 12_100,
             "the other quorums are removed before their commits are covered", 11_100);
 
     @ParameterizedTest
