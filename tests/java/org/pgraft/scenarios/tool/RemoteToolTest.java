@@ -122,7 +122,7 @@ final class RemoteToolTest extends ClusterTest {
         // The removal fails with a detail, and then hangs.
         node.rows("CREATE OR REPLACE FUNCTION " + node.text("""
                 SELECT format('%s.%s(%s)', pronamespace::regnamespace, proname, pg_get_function_arguments(oid))
-                  FROM pg_proc WHERE oid = 'pgraft_remove_node(integer)'::regprocedure
+                  FROM pg_proc WHERE oid = 'pgraft_remove_node(integer, boolean)'::regprocedure
                 """) + """
                  RETURNS boolean LANGUAGE plpgsql AS $$ BEGIN
                     IF to_regclass('public.hang') IS NOT NULL THEN PERFORM pg_sleep(600); END IF;
