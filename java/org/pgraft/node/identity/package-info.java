@@ -5,6 +5,7 @@
  *
  * <p>Threads: any; the files are written under the monitor of {@link org.pgraft.node.identity.IdentityFiles}.
  *
- * <p>Start reading at {@link org.pgraft.node.identity.IdentityFiles}, after "Identity" in {@code docs/architecture.md}.
+ * <p>Start reading at {@link org.pgraft.node.identity.IdentityFiles}, after "Identity" in
+ * {@code docs/architecture/node.md}.
  */
 package org.pgraft.node.identity;
