@@ -92,22 +92,13 @@ public final class Manual {
                         .map(Manual::item)
                         .filter(item -> !common.contains(item))
                         .toList()));
-        if (command.parent() != null) {
-            return text + list(children(command), markup);
-        }
-        for (CommandGroup group : CommandGroup.ALL) {
-            text.append(markup.paragraph(group.title() + ":")).append(list(group.in(command), markup));
-        }
-        return text.toString();
-    }
-
-    private static String list(Stream<CommandSpec> commands, Markup markup) {
-        return markup.list(
+        text.append(markup.list(
                 "Command",
-                commands.map(command -> new Markup.Item(
-                                command.qualifiedName(),
-                                line(command.usageMessage().header())))
-                        .toList());
+                children(command)
+                        .map(child -> new Markup.Item(
+                                child.qualifiedName(), line(child.usageMessage().header())))
+                        .toList()));
+        return text.toString();
     }
 
     private static List<String> usage(CommandSpec command) {

@@ -1,7 +1,6 @@
 package org.pgraft.tool.cluster;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -9,7 +8,6 @@ import java.util.function.Supplier;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.sql.Session;
 
 /** Waits until the servers of a cluster with failover reach a state, and shows what they do meanwhile. */
@@ -23,11 +21,11 @@ public final class Progress {
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
     private final Output out;
-    private final Supplier<Members> source;
-    private Members last = new Members(List.of());
+    private final Supplier<Servers> source;
+    private Servers last = Servers.UNKNOWN;
     private String restarting;
 
-    Progress(Output out, Supplier<Members> source) {
+    Progress(Output out, Supplier<Servers> source) {
         this.out = out;
         this.source = source;
     }
@@ -36,13 +34,13 @@ public final class Progress {
     public static Progress through(Supplier<Session> sessions, Output out) {
         return new Progress(out, () -> {
             try (Session session = sessions.get()) {
-                return Members.withServers(session.quiet().limit(Duration.ofSeconds(2)));
+                return Servers.current(session.quiet().limit(Duration.ofSeconds(2)));
             }
         });
     }
 
     /** The last answer. */
-    public Members servers() {
+    public Servers servers() {
         return last;
     }
 
@@ -56,7 +54,7 @@ public final class Progress {
      *
      * @throws ToolException if the state is unknown at that time
      */
-    public boolean await(Duration limit, Predicate<Members> condition) throws InterruptedException {
+    public boolean await(Duration limit, Predicate<Servers> condition) throws InterruptedException {
         return Wait.until(limit, () -> {
             last = ask();
             if (condition.test(last)) {
@@ -67,7 +65,7 @@ public final class Progress {
         });
     }
 
-    private Members ask() {
+    private Servers ask() {
         try {
             return source.get();
         } catch (ToolException e) {
@@ -93,8 +91,8 @@ public final class Progress {
     public void awaitStreaming(String name, Duration limit) throws InterruptedException {
         final AtomicReference<Long> firstFailure = new AtomicReference<>();
         if (!await(limit, servers -> {
-            final Member server = servers.named(name);
-            if (server.is(State.FAILED)) {
+            final Servers.Server server = servers.named(name);
+            if (server.is("failed")) {
                 firstFailure.compareAndSet(null, System.nanoTime());
                 if (System.nanoTime() - firstFailure.get() >= FAILURE_LIMIT.toNanos()) {
                     throw ToolException.failed(
@@ -103,11 +101,11 @@ public final class Progress {
                                     + " The copy is repeated automatically.");
                 }
             }
-            return server.is(State.STREAMING);
+            return server.is("streaming");
         })) {
             throw ToolException.unknown(
                     name + " does not stream yet", "The copy continues. See its state in pgraft status.");
         }
-        out.say(name + " streams from " + last.primary().map(Member::name).orElse("the primary"));
+        out.say(name + " streams from " + last.primary().orElse("the primary"));
     }
 }

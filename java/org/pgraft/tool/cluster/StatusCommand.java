@@ -5,12 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member.Restart;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -35,30 +33,30 @@ public final class StatusCommand implements Action {
     }
 
     static void show(Target target, Output out) throws IOException, InterruptedException {
-        final Members cluster;
+        final ClusterState cluster;
         final List<String> cutover;
         try (Session session = target.connect()) {
-            cluster = Members.asKnown(session);
-            cutover = cluster.areKnown() ? cutover(session, out) : List.of();
+            cluster = ClusterState.read(session);
+            cutover = cluster.servers().areKnown() ? cutover(session, out) : List.of();
         }
         out.table(
                 "members",
-                cluster.all().stream()
+                cluster.members().all().stream()
                         .map(member -> row(cluster, member, out.isJson()))
                         .toList());
-        cluster.all().stream()
+        cluster.servers().all().stream()
                 .filter(server -> server.detail() != null)
                 .forEach(server -> out.say(server.name() + ": " + server.detail()));
-        final List<Member> members = cluster.all();
+        final List<Members.Member> members = cluster.members().all();
         if (cluster.hasFailover() && members.size() > 2) {
             members.stream()
                     .filter(member -> !member.votes())
                     .forEach(member ->
                             out.say(member.name() + " has no vote yet; if pgraft join was interrupted, repeat it"));
         }
-        showRestart(cluster, out);
+        showRestart(cluster.servers(), out);
         cutover.forEach(out::say);
-        showReleases(cluster, out);
+        showReleases(cluster.servers(), out);
         FaultTolerance.of(cluster).report(out);
     }
 
@@ -79,7 +77,7 @@ public final class StatusCommand implements Action {
         }
     }
 
-    private static void showReleases(Members servers, Output out) {
+    private static void showReleases(Servers servers, Output out) {
         if (servers.releases().size() > 1) {
             for (Long release : servers.releases()) {
                 out.say("PostgreSQL " + release + " runs on "
@@ -88,35 +86,40 @@ public final class StatusCommand implements Action {
         }
     }
 
-    private static void showRestart(Members servers, Output out) {
-        final BiConsumer<Restart, UnaryOperator<String>> show = (word, line) -> {
+    private static void showRestart(Servers servers, Output out) {
+        final BiConsumer<String, UnaryOperator<String>> show = (word, line) -> {
             if (!servers.withRestart(word).isEmpty()) {
                 out.say(line.apply(String.join(", ", servers.withRestart(word))));
             }
         };
-        show.accept(Restart.RESTARTING, names -> "rolling restart: restarting " + names);
-        show.accept(Restart.WAITING, names -> "rolling restart: still to restart " + names);
-        show.accept(
-                Restart.FAILED, names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
-        show.accept(Restart.PENDING, names -> "a restart is pending on " + names + "; run pgraft restart --pending");
+        show.accept("restarting", names -> "rolling restart: restarting " + names);
+        show.accept("waiting", names -> "rolling restart: still to restart " + names);
+        show.accept("failed", names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
+        show.accept("pending", names -> "a restart is pending on " + names + "; run pgraft restart --pending");
     }
 
-    private static Map<String, Object> row(Members cluster, Member member, boolean complete) {
-        final Map<String, Object> values = member.row().values();
+    private static Map<String, Object> row(ClusterState cluster, Members.Member member, boolean complete) {
+        final Map<String, Object> raft = member.row().values();
+        final Servers.Server server = cluster.servers().named(member.name());
         final Map<String, Object> row = new LinkedHashMap<>();
-        final Consumer<String> copy = column -> row.put(column, values.get(column));
-        List.of("name", "address").forEach(copy);
+        row.put("name", member.name());
+        row.put("address", raft.get("address"));
         if (cluster.hasFailover()) {
-            List.of("role", "state", "lag_bytes").forEach(copy);
+            row.put("role", server.role());
+            row.put("state", server.state());
+            row.put("lag_bytes", server.lagBytes());
         } else {
-            row.put("role", values.get("raft_role"));
-            row.put("state", values.get("health"));
-            copy.accept("lag");
+            row.put("role", raft.get("raft_role"));
+            row.put("state", member.health());
+            row.put("lag", raft.get("lag"));
         }
         if (complete) {
-            List.of("id", "port", "raft_role", "health", "term", "applied", "lag", "contact_ms")
-                    .forEach(copy);
-            List.of("synchronous", "detail", "hint", "restart", "release").forEach(copy);
+            row.putAll(raft);
+            row.put("synchronous", server.synchronous());
+            row.put("detail", server.detail());
+            row.put("hint", server.hint());
+            row.put("restart", server.restart());
+            row.put("release", server.release());
         }
         return row;
     }

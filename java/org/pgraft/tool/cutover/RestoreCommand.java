@@ -77,19 +77,13 @@ public final class RestoreCommand implements Action {
     @Option(
             names = "--server",
             paramLabel = "NAME",
-            description = "The member that recovers the backup, and becomes the primary. Default: the last primary,"
-                    + " unless it lacks a locale or a library.")
+            description = "The member that recovers the backup, and becomes the primary. Default: the last primary.")
     private String server;
 
     @Option(
             names = "--accept-incomplete",
             description = "Continue although --latest cannot replay all WAL, or a restored database is unusable.")
     private boolean acceptIncomplete;
-
-    @Option(
-            names = "--allow-workers",
-            description = "Let extensions such as pg_cron run the jobs in the backup of another cluster.")
-    private boolean allowWorkers;
 
     @Option(
             names = "--check",
@@ -150,7 +144,7 @@ public final class RestoreCommand implements Action {
         }
         final String source = server == null
                 ? null
-                : connection.call(session -> Members.read(session).named(server).serverName());
+                : connection.call(session -> Members.read(session).named(server).serverName(session));
         run.prepare(KIND, options(source), any -> run.hasOrdered());
     }
 
@@ -184,7 +178,6 @@ public final class RestoreCommand implements Action {
                         option("timeline", timeline),
                         option("tablespace_mapping", tablespaces == null ? null : String.join(",", tablespaces)),
                         option("accept_incomplete", acceptIncomplete ? "on" : null),
-                        option("allow_workers", allowWorkers ? "on" : null),
                         option("check", check ? "on" : null),
                         option("server", source))
                 .flatMap(Optional::stream)

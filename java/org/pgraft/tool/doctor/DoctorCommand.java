@@ -115,8 +115,6 @@ public final class DoctorCommand implements Action {
                 : new Finding(
                         found.member(),
                         found.what(),
-                        found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()),
-                        found.code(),
-                        found.subjects());
+                        found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()));
     }
 }

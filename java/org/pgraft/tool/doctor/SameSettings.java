@@ -3,9 +3,11 @@ package org.pgraft.tool.doctor;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.shared.postgres.Sharing;
+import org.pgraft.config.Sharing;
 
 /** Compares the settings of the servers. */
 final class SameSettings {
@@ -31,10 +33,10 @@ final class SameSettings {
             "data_checksums",
             "pgraft.pooler_timeout");
 
-    /** The codes in {@code sql/doctor.sql} whose subjects are settings. */
-    private static final String OVERRIDDEN = "setting_overridden";
+    /** Two findings of {@code sql/doctor.sql} that list settings. */
+    private static final Pattern OVERRIDDEN = Pattern.compile(".* does not use the cluster's value of (.*)");
 
-    private static final String UNEQUAL = "settings_differ";
+    private static final Pattern UNEQUAL = Pattern.compile("the members differ in ([^;]*);.*");
 
     private SameSettings() {}
 
@@ -55,8 +57,9 @@ final class SameSettings {
         found.values().forEach(findings::addAll);
     }
 
-    private static List<String> listed(String code, Finding finding) {
-        return code.equals(finding.code()) ? finding.subjects() : List.of();
+    private static List<String> listed(Pattern pattern, Finding finding) {
+        final Matcher list = pattern.matcher(finding.what());
+        return list.matches() ? List.of(list.group(1).split(", ", -1)) : List.of();
     }
 
     private static List<Finding> differences(String setting, List<Server> servers) {

@@ -7,8 +7,6 @@ import java.util.function.BiPredicate;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.FaultTolerance;
-import org.pgraft.tool.cluster.Member;
-import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 import org.pgraft.tool.machine.Target;
@@ -70,7 +68,7 @@ final class RenamingTurn {
 
     /** With fewer than three votes, the time never gets better. */
     private boolean canSpare(Session session) {
-        final List<Member> members = Members.measured(session);
+        final List<Member> members = Member.all(session);
         for (Member member : members) {
             if (!member.isReady() && !member.isGone()) {
                 return waitFor(member.name() + " is not ready.");
@@ -89,7 +87,7 @@ final class RenamingTurn {
     /** Returns when the server works under its new name. */
     void end(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
-            if (!self.isReady() || self.isMisnamed()) {
+            if (!self.isReady() || DebianNames.isMisnamed(self.detail())) {
                 return waitFor(self.name() + " is not ready.");
             }
             release(session);
@@ -116,7 +114,7 @@ final class RenamingTurn {
         long deadline = System.nanoTime() + Primary.PATIENCE.toNanos();
         while (true) {
             try (Session session = Target.at(server.data()).connect()) {
-                final Member self = Members.measured(session).stream()
+                final Member self = Member.all(session).stream()
                         .filter(member -> member.id() == node)
                         .findAny()
                         .orElseThrow(() -> ToolException.failed(

@@ -12,9 +12,9 @@ import org.pgraft.harness.Machines;
 import org.pgraft.harness.TestNode;
 
 /** Base class of the tests that set up a cluster with the commands of {@code pgraft}. */
-public abstract class MachinesFixture extends ClusterTest {
-    protected Machines machines;
-    protected TestNode n1;
+abstract class MachinesFixture extends ClusterTest {
+    Machines machines;
+    TestNode n1;
 
     @BeforeEach
     void createFirstMachine() throws Exception {
@@ -24,32 +24,32 @@ public abstract class MachinesFixture extends ClusterTest {
     }
 
     /** Returns the token. */
-    protected String init() {
+    String init() {
         return token(pgraft(n1, "init", "--yes"));
     }
 
     /** Lets a new machine join through the first one. */
-    protected TestNode joined(String token, String... options) throws Exception {
+    TestNode joined(String token, String... options) throws Exception {
         TestNode node = machines.add();
         pgraft(node, join(node, n1, token, options));
         return node;
     }
 
-    public static String voters(TestNode node) throws SQLException {
+    static String voters(TestNode node) throws SQLException {
         return node.text("SELECT string_agg(name, ' ' ORDER BY name) FROM pgraft_members() WHERE is_voter");
     }
 
-    public static void assertContains(String output, String... parts) {
+    static void assertContains(String output, String... parts) {
         for (String part : parts) {
             assertTrue(output.contains(part), () -> part + " is missing in:\n" + output);
         }
     }
 
-    public static void awaitWrite(TestNode node) throws InterruptedException {
+    static void awaitWrite(TestNode node) throws InterruptedException {
         Await.until(node + " accepts writes", () -> node.number("SELECT txid_current()") > 0);
     }
 
-    public static void awaitRejection(TestNode node) throws InterruptedException {
+    static void awaitRejection(TestNode node) throws InterruptedException {
         Await.value(
                 node + " is rejected",
                 () -> node.text("SHOW pgraft.problem"),

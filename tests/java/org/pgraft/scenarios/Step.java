@@ -5,7 +5,7 @@ import java.util.concurrent.FutureTask;
 
 /** A part of a test. */
 @FunctionalInterface
-public interface Step {
+interface Step {
     void run() throws Exception;
 
     static Future<Void> inBackground(Step step) {

@@ -10,8 +10,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.pgraft.node.protocol.BatchResult;
-import org.pgraft.node.runtime.StoreFailedException;
+import org.pgraft.command.BatchResult;
 
 /** Several log entries in one transaction of the store. */
 final class CommonTransactionTest extends StoreFixture {

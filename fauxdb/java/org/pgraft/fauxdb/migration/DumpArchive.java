@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.migration;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
@@ -19,14 +20,16 @@ import org.pgraft.fauxdb.bson.Fields;
 final class DumpArchive implements Source {
     private static final int MAGIC = 0x8199e26d;
 
-    private final OpenFiles files;
     private final Path path;
     private final boolean compressed;
 
-    DumpArchive(OpenFiles files, Path path) throws IOException {
-        this.files = files;
+    DumpArchive(Path path) throws IOException {
+        // A pipe cannot be read twice.
+        if (!Files.isRegularFile(path)) {
+            throw new IOException("\"" + path + "\" is not a connection string, a directory or a regular file");
+        }
         this.path = path;
-        try (DumpFile file = new DumpFile(files, path, false)) {
+        try (DumpFile file = new DumpFile(path, false)) {
             compressed = (file.integer() & 0xffff) == GZIPInputStream.GZIP_MAGIC;
         }
     }
@@ -53,14 +56,14 @@ final class DumpArchive implements Source {
 
     @Override
     public Map<Name, Description> collections() throws IOException {
-        try (DumpFile file = new DumpFile(files, path, compressed)) {
+        try (DumpFile file = new DumpFile(path, compressed)) {
             return readPrelude(file);
         }
     }
 
     @Override
     public void read(Set<Name> names, BiConsumer<Name, byte[]> reader) throws IOException {
-        try (DumpFile file = new DumpFile(files, path, compressed)) {
+        try (DumpFile file = new DumpFile(path, compressed)) {
             readPrelude(file);
             Set<Name> unfinished = new HashSet<>(names);
             while (!unfinished.isEmpty() || file.hasMore()) {

@@ -1,0 +1,11 @@
+/**
+ * The Raft group as the rest of the engine sees it: its members and leader, its log and its snapshots. Mostly
+ * interfaces, which {@code ratis} implements with Apache Ratis.
+ *
+ * <p>Uses {@code store} and {@code common}.
+ *
+ * <p>Threads: any thread may call the group. Its own threads call {@link org.pgraft.raft.RaftEvents}.
+ *
+ * <p>Start reading at {@link org.pgraft.raft.RaftGroup}.
+ */
+package org.pgraft.raft;

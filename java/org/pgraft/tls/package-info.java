@@ -1,0 +1,10 @@
+/**
+ * Certificates and their expiry, private keys and tokens, and TLS on the peer port.
+ *
+ * <p>Uses {@code config}.
+ *
+ * <p>Threads: any. Files are read at start and on each reload of the settings.
+ *
+ * <p>Start reading at {@link org.pgraft.tls.Credentials}.
+ */
+package org.pgraft.tls;

@@ -1,0 +1,13 @@
+/* The configuration files as PostgreSQL will read them at the next reload or start; see config_files.c. */
+#ifndef PGRAFT_CONFIG_FILES_H
+#define PGRAFT_CONFIG_FILES_H
+
+#include "utils/guc.h"
+
+#include "shmem/shared.h"
+
+extern bool pgraft_config_read(ConfigVariable **settings);
+extern PgraftServerProblem pgraft_config_check(const char **error);
+extern const char *pgraft_config_restore_command(void);
+
+#endif /* PGRAFT_CONFIG_FILES_H */

@@ -1,0 +1,105 @@
+package org.pgraft.failover.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.pgraft.config.FailoverSettings;
+import org.pgraft.failover.Desired;
+import org.pgraft.failover.Desired.Action;
+import org.pgraft.failover.FailoverState;
+import org.pgraft.failover.FlushedWal;
+import org.pgraft.failover.LeaderView;
+import org.pgraft.failover.ServerReport;
+import org.pgraft.failover.ServerReport.Member;
+import org.pgraft.failover.ServerReport.Role;
+import org.pgraft.failover.ServerReport.Serving;
+import org.pgraft.failover.ServerReport.Upstream;
+import org.pgraft.failover.ServerReport.UserData;
+import org.pgraft.failover.WalEnd;
+import org.pgraft.failover.condition.Activity;
+import org.pgraft.failover.condition.Obstacle;
+
+/** Which servers may run their rounds rarely. */
+final class PaceTest {
+    private static final long END = 500;
+
+    private FailoverState state = FailoverState.INITIAL.withLossMax(FailoverSettings.NO_LOSS);
+    private boolean served = true;
+    private boolean leads;
+    private boolean ledElsewhere;
+    private int priority = 100;
+    private long now;
+
+    private Pace slowest(Role role, Action action, Upstream upstream, Serving serving) {
+        final ServerReport own = new ServerReport(
+                new Member(2, "10.0.0.2:5432", priority),
+                7,
+                0,
+                UserData.NONE,
+                role,
+                state.epoch(),
+                true,
+                true,
+                new WalEnd(state.epoch(), END),
+                upstream,
+                serving);
+        return Pace.slowest(
+                own,
+                new Desired(state.epoch(), action, Activity.STARTING),
+                state,
+                new LeaderView(0, 5, served, 0, 0, Obstacle.NONE, false, Map.of(), Map.of(), FlushedWal.NONE),
+                leads,
+                ledElsewhere,
+                now);
+    }
+
+    private Pace ofStandby(Action action, boolean receiving) {
+        return slowest(Role.STANDBY, action, new Upstream(receiving, 0), Serving.NONE);
+    }
+
+    private Pace ofPrimary(Action action, long flushedByStandby) {
+        return slowest(
+                Role.PRIMARY,
+                action,
+                Upstream.NONE,
+                new Serving(0, 0, 0, true, Map.of(1, new ServerReport.Standby(flushedByStandby, 0))));
+    }
+
+    @Test
+    void when_a_standby_follows_a_primary_that_serves_clients_then_it_may_be_idle() {
+        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, true), "there is no leader");
+        ledElsewhere = true;
+        assertEquals(Pace.IDLE, ofStandby(Action.FOLLOW, true));
+        assertEquals(Pace.FAST, ofStandby(Action.COPY, true), "the server is not a standby yet");
+        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, false), "the primary is silent");
+        served = false;
+        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, true), "the primary does not serve clients");
+    }
+
+    @Test
+    void when_heartbeats_renew_the_lease_of_the_primary_then_it_may_be_idle() {
+        leads = true;
+        assertEquals(Pace.IDLE, ofPrimary(Action.NONE, END));
+        assertEquals(Pace.STEADY, ofPrimary(Action.NONE, END - 1), "a commit can wait for a standby");
+        assertEquals(Pace.FAST, ofPrimary(Action.HAND_OVER, END));
+        now = Pace.LATE_NANOS + 1;
+        assertEquals(Pace.STEADY, ofPrimary(Action.NONE, END), "a standby is silent");
+    }
+
+    @Test
+    void when_another_node_leads_then_the_primary_needs_its_rounds_for_the_lease() {
+        ledElsewhere = true;
+        assertEquals(Pace.FAST, ofPrimary(Action.NONE, END));
+    }
+
+    @Test
+    void when_a_server_does_not_see_all_commits_then_it_is_never_idle() {
+        ledElsewhere = true;
+        priority = FailoverSettings.WITNESS;
+        assertEquals(Pace.STEADY, ofStandby(Action.NONE, false));
+        priority = 100;
+        state = state.withLossMax(100);
+        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, true));
+    }
+}
