@@ -22,7 +22,8 @@ PG_MAJOR := $(shell echo '$(PG_VERSION)' | sed -nE 's/^PostgreSQL ([0-9]+).*/\1/
 PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 
 TARGET := target/pg$(or $(PG_MAJOR),none)
-SOURCES := pom.xml scripts/generate_messages tools/pgraft $(shell find native java sql/doctor.sql -type f 2>/dev/null)
+SOURCES := pom.xml scripts/generate_messages packaging/installed/pgraft \
+	$(shell find native java sql/doctor.sql -type f 2>/dev/null)
 # Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
 LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)
@@ -40,7 +41,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit regress it guard long chaos assertions mutations bench panels check \
 	check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom dist clean \
-	help FORCE require-server require-jdk
+	headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -61,7 +62,7 @@ $(TARGET)/pgraft.so: $(SOURCES) $(TARGET)/configured
 	@# The plugin does not know which C files include a header.
 	@[ -z "$$(find native \( -name '*.h' -o -name '*.java' \) -newer $@ 2>&1)" ] || rm -rf $(TARGET)/nar
 	@$(MAVEN) -q -Dpg.include=$(PG_INCLUDE) -Dmaven.test.skip=true package
-	@cp tools/pgraft $(TARGET)/tool/
+	@cp packaging/installed/pgraft $(TARGET)/tool/
 	@$(TARGET)/tool/pgraft --prepare || echo 'make: the program pgraft has no class archive, and starts slowly' >&2
 	@$(MANUAL) man >$(TARGET)/tool/pgraft.1
 	@$(MANUAL) bash >$(TARGET)/tool/pgraft.bash
@@ -98,7 +99,8 @@ install: all ## install pgraft into the PostgreSQL server, with links in prefix 
 
 # The links stay if they belong to another version of PostgreSQL.
 uninstall: ## undo install
-	$(if $(DESTDIR),,@tools/require_unused "$$($(PG_CONFIG) --bindir)" "$$($(PG_CONFIG) --pkglibdir)/pgraft.so")
+	$(if $(DESTDIR),,@packaging/installed/require_unused "$$($(PG_CONFIG) --bindir)" \
+		"$$($(PG_CONFIG) --pkglibdir)/pgraft.so")
 	$(PGXS_MAKE) uninstall
 	@for each in $(LINKS); do link='$(DESTDIR)$(prefix)'/$${each#*:}; [ -e "$$link" ] || rm -f "$$link"; done
 
@@ -111,7 +113,7 @@ unit: | require-jdk ## run the unit tests (TEST=Name, FORKS=2)
 	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) $(if $(TAGS),-Dtest.groups='$(TAGS)') $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
-	@scripts/regress
+	@tests/regress/run
 
 installcheck: ## run the SQL tests on a running server that preloads pgraft
 	$(PGXS_MAKE) installcheck
@@ -119,33 +121,33 @@ installcheck: ## run the SQL tests on a running server that preloads pgraft
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example 'core'.
 # With TEST=MachinePagesTest, PAGE=upgrade,tls selects guides.
 it: all ## run the tests with several servers (TEST=Name, FORKS=2)
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
+	@tests/with_servers $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
 		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
 		-Dtest.excludedGroups=$(if $(TEST),,long) $(SELECTED) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true) $(if $(PAGE),-Dpgraft.docs.page=$(PAGE))
 
 # No other load may run on the machine.
 guard: all ## check the limits for speed and memory
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=guard -Dtest.excludedGroups=
+	@tests/with_servers $(MAVEN) test -Dtest.groups=guard -Dtest.excludedGroups=
 
 long: all ## run the long tests with several servers (TEST=Name, FORKS=2)
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups='long$(if $(TAGS), & ($(TAGS)))' -Dtest.excludedGroups= \
+	@tests/with_servers $(MAVEN) test -Dtest.groups='long$(if $(TAGS), & ($(TAGS)))' -Dtest.excludedGroups= \
 		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' $(SELECTED)
 
 # Options: SECONDS=600 SEED=n NODES=3 FAULTS=name,name RECOVERY=10 (seconds)
 chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,name)
-	@scripts/cluster_tests $(MAVEN) test -Dtest.groups=chaos -Dtest.excludedGroups= \
+	@tests/with_servers $(MAVEN) test -Dtest.groups=chaos -Dtest.excludedGroups= \
 		-Dpgraft.chaos.seconds=$(or $(SECONDS),600) -Dpgraft.chaos.nodes=$(or $(NODES),3) \
 		$(if $(SEED),-Dpgraft.chaos.seed=$(SEED)) $(if $(FAULTS),-Dpgraft.chaos.faults=$(FAULTS)) \
 		$(if $(RECOVERY),-Dpgraft.chaos.recovery=$(RECOVERY))
 
 # Options: PARTS=regress,it,chaos TEST=Name FORKS=2 CHAOS_SECONDS=180 ASSERTING_PG_CONFIG=/path/to/pg_config
 assertions: ## run regress, it and chaos on PostgreSQL with assertions, with sanitizers (TEST=Name)
-	@scripts/assertions
+	@tests/assertions/run
 
 mutations: all ## check that the fault tests detect known bugs (MUTATION=name, see tests/mutations)
 	@rm -rf $(TARGET)/mutations
-	@PGRAFT_TEST_BACKEND=namespaces scripts/cluster_tests $(MAVEN) test -Dtest.groups=mutations \
+	@PGRAFT_TEST_BACKEND=namespaces tests/with_servers $(MAVEN) test -Dtest.groups=mutations \
 		-Dtest.excludedGroups= $(if $(MUTATION),-Dpgraft.mutation=$(MUTATION))
 
 # Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,fencing RUN_SECONDS=5 RUNS=3 OUTAGES=30
@@ -155,7 +157,7 @@ mutations: all ## check that the fault tests detect known bugs (MUTATION=name, s
 # PATRONI=0 compares with Patroni's last results, without running it
 # For PARTS=upgrades: NEXT_PG_CONFIG=/path/to/pg_config MEGABYTES=5000 TABLES=5000
 bench: all ## measure the performance, compared with etcd and Patroni (PARTS=name,name, CAUSES=name,name)
-	@scripts/bench $(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups= \
+	@tests/bench/run $(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups= \
 		$(if $(PARTS),-Dpgraft.bench.parts=$(PARTS)) $(if $(CAUSES),-Dpgraft.bench.causes=$(CAUSES)) \
 		$(if $(RUN_SECONDS),-Dpgraft.bench.seconds=$(RUN_SECONDS)) \
 		$(if $(RUNS),-Dpgraft.bench.repetitions=$(RUNS)) $(if $(OUTAGES),-Dpgraft.bench.outages=$(OUTAGES)) \
@@ -164,7 +166,7 @@ bench: all ## measure the performance, compared with etcd and Patroni (PARTS=nam
 		-Dpgraft.bench.output=$(PGRAFT_TARGET)/bench
 
 panels: all ## create the picture of the dashboard for docs/reference/metrics.md
-	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} scripts/cluster_tests $(MAVEN) test \
+	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} tests/with_servers $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
 
 check: ## install what is missing; run the most important tests, in 10 minutes
@@ -176,8 +178,11 @@ check-all: ## the same, and all that a change must pass: unit, regress, it, guar
 check-release: ## the additional tests before a release: long, matrix, assertions, chaos and mutations; several hours
 	@tests/check --release
 
+headers: all ## compile the C code for each version of PostgreSQL whose headers are available
+	@tests/matrix/compile
+
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
-	@PG="$(PG)" JDK="$(JDK)" scripts/matrix
+	@PG="$(PG)" JDK="$(JDK)" tests/matrix/run
 
 # Options: PARTS=unit,regress,it TEST=Name
 coverage: ## run the tests of "make check", and report the executed lines of Java and C
@@ -192,10 +197,12 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 # Man pages must not cause warnings in man, nor in mandoc if it is installed.
 lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
-	shellcheck -x -P scripts scripts/* $(filter-out %.md,$(wildcard tools/*)) .ci/run packaging/container/entrypoint \
-		$(addprefix tests/,analyze check coverage/run style docs/answer docs/servers docs/systemctl pooler/pgbench) \
-		$(addprefix tests/container/,build package images.sh) tests/releases/boot tests/releases/build \
-		$(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
+	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint tests/*/run tests/assertions/server \
+		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
+		tests/with_servers tests/patched_build \
+		$(addprefix tests/,analyze check style docs/answer docs/servers docs/systemctl pooler/pgbench) \
+		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
+		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
 		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*
 	@for page in $(TARGET)/tool/pgraft.1 fauxdb/docs/*.1; do \

@@ -94,7 +94,16 @@ nav:
       - Guarantees and limits: explanation/guarantees-and-limits.md
       - Security: explanation/security.md
       - What pgraft changes in PostgreSQL: explanation/changes-to-postgresql.md
-      - Architecture: architecture.md
+      - Architecture:
+          - Overview: architecture.md
+          - Shared code: architecture/shared.md
+          - Node: architecture/node.md
+          - Store: architecture/store.md
+          - Consensus: architecture/consensus.md
+          - Database: architecture/database.md
+          - Worker: architecture/worker.md
+          - Pooler: architecture/pooler.md
+          - Tool: architecture/tool.md
       - Fault testing: explanation/fault-testing.md
       - Performance: explanation/performance.md
   - Key-value store:

@@ -92,7 +92,7 @@
       <artifactId>ratis-server</artifactId>
       <version>${ratis.version}</version>
       <exclusions>
-        <!-- org.pgraft.ratis.RaftMetrics stands in its place -->
+        <!-- org.pgraft.consensus.ratis.RaftMetrics stands in its place -->
         <exclusion>
           <groupId>org.apache.ratis</groupId>
           <artifactId>ratis-metrics-default</artifactId>
@@ -420,10 +420,7 @@
               <includes>
                 <include>org/pgraft/tool/**</include>
                 <include>org/pgraft/pooler/**</include>
-                <include>org/pgraft/credentials/**</include>
-                <include>org/pgraft/disk/**</include>
-                <include>org/pgraft/config/**</include>
-                <include>org/pgraft/requirements/**</include>
+                <include>org/pgraft/shared/**</include>
               </includes>
             </configuration>
           </execution>
@@ -464,7 +461,7 @@
               <goal>copy-dependencies</goal>
             </goals>
             <configuration>
-              <!-- tools/pgraft has the same list -->
+              <!-- packaging/installed/pgraft has the same list -->
               <includeArtifactIds>
                 picocli,gson,ascii-table,jna,bcpkix-jdk18on,bcprov-jdk18on,bcutil-jdk18on
               </includeArtifactIds>

@@ -3,7 +3,7 @@
  *	  Settings of pgraft.
  *
  * PostgreSQL checks types, units and ranges. The engine checks at its start
- * whether the settings are consistent (org.pgraft.config). It receives all of
+ * whether the settings are consistent (org.pgraft.node.settings). It receives all of
  * them; see worker/engine_settings.c.
  *
  * Threads: the main thread of any process.  Locks: none.
@@ -15,8 +15,8 @@
 #include "utils/guc_tables.h"
 #include "utils/memutils.h"
 
-#include "failover/explain.h"
-#include "failover/tablespace.h"
+#include "failover/fence/explain.h"
+#include "failover/wal/tablespace.h"
 #include "guc.h"
 #include "guc_check.h"
 

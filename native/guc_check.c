@@ -8,9 +8,9 @@
 
 #include "access/xact.h"
 
-#include "failover/quorum.h"
-#include "failover/settings.h"
-#include "failover/slots.h"
+#include "failover/fence/quorum.h"
+#include "failover/settings/settings.h"
+#include "failover/wal/slots.h"
 #include "guc.h"
 #include "guc_check.h"
 

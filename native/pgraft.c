@@ -15,27 +15,30 @@
 
 #include "postmaster/postmaster.h"
 
-#include "failover/backup_recovery.h"
-#include "failover/commit.h"
-#include "failover/explain.h"
-#include "failover/guard.h"
-#include "failover/isolation.h"
-#include "failover/login.h"
-#include "failover/programs.h"
+#include "failover/wal/backup_recovery.h"
+#include "failover/fence/commit.h"
+#include "failover/fence/explain.h"
+#include "failover/settings/guard.h"
+#include "failover/fence/isolation.h"
+#include "failover/fence/login.h"
+#include "failover/restart/programs.h"
 #include "failover/server.h"
-#include "failover/sessions.h"
-#include "failover/start_needs.h"
-#include "failover/subscription.h"
-#include "failover/tablespace.h"
-#include "failover/timeline.h"
-#include "failover/tls_reload.h"
-#include "failover/upgrade_defaults.h"
+#include "failover/fence/sessions.h"
+#include "failover/restart/start_needs.h"
+#include "failover/fence/subscription.h"
+#include "failover/wal/tablespace.h"
+#include "failover/wal/timeline.h"
+#include "failover/settings/tls_reload.h"
+#include "failover/settings/upgrade_defaults.h"
 #include "guc.h"
 #include "notifier/notifier.h"
 #include "shmem/shared.h"
 #include "sql/create_tablespace.h"
 #include "sql/kv_lease.h"
+#include "worker/catalog_locks.h"
+#include "worker/database_owner.h"
 #include "worker/probe.h"
+#include "worker/reserved_worker.h"
 #include "worker/role_repair.h"
 #include "worker/worker.h"
 
@@ -91,6 +94,9 @@ _PG_init(void)
 	if (pgraft_failover_enabled)
 	{
 		pgraft_role_repair_install();
+		pgraft_reserved_worker_install();
+		pgraft_catalog_locks_install();
+		pgraft_database_owner_install();
 		pgraft_server_install();
 		pgraft_explain_install();
 		pgraft_tls_reload_install();

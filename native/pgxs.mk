@@ -3,9 +3,10 @@
 
 EXTENSION = pgraft
 DATA = $(wildcard sql/pgraft--*--*.sql)
-# The script of CREATE EXTENSION consists of these files.
-SCRIPT_PARTS = sql/pgraft--1.0.sql sql/config.sql sql/cutover.sql sql/doctor.sql
-INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/$(notdir $(firstword $(SCRIPT_PARTS)))
+# The script of CREATE EXTENSION consists of these files, in this order.
+SCRIPT_PARTS = $(patsubst %,sql/%.sql,schema cluster backup status log keys views leases locks events key_grants \
+	failover poolers config cutover doctor)
+INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/pgraft--1.0.sql
 TESTS = $(sort $(wildcard tests/regress/sql/*.sql))
 REGRESS = $(patsubst tests/regress/sql/%.sql,%,$(TESTS))
 REGRESS_OPTS = --inputdir=tests/regress --outputdir=$(TARGET)/regress
@@ -29,10 +30,10 @@ install-engine:
 	cat $(SCRIPT_PARTS) >'$(INSTALLED_SCRIPT).new'
 	chmod 644 '$(INSTALLED_SCRIPT).new'
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(ENGINE).so.new'
-	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar native/pgraft.classlist '$(ENGINE)/new/'
-	$(INSTALL_SCRIPT) tools/class_archive '$(ENGINE)/new/'
+	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar packaging/installed/pgraft.classlist '$(ENGINE)/new/'
+	$(INSTALL_SCRIPT) packaging/installed/class_archive packaging/installed/trial_start '$(ENGINE)/new/'
 	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(ENGINE)/new/tool/'
-	$(INSTALL_SCRIPT) tools/pgraft '$(ENGINE)/new/tool/'
+	$(INSTALL_SCRIPT) packaging/installed/pgraft '$(ENGINE)/new/tool/'
 	cd '$(ENGINE)' && for file in *.jsa tool/*.jsa *.jar tool/*.jar; do \
 		[ -e "new/$$file" ] || rm -f "$$file" || exit; done
 	cd '$(ENGINE)' && mv -f new/tool/* tool && rmdir new/tool && mv -f new/* . && rmdir new
@@ -45,7 +46,8 @@ uninstall-engine:
 	rm -f '$(INSTALLED_SCRIPT)'
 	rm -rf '$(DESTDIR)$(bindir)/pgraft' '$(DESTDIR)$(pkglibdir)/pgraft/tool'
 	rm -f '$(DESTDIR)$(pkglibdir)/pgraft.so' '$(DESTDIR)$(pkglibdir)'/pgraft/*.jar \
-		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive)
+		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive \
+			trial_start)
 	[ ! -d '$(DESTDIR)$(pkglibdir)/pgraft' ] || rmdir --ignore-fail-on-non-empty '$(DESTDIR)$(pkglibdir)/pgraft'
 
 # The archive is valid only for the path in which it was created. With DESTDIR, create it after moving the files.

@@ -1,7 +1,4 @@
-
 /* ---------- configuration of the cluster, and rolling restarts ---------- */
-
--- "make install" appends this file to the script of the extension.
 
 CREATE FUNCTION pgraft_config_set(name text, value text) RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_config_set'

@@ -1,7 +1,5 @@
 /* ---------- major upgrades and restores ---------- */
 
--- "make install" appends this file to the script of the extension.
-
 CREATE FUNCTION pgraft_cutover_order(action text, VARIADIC options text[] DEFAULT '{}') RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_cutover_order'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -21,7 +19,7 @@ AS 'MODULE_PATHNAME', 'pgraft_cutover'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 1;
 COMMENT ON FUNCTION pgraft_cutover() IS 'the state of the last major upgrade, restore or rollback';
 
-CREATE FUNCTION pgraft_cutover_findings() RETURNS TABLE (member text, level text, message text, hint text)
+CREATE FUNCTION pgraft_cutover_findings() RETURNS TABLE (member text, level text, message text, hint text, code text)
 AS 'MODULE_PATHNAME', 'pgraft_cutover_findings'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_cutover_findings() IS 'errors and warnings of the last major upgrade, restore or rollback';

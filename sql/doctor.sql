@@ -5,7 +5,8 @@
  * "make install" appends this file to the script of the extension.
  *
  * A check is a query that returns the member, the problem and the hint of each finding.  A
- * finding without a hint is a note.  $1 is the name of this server.  native/sql/doctor_funcs.c
+ * finding without a hint is a note.  For programs, a code and its subjects can follow.
+ * $1 is the name of this server.  native/sql/doctor_funcs.c
  * runs the checks that apply, each with its time limit.
  *
  * A witness has no extension.  So the tool contains this file, and runs the two queries that have
@@ -134,12 +135,14 @@ $$),
     WITH found AS (SELECT * FROM pgraft_config() WHERE differs AND error IS NULL)
     SELECT member, format('%s does not use the cluster''s value of %s', member, string_agg(name, ', ' ORDER BY name)),
            CASE source WHEN 'ALTER SYSTEM' THEN format('On %s, run ALTER SYSTEM RESET, and reload.', member)
-                       ELSE 'SELECT * FROM pgraft.config shows the source of its value. Remove it there.' END
+                       ELSE 'SELECT * FROM pgraft.config shows the source of its value. Remove it there.' END,
+           'setting_overridden', string_agg(name, ',')
       FROM found
      WHERE cluster_value IS NOT NULL AND source <> 'pgraft'
      GROUP BY member, source
     UNION ALL
-    SELECT NULL, 'the members differ in ' || string_agg(DISTINCT name, ', ') || '; see pgraft config show', NULL
+    SELECT NULL, 'the members differ in ' || string_agg(DISTINCT name, ', ') || '; see pgraft config show', NULL,
+           'settings_differ', string_agg(DISTINCT name, ',')
       FROM found
      WHERE cluster_value IS NULL
     HAVING count(*) > 0
@@ -325,7 +328,8 @@ $checks$;
 COMMENT ON FUNCTION pgraft_doctor_checks() IS 'internal: the queries that pgraft_doctor() runs';
 
 -- The checks read files and the catalog of a fenced server, which only superusers may do.
-CREATE FUNCTION pgraft_doctor() RETURNS TABLE (member text, severity text, problem text, hint text)
+CREATE FUNCTION pgraft_doctor()
+RETURNS TABLE (member text, severity text, problem text, hint text, code text, subjects text)
 AS 'MODULE_PATHNAME', 'pgraft_doctor'
 LANGUAGE C VOLATILE PARALLEL UNSAFE SECURITY DEFINER ROWS 5
 SET search_path = pg_catalog, pg_temp

@@ -23,31 +23,31 @@
 #include "replication/walreceiver.h"
 #include "storage/fd.h"
 
-#include "failover/archive.h"
-#include "failover/config_files.h"
-#include "failover/delay.h"
+#include "failover/wal/archive.h"
+#include "failover/settings/config_files.h"
+#include "failover/wal/delay.h"
 #include "failover/files.h"
-#include "failover/guard.h"
-#include "failover/hand_over.h"
-#include "failover/limits.h"
-#include "failover/maintenance.h"
-#include "failover/offline.h"
-#include "failover/poolers.h"
-#include "failover/quorum.h"
-#include "failover/receiver.h"
-#include "failover/recovery.h"
-#include "failover/replay.h"
-#include "failover/restart.h"
+#include "failover/settings/guard.h"
+#include "failover/restart/hand_over.h"
+#include "failover/settings/limits.h"
+#include "failover/restart/maintenance.h"
+#include "failover/restart/offline.h"
+#include "failover/fence/poolers.h"
+#include "failover/fence/quorum.h"
+#include "failover/wal/receiver.h"
+#include "failover/restart/recovery.h"
+#include "failover/wal/replay.h"
+#include "failover/restart/restart.h"
 #include "failover/server.h"
-#include "failover/sessions.h"
-#include "failover/settings.h"
-#include "failover/slot_sync.h"
-#include "failover/slots.h"
-#include "failover/standby.h"
-#include "failover/start_check.h"
+#include "failover/fence/sessions.h"
+#include "failover/settings/settings.h"
+#include "failover/wal/slot_sync.h"
+#include "failover/wal/slots.h"
+#include "failover/restart/standby.h"
+#include "failover/restart/start_check.h"
 #include "failover/status_columns.h"
-#include "failover/timeline.h"
-#include "failover/unused_slots.h"
+#include "failover/wal/timeline.h"
+#include "failover/wal/unused_slots.h"
 #include "failover/user_data.h"
 #include "shmem/shared.h"
 
@@ -135,6 +135,28 @@ oldest_wal(void)
 	return (int64) (oldest * wal_segment_size);
 }
 
+/*
+ * Checks the configuration files for the next reload or start.  After a syntax error or
+ * an unknown name, PostgreSQL ignores all settings, and a new primary could not change
+ * its quorum; see quorum.c.  "error" is set only for PGRAFT_PROBLEM_PREVENTS_START.
+ */
+static PgraftServerProblem
+find_config_problem(const char **error)
+{
+	ConfigVariable *settings;
+
+	if (!pgraft_config_read(&settings))
+		return PGRAFT_PROBLEM_INVALID_FILES;
+	for (ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
+		if (strchr(setting->name, '.') == NULL && GetConfigOptionFlags(setting->name, true) == 0 &&
+			GetConfigOption(setting->name, true, false) == NULL)
+			return PGRAFT_PROBLEM_INVALID_FILES;
+	if (!pgraft_guard_accepts(settings))
+		return PGRAFT_PROBLEM_NO_FAILOVER;
+	*error = pgraft_start_check(settings);
+	return *error == NULL ? PGRAFT_PROBLEM_NONE : PGRAFT_PROBLEM_PREVENTS_START;
+}
+
 /* Reads the configuration files once per second, and when a trial start has ended. */
 static PgraftServerProblem
 find_problem(bool standby, bool restarting)
@@ -146,9 +168,9 @@ find_problem(bool standby, bool restarting)
 	if (pgraft_start_check_round(restarting) || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
-		const char *error;
+		const char *error = "";
 
-		found = pgraft_config_check(&error);
+		found = find_config_problem(&error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
 		if (found == PGRAFT_PROBLEM_INVALID_FILES && before != found)
 			ereport(

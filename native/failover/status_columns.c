@@ -8,13 +8,15 @@
  * docs/reference/sql.md describes them.
  *
  * Threads: the worker's main thread in each round, and a session whose server has no
- * leader.  Locks: none.  A failed recovery can hold any lock, so take none here, and
- * raise no error.
+ * leader.  Locks: one spinlock.  A failed recovery can hold any other lock, so take none
+ * here, and raise no error.
  */
 #include "prelude.h"
 
 #include "utils/timestamp.h"
 
+#include "failover/wal/delay.h"
+#include "failover/wal/replay.h"
 #include "failover/status_columns.h"
 #include "guc.h"
 #include "shmem/shared.h"
@@ -47,6 +49,7 @@ pgraft_status_columns(char *columns, TimeLineID timeline, XLogRecPtr wal_end)
 	add(columns, "reload_id", "%lld", (long long) PgReloadTime);
 	if (pgraft_failover()->maintenance.restart_pending != 0)
 		add(columns, "restart", "pending");
+	add(columns, "replay_held", "%s", pgraft_delay_is_used() || pgraft_replay_is_paused() ? "true" : "false");
 	if (timeline != 0 && !pgraft_witness)
 	{
 		add(columns, "timeline", "%u", timeline);

@@ -19,7 +19,7 @@
 #include "postmaster/bgworker.h"
 #include "utils/snapmgr.h"
 
-#include "failover/own_settings.h"
+#include "failover/settings/own_settings.h"
 #include "failover/user_data.h"
 #include "shmem/shared.h"
 

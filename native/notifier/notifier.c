@@ -32,7 +32,7 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
-#include "failover/own_settings.h"
+#include "failover/settings/own_settings.h"
 #include "guc.h"
 #include "notifier/notifier.h"
 #include "notifier/notify_keys.h"

@@ -2,7 +2,7 @@
  * failover_page.h
  *	  The part of the shared memory for failover; see shared.h.
  *
- * org.pgraft.shmem.FailoverPage is the side of the engine.
+ * org.pgraft.worker.shmem.FailoverPage is the side of the engine.
  */
 #ifndef PGRAFT_FAILOVER_PAGE_H
 #define PGRAFT_FAILOVER_PAGE_H
@@ -44,7 +44,7 @@ typedef struct PgraftDatabaseCheck
 	char rows[131072];
 } PgraftDatabaseCheck;
 
-/* Reloads and planned restarts; see failover/maintenance.c. */
+/* Reloads and planned restarts; see failover/restart/maintenance.c. */
 typedef struct PgraftMaintenance
 {
 	/* Written by the engine. */
@@ -61,7 +61,7 @@ typedef struct PgraftMaintenance
 	int64 limits_wal; /* primary: see limits.c; PG_INT64_MAX: not known yet */
 } PgraftMaintenance;
 
-/* What the server shall do.  Java: org.pgraft.failover.PostgresServer.Action. */
+/* What the server shall do.  Java: org.pgraft.database.rules.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
 	PGRAFT_FAILOVER_NONE = 0,
@@ -75,7 +75,7 @@ typedef enum PgraftFailoverAction
 	PGRAFT_FAILOVER_STOP = 7   /* stop as requested; no other server takes over */
 } PgraftFailoverAction;
 
-/* Role of the server.  Java: org.pgraft.failover.ServerReport.Role. */
+/* Role of the server.  Java: org.pgraft.database.rules.ServerReport.Role. */
 typedef enum PgraftServerRole
 {
 	PGRAFT_SERVER_PRIMARY = 0,
@@ -83,7 +83,7 @@ typedef enum PgraftServerRole
 	PGRAFT_SERVER_FAILED = 2 /* recovery has failed */
 } PgraftServerRole;
 
-/* What a server cannot solve alone.  Java: org.pgraft.failover.PostgresServer.Problem. */
+/* What a server cannot solve alone.  Java: org.pgraft.database.rules.PostgresServer.Problem. */
 typedef enum PgraftServerProblem
 {
 	PGRAFT_PROBLEM_NONE = 0,
@@ -109,7 +109,7 @@ typedef enum PgraftGuard
 	PGRAFT_GUARD_REMOVE = 2	  /* it may */
 } PgraftGuard;
 
-/* Whether the server has data of users.  Java: org.pgraft.failover.ServerReport.UserData. */
+/* Whether the server has data of users.  Java: org.pgraft.database.rules.ServerReport.UserData. */
 typedef enum PgraftUserData
 {
 	PGRAFT_USER_DATA_UNKNOWN = 0,
@@ -253,6 +253,9 @@ typedef struct PgraftFailover
 	/* BOOTTIME of the last change of a role, and of the start of the last complete repair; see role_repair.c. */
 	int64 roles_changed_ns;
 	int64 roles_checked_ns;
+
+	/* Written by the worker: the highest max_parallel_workers that has an effect; see reserved_worker.c. */
+	int64 parallel_limit;
 
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char delayed_by[64];

@@ -2,7 +2,7 @@
 #ifndef PGRAFT_LOG_RING_H
 #define PGRAFT_LOG_RING_H
 
-/* Severity of a message.  Java: org.pgraft.config.LogLevel. */
+/* Severity of a message.  Java: org.pgraft.node.settings.LogLevel. */
 typedef enum PgraftLogLevel
 {
 	PGRAFT_LOG_DEBUG = 0,

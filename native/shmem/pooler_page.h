@@ -1,6 +1,6 @@
 /*
  * pooler_page.h
- *	  The part of shared memory with the connection poolers; see failover/poolers.c.
+ *	  The part of shared memory with the connection poolers; see failover/fence/poolers.c.
  */
 #ifndef PGRAFT_POOLER_PAGE_H
 #define PGRAFT_POOLER_PAGE_H

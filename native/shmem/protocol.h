@@ -2,7 +2,7 @@
  * protocol.h
  *	  Operations of the engine, their codes and their limits.
  *
- * org.pgraft.command is the Java counterpart.  Functions for requests and
+ * org.pgraft.node.protocol is the Java counterpart.  Functions for requests and
  * responses are in wire.h.
  */
 #ifndef PGRAFT_PROTOCOL_H
@@ -34,7 +34,7 @@
 #define PGRAFT_ERRCODE_UNKNOWN ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN
 
 /*
- * The operations: name, name in messages, code.  org.pgraft.command.Op says what
+ * The operations: name, name in messages, code.  org.pgraft.node.protocol.Op says what
  * they mean.  It must have the same codes, which WireHeaderTest checks.
  */
 #define PGRAFT_OPS(OP) \
@@ -109,7 +109,7 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_CANCEL_RESTART = 8
 } PgraftFailoverOrder;
 
-/* States of a server that C needs.  org.pgraft.failover.condition.ServerState has all. */
+/* States of a server that C needs.  org.pgraft.database.condition.ServerState has all. */
 #define PGRAFT_STATE_STREAMING "streaming"
 #define PGRAFT_STATE_WAITING   "waiting"
 

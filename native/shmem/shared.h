@@ -91,7 +91,7 @@ typedef enum PgraftTick
 	PGRAFT_TICK_STOPPED = 2 /* exit: the engine has stopped, as requested */
 } PgraftTick;
 
-/* Role of the node in Raft.  Java: org.pgraft.common.EngineStatus.Role. */
+/* Role of the node in Raft.  Java: org.pgraft.node.runtime.EngineStatus.Role. */
 typedef enum PgraftRaftRole
 {
 	PGRAFT_RAFT_NONE = 0,
@@ -157,7 +157,7 @@ typedef struct PgraftStatus
 	char metrics_message[256];
 } PgraftStatus;
 
-/* Health of a member.  Java: org.pgraft.common.EngineStatus.Health. */
+/* Health of a member.  Java: org.pgraft.node.runtime.EngineStatus.Health. */
 typedef enum PgraftHealth
 {
 	PGRAFT_HEALTH_UNKNOWN = 0,

@@ -2,7 +2,7 @@
  * wire.h
  *	  Binary format of requests to the engine and of its responses.
  *
- * org.pgraft.command is the Java counterpart.  Integers are big-endian; "bytes"
+ * org.pgraft.node.protocol is the Java counterpart.  Integers are big-endian; "bytes"
  * is a 32-bit length followed by that many bytes.  Text is in UTF-8.
  */
 #ifndef PGRAFT_WIRE_H

@@ -12,7 +12,8 @@
 #include "shmem/status.h"
 #include "sql/failover_funcs.h"
 
-#define PATIENCE_NS (3 * PGRAFT_NS_PER_S)
+/* Less than the time limit in other_server.c. */
+#define PATIENCE_NS (8 * PGRAFT_NS_PER_S)
 #define POLL_MS		20
 
 /* Time for a new result to reach the leader. */

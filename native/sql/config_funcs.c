@@ -2,7 +2,7 @@
  * config_funcs.c
  *	  SQL functions that show and change the configuration of the cluster.
  *
- * The engine does the work (org.pgraft.clusterconfig).  It knows no roles, so this file
+ * The engine does the work (org.pgraft.database.config).  It knows no roles, so this file
  * checks the privileges, and hides values.
  */
 #include "prelude.h"

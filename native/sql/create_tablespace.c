@@ -24,7 +24,7 @@
 #include "tcop/utility.h"
 #include "utils/builtins.h"
 
-#include "failover/tablespace.h"
+#include "failover/wal/tablespace.h"
 #include "shmem/status.h"
 #include "sql/create_tablespace.h"
 #include "sql/failover_funcs.h"

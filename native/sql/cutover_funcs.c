@@ -2,7 +2,7 @@
  * cutover_funcs.c
  *	  SQL functions for major upgrades and restores.
  *
- * The leader records the orders, and the servers carry them out (org.pgraft.cutover).
+ * The leader records the orders, and the servers carry them out (org.pgraft.database.cutover).
  */
 #include "prelude.h"
 

@@ -46,7 +46,8 @@ add_line(PgraftRow *row, const char *text)
 }
 
 static void
-emit(FunctionCallInfo fcinfo, const char *member, const char *problem, const char *hint)
+emit(FunctionCallInfo fcinfo, const char *member, const char *problem, const char *hint, const char *code,
+	 const char *subjects)
 {
 	PgraftRow row = {.columns = 0};
 
@@ -54,9 +55,12 @@ emit(FunctionCallInfo fcinfo, const char *member, const char *problem, const cha
 	add_line(&row, hint != NULL ? "problem" : "note");
 	add_line(&row, problem);
 	add_line(&row, hint);
+	add_line(&row, code);
+	add_line(&row, subjects);
 	pgraft_row_emit(fcinfo, &row);
 }
 
+/* Returns NULL also for a column that the query does not have. */
 static char *
 value(const SPITupleTable *table, uint64 row, int column)
 {
@@ -89,7 +93,8 @@ run_with_limit(FunctionCallInfo fcinfo, const char *own_name, int seconds, const
 		const SPITupleTable *found = select_rows(query, own_name);
 
 		for (uint64 i = 0; i < found->numvals; i++)
-			emit(fcinfo, value(found, i, 1), value(found, i, 2), value(found, i, 3));
+			emit(fcinfo, value(found, i, 1), value(found, i, 2), value(found, i, 3), value(found, i, 4),
+				 value(found, i, 5));
 	}
 	PG_FINALLY();
 	{
@@ -131,12 +136,12 @@ check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int se
 		return;
 	if (timed_out)
 		emit(fcinfo, own_name, psprintf("%s: checking %s took longer than %d s", own_name, subject, limit),
-			 pgraft_is_doctor_worker ? NULL : "The machine or the network may be overloaded.");
+			 pgraft_is_doctor_worker ? NULL : "The machine or the network may be overloaded.", NULL, NULL);
 	else if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ReThrowError(error);
 	else
 		emit(fcinfo, own_name, psprintf("%s: could not check %s: %s", own_name, subject, error->message),
-			 error->hint != NULL ? error->hint : "Remove this cause, and check again.");
+			 error->hint != NULL ? error->hint : "Remove this cause, and check again.", NULL, NULL);
 }
 
 Datum

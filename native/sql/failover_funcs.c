@@ -17,11 +17,11 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 
-#include "failover/commit.h"
-#include "failover/database.h"
-#include "failover/fence.h"
-#include "failover/sessions.h"
-#include "failover/slots.h"
+#include "failover/fence/commit.h"
+#include "failover/wal/database.h"
+#include "failover/fence/fence.h"
+#include "failover/fence/sessions.h"
+#include "failover/wal/slots.h"
 #include "failover/status_columns.h"
 #include "guc.h"
 #include "shmem/request.h"
@@ -154,7 +154,7 @@ pgraft_restart_cancel(PG_FUNCTION_ARGS)
 
 /* ---------- status ---------- */
 
-/* Asks the leader.  Returns rows; see org.pgraft.failover.status.ServerStatus. */
+/* Asks the leader.  Returns rows; see org.pgraft.database.status.ServerStatus. */
 static List *
 read_servers(int flags)
 {

@@ -3,7 +3,7 @@
  *	  SQL function that shows where pgraft uses another value than the operator has set.
  *
  * It compares the command line and the configuration files with the values in use.
- * failover/overrides.c has the settings that differ in all processes.  This file adds
+ * failover/settings/overrides.c has the settings that differ in all processes.  This file adds
  * those that differ only in some transactions or connections.
  */
 #include "prelude.h"
@@ -21,10 +21,10 @@
 #include "utils/guc_tables.h"
 #include "utils/rel.h"
 
-#include "failover/config_files.h"
-#include "failover/overrides.h"
-#include "failover/settings.h"
-#include "failover/slots.h"
+#include "failover/settings/config_files.h"
+#include "failover/settings/overrides.h"
+#include "failover/settings/settings.h"
+#include "failover/wal/slots.h"
 #include "guc.h"
 #include "shmem/status.h"
 #include "sql/rows.h"

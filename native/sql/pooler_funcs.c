@@ -1,6 +1,6 @@
 /*
  * pooler_funcs.c
- *	  SQL functions for the agents of connection poolers; see failover/poolers.c.
+ *	  SQL functions for the agents of connection poolers; see failover/fence/poolers.c.
  *
  * They only use shared memory, so they also work on a server that is fenced.
  */
@@ -17,8 +17,8 @@
 #include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
 
-#include "failover/poolers.h"
-#include "failover/postmaster_status.h"
+#include "failover/fence/poolers.h"
+#include "failover/fence/postmaster_status.h"
 #include "guc.h"
 #include "shmem/events.h"
 #include "shmem/shared.h"

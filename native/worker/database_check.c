@@ -20,8 +20,8 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
-#include "failover/own_settings.h"
-#include "failover/postmaster_status.h"
+#include "failover/settings/own_settings.h"
+#include "failover/fence/postmaster_status.h"
 #include "shmem/shared.h"
 #include "worker/database_check.h"
 #include "worker/library_check.h"

@@ -18,8 +18,8 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "failover/own_settings.h"
-#include "failover/postmaster_status.h"
+#include "failover/settings/own_settings.h"
+#include "failover/fence/postmaster_status.h"
 #include "guc.h"
 #include "shmem/shared.h"
 #include "shmem/text.h"

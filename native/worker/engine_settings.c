@@ -13,9 +13,9 @@
 #include "postmaster/postmaster.h"
 #include "utils/guc_tables.h"
 
-#include "failover/config_files.h"
-#include "failover/setting_list.h"
-#include "failover/start_check.h"
+#include "failover/settings/config_files.h"
+#include "failover/settings/setting_list.h"
+#include "failover/restart/start_check.h"
 #include "guc.h"
 #include "worker/engine_settings.h"
 

@@ -26,7 +26,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "failover/programs.h"
+#include "failover/restart/programs.h"
 #include "guc.h"
 #include "shmem/log_ring.h"
 #include "shmem/shared.h"

@@ -18,10 +18,10 @@
 #include "common/string.h"
 #include "storage/fd.h"
 
-#include "failover/programs.h"
+#include "failover/restart/programs.h"
 #include "guc.h"
 #include "worker/jvm_options.h"
-#include "failover/work_directory.h"
+#include "failover/settings/work_directory.h"
 
 /*
  * Returns the path of the liblmdb that sessions use, so that the engine uses

@@ -8,7 +8,9 @@
  * per minute.  It uses template0, where users have no objects, defaults or locks.
  *
  * Its commit waits neither for the fence nor for standbys, which may need the role to
- * connect.  If a failover loses this commit, the next primary repeats it.
+ * connect.  If a failover loses this commit, the next primary repeats it.  No client receives
+ * an acknowledgement for it, and commits that wait for standbys remain invisible.  On a
+ * deposed primary, it is rewound like the WAL of autovacuum.
  *
  * Threads: a single one; the worker's main thread for pgraft_role_repair_start_if_due();
  * any session for the callbacks.  Locks: those of the script; BackgroundWorkerLock.
@@ -25,8 +27,8 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
-#include "failover/commit.h"
-#include "failover/own_settings.h"
+#include "failover/fence/commit.h"
+#include "failover/settings/own_settings.h"
 #include "guc.h"
 #include "shmem/shared.h"
 #include "worker/role_repair.h"
@@ -131,7 +133,7 @@ pgraft_role_repair_start_if_due(void)
 		pfree(last);
 		last = NULL;
 	}
-	/* While queries use all of max_worker_processes, each round tries again. */
+	/* While other workers use all of max_worker_processes, each round tries again. */
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	if (pgraft_short_worker_start("pgraft role repair", "pgraft_role_repair_main", (Datum) 0, &last))
 		started_ns = now;

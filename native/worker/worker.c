@@ -26,15 +26,15 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
-#include "failover/fallback.h"
-#include "failover/guard.h"
-#include "failover/hand_over.h"
-#include "failover/maintenance.h"
-#include "failover/postmaster_status.h"
-#include "failover/restart.h"
+#include "failover/restart/fallback.h"
+#include "failover/settings/guard.h"
+#include "failover/restart/hand_over.h"
+#include "failover/restart/maintenance.h"
+#include "failover/fence/postmaster_status.h"
+#include "failover/restart/restart.h"
 #include "failover/server.h"
-#include "failover/sessions.h"
-#include "failover/tls_reload.h"
+#include "failover/fence/sessions.h"
+#include "failover/settings/tls_reload.h"
 #include "guc.h"
 #include "shmem/corruption_report.h"
 #include "shmem/events.h"
@@ -43,6 +43,7 @@
 #include "shmem/shared.h"
 #include "shmem/watch.h"
 #include "store/store_release.h"
+#include "worker/catalog_locks.h"
 #include "worker/crash_exit.h"
 #include "worker/data_directory.h"
 #include "worker/database_check.h"
@@ -55,6 +56,7 @@
 #include "worker/probe.h"
 #include "worker/process_limits.h"
 #include "worker/protect_buffers.h"
+#include "worker/reserved_worker.h"
 #include "worker/restart_backoff.h"
 #include "worker/role_repair.h"
 #include "worker/signals.h"
@@ -217,6 +219,7 @@ pause_without_engine(int64 ms)
 		{
 			pgraft_guard_maintain();
 			pgraft_sessions_end_expired();
+			pgraft_catalog_locks_round();
 		}
 		if (ShutdownRequestPending)
 			exit_reason = STOP_REQUESTED;
@@ -334,6 +337,11 @@ serve(void)
 		{
 			stable = true;
 			pgraft_backoff_reset();
+		}
+		if (pgraft_failover_enabled)
+		{
+			pgraft_catalog_locks_round();
+			pgraft_reserved_worker_round();
 		}
 		pgraft_role_repair_start_if_due();
 		pgraft_doctor_start_if_wanted();

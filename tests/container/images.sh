@@ -8,8 +8,7 @@ suite=trixie
 base=${PGRAFT_TEST_BASE_IMAGE:-debian:$suite}
 export DOCKER_BUILDKIT=0
 # shellcheck disable=SC2034 # for the scripts that run "make deb"
-package_sources=(LICENSE META.json Makefile README.md docs java native packaging pgraft.control pom.xml scripts sql
-	tools)
+package_sources=(LICENSE META.json Makefile README.md docs java native packaging pgraft.control pom.xml scripts sql)
 
 say() {
 	printf '%s\n' "$*" >&2

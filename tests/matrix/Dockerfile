@@ -1,4 +1,4 @@
-# The image for scripts/matrix: Debian 13 with one version of PostgreSQL and all JDKs.
+# The image for tests/matrix/run: Debian 13 with one version of PostgreSQL and all JDKs.
 # Some versions come from other releases:
 #
 #   JDK 17, PostgreSQL 15   Debian 12

@@ -38,7 +38,11 @@ CREATE SCHEMA fake;
 SET LOCAL search_path = fake, pg_catalog;
 CREATE FUNCTION run(wanted text) RETURNS TABLE (member text, problem text, hint text) LANGUAGE plpgsql AS $$
 BEGIN
-    RETURN QUERY EXECUTE (SELECT query FROM pgraft_doctor_checks() WHERE subject = wanted) USING 'n1'::text;
+    FOR member, problem, hint IN
+        EXECUTE (SELECT query FROM pgraft_doctor_checks() WHERE subject = wanted) USING 'n1'::text
+    LOOP
+        RETURN NEXT;
+    END LOOP;
 END $$;
 -- the checks for failover are valid, too
 SELECT count(*) >= 0 FROM pgraft_doctor_checks(), run(subject);

@@ -4,21 +4,20 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Batch;
-import org.pgraft.command.BatchResult;
-import org.pgraft.command.ConfigRequest;
-import org.pgraft.command.FailoverRequest;
-import org.pgraft.command.Failure;
-import org.pgraft.command.GrantRequest;
-import org.pgraft.command.LeaseRequest;
-import org.pgraft.command.Limits;
-import org.pgraft.command.Op;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.Requests;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.GrantRequest;
+import org.pgraft.node.protocol.LeaseRequest;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Requests;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * Applies log entries in a write transaction.
@@ -197,14 +196,8 @@ final class Applier {
                 case NODE_REMOVED -> internal(() -> removeNode((Request.NodeRemoved) request));
                 case SET_QUOTA -> internal(() -> setQuota(((Request.SetQuota) request).bytes()));
                 case LEASE_EXPIRE -> internal(() -> ttlLeaseChanges.expire((LeaseRequest.Expire) request, at.term()));
-                case FAILOVER -> {
-                    final FailoverRequest.Change change = (FailoverRequest.Change) request;
-                    yield internal(() -> failover.change(txn, change.version(), change.state()));
-                }
-                case CONFIG -> {
-                    final ConfigRequest.Replace replace = (ConfigRequest.Replace) request;
-                    yield internal(() -> configuration.change(txn, replace.version(), replace.state()));
-                }
+                case FAILOVER -> internal(() -> failover.replace(txn, (ReplaceRecord) request));
+                case CONFIG -> internal(() -> configuration.replace(txn, (ReplaceRecord) request));
             };
         }
 

@@ -3,7 +3,7 @@ package org.pgraft.store;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
-import org.pgraft.command.KeyRange;
+import org.pgraft.node.protocol.KeyRange;
 
 /**
  * The checksum of a state: CRC-32C and CRC-32 over all keys in order, each with the lengths of key and value, create

@@ -5,9 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Txn;
-import org.pgraft.command.KeyRange;
-import org.pgraft.command.LeaseRequest;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.KeyRange;
+import org.pgraft.node.protocol.LeaseRequest;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * Checks the consistency of a copy of a store: all versions of all keys, the counters, and the TTL leases and grants.

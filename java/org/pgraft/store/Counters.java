@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * The values of {@link Counter}: in memory while an entry is applied, and in the table "meta" afterwards.

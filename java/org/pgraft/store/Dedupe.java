@@ -7,9 +7,9 @@ import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Batch;
-import org.pgraft.command.Limits;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * The results of the last batches of each node. A batch that is proposed again receives its first result and is not

@@ -7,7 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.node.runtime.StoreFailedException;
+import org.pgraft.shared.os.DurableFile;
 
 /**
  * Copies of a store that no running engine uses: the content of a backup, or the initial state of a restored cluster.
@@ -65,6 +66,28 @@ public final class DetachedStore {
         } catch (LmdbException | UncheckedIOException e) {
             throw new StoreFailedException("\"" + file + "\" is corrupted: " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * Deletes the configuration of the cluster from a copy that has passed {@link #check}.
+     *
+     * @return whether it had one
+     */
+    public static boolean removeConfiguration(Path directory) throws IOException {
+        try (Tables copy = Tables.openCopy(file(directory));
+                Txn<ByteBuffer> txn = copy.env().txnRead()) {
+            final RecordTable configuration = RecordTable.configuration(copy.meta());
+            configuration.load(txn);
+            if (configuration.current().version() == 0) {
+                return false;
+            }
+        }
+        try (Tables tables = Tables.open(directory, limits(directory));
+                Txn<ByteBuffer> txn = tables.env().txnWrite()) {
+            RecordTable.configuration(tables.meta()).clear(txn);
+            txn.commit();
+        }
+        return true;
     }
 
     /**

@@ -3,13 +3,13 @@ package org.pgraft.store;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Authorized;
-import org.pgraft.command.GrantRequest;
-import org.pgraft.command.Limits;
-import org.pgraft.command.Op;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.Authorized;
+import org.pgraft.node.protocol.GrantRequest;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
 
 /**
  * Changes the grants on keys, and checks the grants version of requests. Every change increments the version. So the

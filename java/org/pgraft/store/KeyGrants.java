@@ -6,9 +6,9 @@ import java.util.Map;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.command.GrantRequest;
-import org.pgraft.command.Limits;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.GrantRequest;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * The grants on keys: which roles may read or write keys with which prefix.

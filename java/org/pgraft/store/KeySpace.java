@@ -5,9 +5,9 @@ import org.lmdbjava.Cursor;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
-import org.pgraft.command.KeyRange;
-import org.pgraft.command.LeaseRequest;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.KeyRange;
+import org.pgraft.node.protocol.LeaseRequest;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * Changes keys within one write transaction, and maintains history and counters. The caller assigns one new revision to

@@ -1,10 +1,11 @@
 package org.pgraft.store;
 
-import org.pgraft.command.FeatureLevel;
+import org.pgraft.node.protocol.FeatureLevel;
 
 /**
- * The layout of the environment; docs/architecture.md describes it. C code also reads it (native/store/store_layout.c),
- * so it changes only together with {@link #FORMAT}. All numbers are big-endian. Stateless.
+ * The layout of the environment; docs/architecture/store.md describes it. C code also reads it
+ * (native/store/store_layout.c), so it changes only together with {@link #FORMAT}. All numbers are big-endian.
+ * Stateless.
  */
 final class Layout {
     /** The newest version of the layout. */

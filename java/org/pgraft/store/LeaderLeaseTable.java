@@ -5,12 +5,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Messages;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
-import org.pgraft.proto.MemberProtos.LeaderLeaseRecordProto;
+import org.pgraft.node.proto.MemberProtos.LeaderLeaseRecordProto;
+import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * The last acquisition of the leader lease: record "lease" of the table "meta", a {@link LeaderLeaseRecordProto}.

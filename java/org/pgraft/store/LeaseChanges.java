@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.lmdbjava.Txn;
-import org.pgraft.command.KeyRange;
-import org.pgraft.command.LeaseRequest;
-import org.pgraft.command.Limits;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.TxnOp;
+import org.pgraft.node.protocol.KeyRange;
+import org.pgraft.node.protocol.LeaseRequest;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.TxnOp;
 
 /**
  * Grants and removes TTL leases, and checks whether puts may use a lease. The keys of a removed lease are deleted at

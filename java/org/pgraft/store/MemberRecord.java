@@ -1,7 +1,7 @@
 package org.pgraft.store;
 
 import java.util.UUID;
-import org.pgraft.command.Request;
+import org.pgraft.node.protocol.Request;
 
 /**
  * The replicated record of a node.
@@ -11,7 +11,7 @@ import org.pgraft.command.Request;
  * @param host the host at which other members connect to it
  * @param port the port at which other members connect to it
  * @param name its name, may be empty
- * @param featureLevel the highest {@link org.pgraft.command.FeatureLevel} that it supports
+ * @param featureLevel the highest {@link org.pgraft.node.protocol.FeatureLevel} that it supports
  * @param removed whether it was removed from the cluster
  * @param retiredStart the last run with the previous directory, whose batches are rejected; {@link #NO_START} if there
  *     is none

@@ -8,14 +8,15 @@ import java.util.TreeMap;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Incarnations;
-import org.pgraft.command.Messages;
-import org.pgraft.command.Op;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
-import org.pgraft.proto.MemberProtos.MemberRecordProto;
+import org.pgraft.node.proto.MemberProtos.MemberRecordProto;
+import org.pgraft.node.protocol.Incarnations;
+import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.NodeLabels;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * All current and former members. Also decides whether a node that starts may participate: it must have its own
@@ -65,7 +66,7 @@ final class MemberTable {
             throw new PgraftException(
                     SqlState.NOT_SUPPORTED,
                     "not every member of the cluster supports " + op.type() + " requests",
-                    "Node " + oldest.get().node() + " runs an older version of pgraft.",
+                    "An older version of pgraft runs on " + label(oldest.get()) + ".",
                     "Install the same version on every node and restart them one after the other.");
         }
     }
@@ -99,7 +100,7 @@ final class MemberTable {
         final MemberRecord known = members.get(request.node());
         final boolean tooOld = request.featureLevel() < levelUsed;
         if (tooOld && (known == null || known.removed())) {
-            throw tooOld(request.node());
+            throw tooOld(request);
         }
         long retired = MemberRecord.NO_START;
         if (known != null) {
@@ -107,7 +108,7 @@ final class MemberTable {
             retired = known.removed() ? known.start() : known.retiredStart();
             if (!known.removed() && known.featureLevel() < levelUsed) {
                 throw refused(
-                        "node " + request.node()
+                        label(known)
                                 + " was started with a version of pgraft that is too old for this cluster, and its"
                                 + " store may be incomplete",
                         "Remove the node, and add it again with an empty pgraft directory.");
@@ -126,13 +127,14 @@ final class MemberTable {
                         false,
                         retired));
         if (tooOld) {
-            throw tooOld(request.node());
+            throw tooOld(request);
         }
     }
 
-    private static PgraftException tooOld(int node) {
+    private static PgraftException tooOld(Request.NodeStart request) {
         return refused(
-                "node " + node + " runs a version of pgraft that is too old for this cluster",
+                NodeLabels.of(request.node(), request.name())
+                        + " runs a version of pgraft that is too old for this cluster",
                 "The cluster uses features of a later version, and the store of this node may be incomplete. Remove"
                         + " the node, install the version of the other members, and add the node again with an empty"
                         + " pgraft directory.");
@@ -143,14 +145,14 @@ final class MemberTable {
         if (known.removed()) {
             if (same) {
                 throw refused(
-                        "node " + known.node() + " was removed from the cluster",
+                        label(known) + " was removed from the cluster",
                         "To add it again, give it an empty pgraft directory and run pgraft_add_node() on a member.");
             }
             return;
         }
         if (!same) {
             throw refused(
-                    "node " + known.node() + " is registered with another pgraft directory",
+                    label(known) + " is registered with another pgraft directory",
                     "Restore the node's own directory. " + replaceLost(known));
         }
         if (request.start() == known.start()) {
@@ -160,12 +162,16 @@ final class MemberTable {
         if (request.previous() != known.start()
                 && Incarnations.start(request.previous()) <= Incarnations.start(known.start())) {
             throw refused(
-                    "the pgraft directory of node " + known.node()
+                    "the pgraft directory of " + label(known)
                             + " is an old copy: the cluster has registered start "
                             + Incarnations.start(known.start()) + ", but the last start in the directory is "
                             + Incarnations.start(request.previous()),
                     "Restore the latest directory. " + replaceLost(known));
         }
+    }
+
+    private static String label(MemberRecord member) {
+        return NodeLabels.of(member.node(), member.name());
     }
 
     private static String replaceLost(MemberRecord known) {

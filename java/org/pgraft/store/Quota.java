@@ -3,11 +3,11 @@ package org.pgraft.store;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import org.pgraft.command.LeaseRequest;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.TxnOp;
+import org.pgraft.node.protocol.LeaseRequest;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.TxnOp;
 
 /**
  * Rejects puts that exceed the quota, on all nodes alike.

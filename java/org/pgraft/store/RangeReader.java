@@ -1,10 +1,10 @@
 package org.pgraft.store;
 
-import org.pgraft.command.Limits;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.WireWriter;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.WireWriter;
 
 /** Writes the keys of a range in the form of a response. Stateless. */
 final class RangeReader {

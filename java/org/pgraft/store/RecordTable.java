@@ -4,9 +4,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.ReplaceRecord;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * A {@link VersionedRecord} in the table "meta": version (8) and state. The store does not interpret the state.
@@ -59,7 +60,9 @@ final class RecordTable {
      *
      * @throws PgraftException if another change was applied since the sender read the state
      */
-    void change(Txn<ByteBuffer> txn, long version, ByteBuffer state) throws PgraftException {
+    void replace(Txn<ByteBuffer> txn, ReplaceRecord request) throws PgraftException {
+        final long version = request.version();
+        final ByteBuffer state = request.state();
         if (version != current.version() + 1) {
             throw new PgraftException(
                     SqlState.WRONG_STATE,

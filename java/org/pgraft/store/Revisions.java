@@ -1,7 +1,7 @@
 package org.pgraft.store;
 
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
 
 /** Which revisions can be read or compacted, with etcd's rules. Stateless. */
 final class Revisions {

@@ -1,7 +1,7 @@
 package org.pgraft.store;
 
 import java.nio.ByteBuffer;
-import org.pgraft.command.Limits;
+import org.pgraft.node.protocol.Limits;
 
 /** Reusable direct buffers for LMDB keys, because allocating them is slow. Not thread-safe. */
 final class Scratch {

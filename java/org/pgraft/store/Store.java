@@ -12,9 +12,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.lmdbjava.CopyFlags;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
-import org.pgraft.command.BatchResult;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.runtime.StoreFailedException;
 
 /**
  * The replicated state machine, in LMDB. It contains the keys with their history, TTL leases, grants on keys, members,
@@ -305,7 +306,7 @@ public final class Store implements AutoCloseable {
     /**
      * Reads keys at the current or an older revision. Checks the grants version in the same snapshot.
      *
-     * @param request a {@link Request.Range}, in an {@link org.pgraft.command.Authorized} envelope or without one
+     * @param request a {@link Request.Range}, in an {@link org.pgraft.node.protocol.Authorized} envelope or without one
      * @return the response: the store's revision (8 bytes), then the keys
      * @throws PgraftException if the revision is not available, the result is too long, the grants changed, or the
      *     store cannot be read

@@ -8,12 +8,12 @@ import java.util.function.Consumer;
 import org.lmdbjava.Env;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Limits;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.WireWriter;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.WireWriter;
 
 /**
  * Reads of a {@link Store}. Each read is one LMDB read transaction, so it sees a consistent, committed snapshot.

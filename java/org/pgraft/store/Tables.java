@@ -12,7 +12,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Meta;
 import org.lmdbjava.Txn;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * An open LMDB environment and its tables.

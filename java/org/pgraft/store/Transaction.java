@@ -2,13 +2,13 @@ package org.pgraft.store;
 
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.pgraft.command.Bytes;
-import org.pgraft.command.Comparison;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.Responses;
-import org.pgraft.command.TxnOp;
-import org.pgraft.command.WireWriter;
+import org.pgraft.node.protocol.Bytes;
+import org.pgraft.node.protocol.Comparison;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.TxnOp;
+import org.pgraft.node.protocol.WireWriter;
 
 /**
  * Applies a transaction with etcd's semantics. All comparisons are evaluated before the first operation. Then the

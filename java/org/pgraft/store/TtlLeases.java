@@ -12,10 +12,10 @@ import org.lmdbjava.Dbi;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Failure;
-import org.pgraft.command.Limits;
-import org.pgraft.command.SqlState;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * The TTL leases and their keys.

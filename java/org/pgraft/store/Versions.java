@@ -6,9 +6,9 @@ import org.lmdbjava.Cursor;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Bytes;
-import org.pgraft.command.KeyRange;
-import org.pgraft.disk.CorruptFileException;
+import org.pgraft.node.protocol.Bytes;
+import org.pgraft.node.protocol.KeyRange;
+import org.pgraft.shared.os.CorruptFileException;
 
 /**
  * A cursor over versions of keys within one transaction. After a method returns true, the accessors describe the

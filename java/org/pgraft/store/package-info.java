@@ -1,8 +1,8 @@
 /**
  * The replicated state machine in LMDB: keys, revisions, history, TTL leases, grants and members.
  *
- * <p>Uses {@code command}. C code ({@code native/store}) also reads the tables, so their layout changes only together
- * with {@link org.pgraft.store.Layout}.
+ * <p>C code ({@code native/store}) also reads the tables, so their layout changes only together with
+ * {@link org.pgraft.store.Layout}.
  *
  * <p>Threads: one thread writes. Any thread reads, each in its own transaction.
  *

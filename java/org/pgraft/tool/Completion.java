@@ -47,7 +47,7 @@ final class Completion {
             }
             for (PositionalParamSpec parameter : List.copyOf(command.positionalParameters())) {
                 if (parameter.paramLabel().matches("NAME|NODE")
-                        && !command.qualifiedName().matches("pgraft (certificates|config).*")) {
+                        && !command.qualifiedName().startsWith("pgraft config")) {
                     command.remove(parameter)
                             .add(parameter.toBuilder()
                                     .index(parameter.index().toString())

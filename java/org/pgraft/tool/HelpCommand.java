@@ -10,6 +10,8 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft help}. Unlike the command of picocli, it also finds the commands of a group. */
@@ -48,8 +50,24 @@ public final class HelpCommand implements Action {
                 .commandListHeading("%nCommands:%n")
                 .exitCodeListHeading("%nExit status:%n")
                 .exitCodeList(statuses);
+        if (command.getParent() == null) {
+            command.getCommandSpec().usageMessage().commandListHeading("");
+            command.getHelpSectionMap()
+                    .put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, help -> groups(help.commandSpec()));
+        }
         final String text = command.setSeparator(" ").getUsageMessage(CommandLine.Help.Ansi.OFF);
         text.lines().forEach(out::say);
         out.field("help", text);
+    }
+
+    private static String groups(CommandSpec program) {
+        final StringBuilder text = new StringBuilder();
+        for (CommandGroup group : CommandGroup.ALL) {
+            text.append("\n" + group.title() + ":\n");
+            group.in(program)
+                    .forEach(command -> text.append("  %-12s%s\n"
+                            .formatted(command.name(), command.usageMessage().header()[0])));
+        }
+        return text.toString();
     }
 }

@@ -92,13 +92,22 @@ public final class Manual {
                         .map(Manual::item)
                         .filter(item -> !common.contains(item))
                         .toList()));
-        text.append(markup.list(
-                "Command",
-                children(command)
-                        .map(child -> new Markup.Item(
-                                child.qualifiedName(), line(child.usageMessage().header())))
-                        .toList()));
+        if (command.parent() != null) {
+            return text + list(children(command), markup);
+        }
+        for (CommandGroup group : CommandGroup.ALL) {
+            text.append(markup.paragraph(group.title() + ":")).append(list(group.in(command), markup));
+        }
         return text.toString();
+    }
+
+    private static String list(Stream<CommandSpec> commands, Markup markup) {
+        return markup.list(
+                "Command",
+                commands.map(command -> new Markup.Item(
+                                command.qualifiedName(),
+                                line(command.usageMessage().header())))
+                        .toList());
     }
 
     private static List<String> usage(CommandSpec command) {

@@ -10,40 +10,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.pgraft.tool.certificates.CertificatesCommand;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.AddCommand;
-import org.pgraft.tool.cluster.FailoverCommand;
-import org.pgraft.tool.cluster.HistoryCommand;
-import org.pgraft.tool.cluster.PauseCommand;
-import org.pgraft.tool.cluster.ReinitCommand;
-import org.pgraft.tool.cluster.RemoveCommand;
-import org.pgraft.tool.cluster.ReplaceCommand;
-import org.pgraft.tool.cluster.RestartCommand;
-import org.pgraft.tool.cluster.ResumeCommand;
-import org.pgraft.tool.cluster.SnapshotCommand;
-import org.pgraft.tool.cluster.StatusCommand;
-import org.pgraft.tool.cluster.SwitchoverCommand;
-import org.pgraft.tool.cluster.TransferCommand;
-import org.pgraft.tool.cluster.WatchCommand;
-import org.pgraft.tool.config.ConfigCommand;
-import org.pgraft.tool.cutover.RestoreCommand;
-import org.pgraft.tool.cutover.UpgradeCommand;
-import org.pgraft.tool.doctor.DoctorCommand;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.ToolFiles;
-import org.pgraft.tool.pooler.PoolerCommand;
-import org.pgraft.tool.sandbox.SandboxCommand;
-import org.pgraft.tool.setup.DetachCommand;
-import org.pgraft.tool.setup.InitCommand;
-import org.pgraft.tool.setup.JoinCommand;
-import org.pgraft.tool.setup.LeaveCommand;
-import org.pgraft.tool.setup.RecoverCommand;
-import org.pgraft.tool.setup.RotateCommand;
-import org.pgraft.tool.setup.TokenCommand;
+import org.pgraft.tool.sandbox.ContainerSetupCommand;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -79,47 +52,9 @@ public final class Pgraft {
     /** All commands by their names, in the order of the help. */
     private static Map<String, Class<?>> commands() {
         final Map<String, Class<?>> commands = new LinkedHashMap<>();
-        // membership
-        commands.put("init", InitCommand.class);
-        commands.put("join", JoinCommand.class);
-        commands.put("token", TokenCommand.class);
-        commands.put("leave", LeaveCommand.class);
-        commands.put("rotate", RotateCommand.class);
-        commands.put("recover", RecoverCommand.class);
-        commands.put("remove", RemoveCommand.class);
-
-        // state
-        commands.put("status", StatusCommand.class);
-        commands.put("watch", WatchCommand.class);
-        commands.put("history", HistoryCommand.class);
-
-        // problems
-        commands.put("doctor", DoctorCommand.class);
-
-        // operation
-        commands.put("config", ConfigCommand.class);
-        commands.put("restart", RestartCommand.class);
-        commands.put("upgrade", UpgradeCommand.class);
-        commands.put("restore", RestoreCommand.class);
-        commands.put("switchover", SwitchoverCommand.class);
-        commands.put("failover", FailoverCommand.class);
-        commands.put("pause", PauseCommand.class);
-        commands.put("resume", ResumeCommand.class);
-        commands.put("reinit", ReinitCommand.class);
-        commands.put("transfer", TransferCommand.class);
-        commands.put("snapshot", SnapshotCommand.class);
-        commands.put("add", AddCommand.class);
-        commands.put("replace", ReplaceCommand.class);
-
-        // other programs
-        commands.put("pooler", PoolerCommand.class);
-        commands.put("certificates", CertificatesCommand.class);
-        commands.put("detach", DetachCommand.class);
-
-        // tests
-        commands.put("sandbox", SandboxCommand.class);
-
-        commands.put("help", HelpCommand.class);
+        CommandGroup.ALL.forEach(
+                group -> group.commands().forEach(each -> commands.put(each.getKey(), each.getValue())));
+        commands.put("container-setup", ContainerSetupCommand.class);
         return commands;
     }
 
@@ -189,7 +124,7 @@ public final class Pgraft {
     }
 
     private static void checkAvailable(CommandLine command) {
-        if (command.getCommand().getClass().getPackageName().matches(".*\\.(certificates|sandbox|setup)")
+        if (command.getCommand().getClass().getPackageName().matches(".*\\.(sandbox|setup)")
                 && !ToolFiles.areComplete()) {
             throw ToolException.failed(
                     command.getCommandSpec().qualifiedName() + " is not part of the package pgraft-pooler",

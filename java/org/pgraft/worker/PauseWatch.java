@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
-import org.pgraft.metrics.Latencies;
+import org.pgraft.node.runtime.Latencies;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -2,10 +2,10 @@ package org.pgraft.worker;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.config.Settings;
-import org.pgraft.failover.RoleCall;
-import org.pgraft.failover.service.RoleCommand;
-import org.pgraft.shmem.FailoverPage;
+import org.pgraft.database.rules.RoleCall;
+import org.pgraft.database.service.RoleCommand;
+import org.pgraft.node.settings.Settings;
+import org.pgraft.worker.shmem.FailoverPage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -3,8 +3,8 @@ package org.pgraft.worker;
 import java.nio.charset.StandardCharsets;
 import java.util.logging.Level;
 import java.util.logging.LogManager;
-import org.pgraft.config.LogLevel;
-import org.pgraft.shmem.Headers.PgraftLogLevel;
+import org.pgraft.node.settings.LogLevel;
+import org.pgraft.worker.shmem.Headers.PgraftLogLevel;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**

@@ -1,6 +1,6 @@
 package org.pgraft.worker;
 
-import org.pgraft.config.LogLevel;
+import org.pgraft.node.settings.LogLevel;
 import org.slf4j.Marker;
 import org.slf4j.event.Level;
 import org.slf4j.helpers.LegacyAbstractLogger;

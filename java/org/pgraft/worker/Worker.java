@@ -7,9 +7,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import org.pgraft.disk.DurableFile;
-import org.pgraft.shmem.SharedLayout;
-import org.pgraft.shmem.SharedMemory;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.worker.shmem.SharedLayout;
+import org.pgraft.worker.shmem.SharedMemory;
 
 /**
  * The entry points for the C part of the worker, which calls them through JNI ({@code native/worker/jvm.c}).

@@ -11,7 +11,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,56 +23,54 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.pgraft.engine.Engine;
+import org.pgraft.worker.engine.Engine;
 
 /** The dependencies between packages and their sizes, as docs/architecture.md has them. */
 final class ArchitectureTest {
     /** A package uses only packages before it. */
     private static final List<String> PACKAGES = List.of(
-            "pooler",
-            "proto",
-            "command",
-            "config",
-            "tls",
-            "metrics",
-            "disk",
-            "credentials",
-            "requirements",
+            "shared.os",
+            "shared.postgres",
+            "shared.credentials",
+            "node.proto",
+            "node.protocol",
+            "node.settings",
+            "node.runtime",
+            "node.identity",
+            "node.tls",
             "store",
             "store.files",
-            "common",
-            "identity",
-            "raft",
-            "peer",
-            "lease",
-            "bootstrap",
-            "proposal",
-            "membership",
-            "backup",
-            "failover.condition",
-            "failover",
-            "failover.status",
-            "failover.offline",
-            "failover.connections",
-            "failover.rebuild",
-            "clusterconfig",
-            "cutover.work",
-            "cutover.upgrade",
-            "cutover.restore",
-            "cutover",
-            "failover.service",
-            "ratis.storage",
-            "ratis.transport",
-            "ratis",
-            "engine",
-            "shmem",
-            "monitoring",
+            "consensus.group",
+            "consensus.peer",
+            "consensus.lease",
+            "consensus.bootstrap",
+            "consensus.proposal",
+            "consensus.membership",
+            "consensus.backup",
+            "consensus.ratis.storage",
+            "consensus.ratis.transport",
+            "consensus.ratis",
+            "database.requirements",
+            "database.condition",
+            "database.rules",
+            "database.status",
+            "database.datadir",
+            "database.connections",
+            "database.config",
+            "database.cutover.work",
+            "database.cutover.upgrade",
+            "database.cutover.restore",
+            "database.cutover",
+            "database.service",
+            "worker.engine",
+            "worker.shmem",
+            "worker.http",
             "worker",
+            "pooler",
             "tool.cli",
             "tool.sql",
             "tool.machine",
             "tool.root",
-            "tool.certificates",
             "tool.network",
             "tool.cluster",
             "tool.config",
@@ -82,12 +82,22 @@ final class ArchitectureTest {
             "tool");
 
     /** The same for the folders of C. */
-    private static final List<String> FOLDERS = List.of("shmem", "store", "failover", "worker", "notifier", "sql");
+    private static final List<String> FOLDERS = List.of(
+            "shmem",
+            "store",
+            "failover/settings",
+            "failover/fence",
+            "failover/restart",
+            "failover/wal",
+            "failover",
+            "worker",
+            "notifier",
+            "sql");
 
     /** Constants are copied by the compiler, so that only the import shows where they come from. */
     private static final Pattern IMPORT = Pattern.compile("(?m)^import (?:static )?org\\.pgraft\\.([a-z.]+)\\.[A-Z]");
 
-    private static final Pattern INCLUDE = Pattern.compile("(?m)^#include \"([a-z]+)/\\w+\\.h\"");
+    private static final Pattern INCLUDE = Pattern.compile("(?m)^#include \"([a-z/]+)/\\w+\\.h\"");
 
     private static final JavaClasses PRODUCT = new ClassFileImporter()
             .importUrl(Engine.class.getProtectionDomain().getCodeSource().getLocation());
@@ -116,21 +126,21 @@ final class ArchitectureTest {
     void when_a_class_uses_ratis_then_it_belongs_to_that_package() {
         noClasses()
                 .that()
-                .resideOutsideOfPackage("org.pgraft.ratis..")
+                .resideOutsideOfPackage("org.pgraft.consensus.ratis..")
                 .should()
                 .dependOnClassesThat(resideInAPackage("org.apache.ratis..")
                         .and(resideOutsideOfPackage("org.apache.ratis.thirdparty..")))
                 .check(PRODUCT);
         noClasses()
                 .that()
-                .resideOutsideOfPackage("org.pgraft.ratis..")
+                .resideOutsideOfPackage("org.pgraft.consensus.ratis..")
                 .and()
-                .doNotHaveFullyQualifiedName("org.pgraft.engine.Engine")
+                .doNotHaveFullyQualifiedName("org.pgraft.worker.engine.Engine")
                 .and()
-                .doNotHaveFullyQualifiedName("org.pgraft.engine.Replica")
+                .doNotHaveFullyQualifiedName("org.pgraft.worker.engine.Replica")
                 .should()
                 .dependOnClassesThat()
-                .resideInAPackage("org.pgraft.ratis..")
+                .resideInAPackage("org.pgraft.consensus.ratis..")
                 .check(PRODUCT);
     }
 
@@ -141,8 +151,8 @@ final class ArchitectureTest {
     }
 
     @Test
-    void when_a_c_file_includes_another_then_that_does_not_include_it() throws IOException {
-        Pattern include = Pattern.compile("(?m)^#include \"(\\w+/\\w+)\\.h\"");
+    void when_a_c_file_includes_another_then_no_chain_of_includes_leads_back() throws IOException {
+        Pattern include = Pattern.compile("(?m)^#include \"([\\w/]+)\\.h\"");
         Map<String, Set<String>> included = new TreeMap<>();
         for (String folder : FOLDERS) {
             for (Path file : files(Path.of("native", folder))) {
@@ -158,10 +168,21 @@ final class ArchitectureTest {
         assertEquals(
                 List.of(),
                 included.keySet().stream()
-                        .filter(name -> included.get(name).stream()
-                                .anyMatch(other ->
-                                        included.getOrDefault(other, Set.of()).contains(name)))
+                        .filter(name -> reachable(included, name).contains(name))
                         .toList());
+    }
+
+    private static Set<String> reachable(Map<String, Set<String>> included, String from) {
+        Set<String> reached = new TreeSet<>();
+        Deque<String> open = new ArrayDeque<>(List.of(from));
+        while (!open.isEmpty()) {
+            for (String next : included.getOrDefault(open.remove(), Set.of())) {
+                if (reached.add(next)) {
+                    open.add(next);
+                }
+            }
+        }
+        return reached;
     }
 
     /**

@@ -11,6 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.pgraft.fauxdb.command.Expiry;
 import org.pgraft.fauxdb.command.Services;
+import org.pgraft.fauxdb.config.Root;
 import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.replica.Status.Role;
 import org.pgraft.fauxdb.watch.Tails;
@@ -47,6 +48,7 @@ public final class Main {
     private static void start(Settings settings) throws IOException {
         Services services = Services.create(settings);
         Server server = new Server(services);
+        Root.giveUp();
         services.monitor().check();
         server.listen();
         if (settings.metricsPort() != 0) {

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Properties;
-import org.pgraft.disk.DirectorySync;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.shared.os.DurableFile;
 
 /**
  * The file {@code mark}: which generation is in use, and how it was closed.

@@ -1,8 +1,6 @@
 /**
  * The directory of the store: its generations, and snapshots.
  *
- * <p>Uses {@code store}.
- *
  * <p>Threads: one thread at a time opens or replaces the store. Snapshots are written on a separate thread. All
  * operations block on the disk.
  *

@@ -35,20 +35,20 @@ public final class FailoverCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final Members.Member member;
+        final Member member;
         try (Session session = target.connect()) {
             member = Members.read(session).named(name);
         }
         final Progress progress = Progress.through(target.sessions(), out);
         try {
             // If the lease is still valid afterwards, the leader refuses the order and explains why.
-            progress.await(limit.or(LEASE_LIMIT), Servers::oldLeaseHasExpired);
+            progress.await(limit.or(LEASE_LIMIT), Members::oldLeaseHasExpired);
         } catch (ToolException e) {
             throw Members.noLeader().withDetail(e.detail());
         }
         if (!progress.servers().isPrimary(member.name())) {
             try (Session session = target.connect()) {
-                session.rows("SELECT pgraft_failover($1, $2)", member.serverName(session), acceptDataLoss);
+                session.rows("SELECT pgraft_failover($1, $2)", member.serverName(), acceptDataLoss);
             }
         }
         progress.awaitPrimary(member.name(), limit.or(TimeLimit.CHANGE), "Check the states with pgraft status.");

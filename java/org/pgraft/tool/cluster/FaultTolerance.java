@@ -1,8 +1,9 @@
 package org.pgraft.tool.cluster;
 
 import java.util.List;
-import java.util.Objects;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cluster.Member.Restart;
+import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.sql.Session;
 
 /**
@@ -17,18 +18,17 @@ public record FaultTolerance(Boolean survives, String message) {
 
     /** Asks a member for the present state. */
     public static FaultTolerance of(Session session) {
-        return of(ClusterState.read(session));
+        return of(Members.asKnown(session));
     }
 
-    static FaultTolerance of(ClusterState cluster) {
-        final List<Members.Member> all = cluster.members().all();
-        final List<Members.Member> voters =
-                all.stream().filter(Members.Member::votes).toList();
-        if (cluster.members().leader().isEmpty()) {
+    static FaultTolerance of(Members cluster) {
+        final List<Member> all = cluster.all();
+        final List<Member> voters = all.stream().filter(Member::votes).toList();
+        if (cluster.leader().isEmpty()) {
             return new FaultTolerance(false, "This server knows no leader. " + Members.NO_LEADER_HINT);
         }
         if (voters.size() < VOTERS_NEEDED) {
-            final String command = cluster.hasFailover() ? "pgraft join." : "pgraft add.";
+            final String command = cluster.hasFailover() ? "pgraft join." : "pgraft_add_node().";
             return new FaultTolerance(
                     false,
                     "The cluster cannot yet survive the failure of a server: "
@@ -40,18 +40,16 @@ public record FaultTolerance(Boolean survives, String message) {
                                             + " on the last one.";
                             });
         }
-        final List<Members.Member> missing = voters.stream()
-                .filter(voter -> !voter.health().equals("healthy"))
-                .toList();
+        final List<Member> missing =
+                voters.stream().filter(voter -> !voter.healthy()).toList();
         final List<String> down = missing.stream()
-                .filter(voter -> !voter.health().equals("unknown"))
-                .map(voter -> voter.name() + " is " + voter.health())
+                .filter(voter -> !voter.is(Member.Health.UNKNOWN))
+                .map(voter -> voter.name() + " is " + voter.row().text("health"))
                 .toList();
         final int tolerated = (voters.size() - 1) / 2;
         if (down.size() >= tolerated
-                && cluster.servers()
-                        .withRestart("restarting")
-                        .equals(missing.stream().map(Members.Member::name).toList())) {
+                && cluster.withRestart(Restart.RESTARTING)
+                        .equals(missing.stream().map(Member::name).toList())) {
             return cannot(missing.get(0).name() + " is restarting", "If it does not return, see its server log.");
         }
         if (down.size() >= tolerated) {
@@ -61,10 +59,7 @@ public record FaultTolerance(Boolean survives, String message) {
                             + (cluster.hasFailover() ? " Replace a lost one with pgraft join --replace." : ""));
         }
         if (missing.size() >= tolerated
-                || (cluster.hasFailover()
-                        && voters.stream()
-                                .anyMatch(voter ->
-                                        cluster.servers().named(voter.name()).state() == null))) {
+                || (cluster.hasFailover() && voters.stream().anyMatch(voter -> voter.is(State.UNKNOWN)))) {
             return new FaultTolerance(
                     null,
                     "It is unknown whether the cluster can survive the failure of a server. Run pgraft status"
@@ -73,43 +68,36 @@ public record FaultTolerance(Boolean survives, String message) {
         return cluster.hasFailover() ? ofServers(cluster, voters) : new FaultTolerance(true, null);
     }
 
-    private static FaultTolerance ofServers(ClusterState cluster, List<Members.Member> voters) {
-        final Servers servers = cluster.servers();
-        if (servers.primary().isEmpty()) {
+    private static FaultTolerance ofServers(Members cluster, List<Member> voters) {
+
+        if (cluster.primary().isEmpty()) {
             return new FaultTolerance(false, "The cluster has no primary. If this lasts, run pgraft doctor.");
         }
-        // SQL shows a pause only in this text.
-        final String detail =
-                Objects.toString(servers.named(servers.primary().get()).detail(), "");
-        for (String pause : List.of("failover is paused", "failover is disabled")) {
-            if (detail.endsWith(pause)) {
-                return cannot(pause, "Run pgraft resume.");
-            }
+        final String pause = cluster.primary().get().row().text("pause");
+        if (pause != null) {
+            return cannot("failover is " + pause, "Run pgraft resume.");
         }
         final long successors = voters.stream()
-                .map(voter -> servers.named(voter.name()))
-                .filter(server -> server.is("streaming") && server.eligible())
-                .filter(server -> Boolean.TRUE.equals(server.synchronous())
-                        || cluster.durability().equals("async"))
+                .filter(server -> server.is(State.STREAMING) && server.eligible())
+                .filter(server -> server.counts())
                 .count();
         if (successors == 0) {
             return cannot("no standby can take over", "Wait until one has caught up, or add one with pgraft join.");
         }
         // A failover chooses such a server if it has the most data.
-        final List<String> lacking = servers.names(server -> server.eligible() && server.isLacking());
+        final List<String> lacking = cluster.names(server -> server.eligible() && server.lacking());
         if (!lacking.isEmpty()) {
             return cannot(String.join(", ", lacking) + " could not serve all databases", DOCTOR);
         }
         final long counting = voters.stream()
-                .filter(voter -> !servers.named(voter.name()).is("voting"))
-                .map(voter -> servers.named(voter.name()))
-                .filter(server -> server.eligible() || server.is("unreachable"))
+                .filter(voter -> !voter.is(State.VOTING))
+                .filter(server -> server.eligible() || server.is(State.UNREACHABLE))
                 .count();
         if (cluster.durability().equals("strict") && successors <= counting / 2) {
             return cannot("commits would wait for more standbys, because pgraft.durability is strict", DOCTOR);
         }
-        for (Members.Member voter : voters) {
-            final String unreached = servers.named(voter.name()).unreached();
+        for (Member voter : voters) {
+            final String unreached = voter.unreached();
             if (unreached != null) {
                 return new FaultTolerance(
                         false,

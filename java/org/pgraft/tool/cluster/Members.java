@@ -2,62 +2,52 @@ package org.pgraft.tool.cluster;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.Restart;
+import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 
-/** The members of a cluster, as the leader last measured them. A member without a name is called n and its id. */
+/** The members of a cluster with their servers, as the leader last measured them. */
 public record Members(List<Member> all) {
     static final String NO_LEADER_HINT =
             "A majority of the members must be running and connected. Run pgraft doctor to find the problem.";
 
-    /** Without a leader, {@code is_leader} still shows the last one. */
+    /** Without a leader, {@code is_leader} still shows the last one. Of two columns with one name, the last counts. */
     private static final String QUERY = """
-        SELECT coalesce(m.name, 'n' || m.node_id) AS name, m.node_id AS id, m.address, m.port,
+        SELECT s.*, s.priority > 0 AS eligible, coalesce(m.name, m.node_id::text) AS server_name,
+            (SELECT string_agg(coalesce(o.name, 'n' || o.node_id), ', ' ORDER BY o.node_id) FROM pgraft_members() o
+              WHERE o.is_voter AND s.connections -> o.node_id::text = 'false') AS unreached,
+            CASE current_setting('pgraft.failover') WHEN 'on' THEN current_setting('pgraft.durability') END durability,
+            coalesce(m.name, 'n' || m.node_id) AS name, m.node_id AS id, m.address, m.port,
             CASE WHEN NOT m.is_voter THEN 'learner' WHEN coalesce(l.id, 0) = 0 THEN 'voter'
                 WHEN m.is_leader THEN 'leader' ELSE 'follower' END AS raft_role,
             coalesce(h.health, 'unknown') AS health, m.current_term AS term, m.applied_index AS applied, r.lag,
             m.last_contact_ms AS contact_ms
         FROM pgraft_members() m CROSS JOIN pgraft_get_leader() AS l(id)
         LEFT JOIN pgraft_log_get_replication_status() r ON r.node_id = m.node_id
-        LEFT JOIN pgraft_member_health() h ON h.node_id = m.node_id ORDER BY m.node_id""";
+        LEFT JOIN pgraft_member_health() h ON h.node_id = m.node_id
+        LEFT JOIN (SELECT DISTINCT ON (name) * FROM pgraft_failover_status() WHERE $1) s
+            ON s.name = coalesce(m.name, m.node_id::text)
+        ORDER BY m.node_id""";
 
-    /** One member. Its row has the fields that {@code pgraft status --json} shows. */
-    public record Member(Row row) {
-        public String name() {
-            return row.text("name");
-        }
-
-        public long id() {
-            return row.number("id");
-        }
-
-        public boolean votes() {
-            return !row.text("raft_role").equals("learner");
-        }
-
-        boolean leads() {
-            return row.text("raft_role").equals("leader");
-        }
-
-        String health() {
-            return row.text("health");
-        }
-
-        /** The argument for the SQL functions for failover, which call a member without a name by its id. */
-        public String serverName(Session session) {
-            return session.text(
-                    "SELECT coalesce(max(name), $1::integer::text) FROM pgraft_members() WHERE node_id = $1", id());
-        }
+    /**
+     * Does not ask the leader, so the states of the servers are unknown.
+     *
+     * @throws ToolException if the server knows no members
+     */
+    public static Members read(Session session) {
+        return read(session, false);
     }
 
-    /** @throws ToolException if the server knows no members */
-    public static Members read(Session session) {
-        final List<Row> rows = session.rows(QUERY);
+    private static Members read(Session session, boolean servers) {
+        final List<Row> rows = session.rows(QUERY, servers);
         if (!rows.isEmpty()) {
             return new Members(rows.stream().map(Member::new).toList());
         }
@@ -77,6 +67,27 @@ public record Members(List<Member> all) {
     public static Members current(Session session) {
         session.rows("SELECT pgraft_log_sync_with_leader()");
         return read(session);
+    }
+
+    /** With the states of the servers. Fails if the server does not reach a leader. */
+    public static Members withServers(Session session) {
+        session.rows("SELECT pgraft_primary()");
+        return read(session, true);
+    }
+
+    /** With the states of the servers if the cluster has failover and a leader. */
+    public static Members asKnown(Session session) {
+        final Members members = read(session);
+        return members.hasFailover() && members.leader().isPresent() ? read(session, true) : members;
+    }
+
+    /** With the states of the servers. Fails until the health of all members is known. */
+    public static List<Member> measured(Session session) {
+        final List<Member> members = read(session, true).all();
+        if (members.stream().anyMatch(member -> member.is(Member.Health.UNKNOWN))) {
+            throw ToolException.notAccepted("the primary does not know the members yet", "Repeat the command.");
+        }
+        return members;
     }
 
     public static ToolException noLeader() {
@@ -117,7 +128,74 @@ public record Members(List<Member> all) {
         return all.stream().map(Member::name).collect(Collectors.joining(", "));
     }
 
+    List<String> names(Predicate<Member> condition) {
+        return all.stream().filter(condition).map(Member::name).toList();
+    }
+
+    List<String> withRestart(Restart wanted) {
+        return names(member -> member.is(wanted));
+    }
+
     Optional<Member> leader() {
         return all.stream().filter(Member::leads).findFirst();
+    }
+
+    public Optional<Member> primary() {
+        return all.stream().filter(Member::isPrimary).findFirst();
+    }
+
+    boolean isPrimary(String name) {
+        return names(Member::isPrimary).contains(name);
+    }
+
+    /** The value of {@code pgraft.durability}; null without failover. */
+    String durability() {
+        return all.get(0).row().text("durability");
+    }
+
+    boolean hasFailover() {
+        return durability() != null;
+    }
+
+    /** The major releases that the servers are known to run, the oldest first. */
+    public List<Long> releases() {
+        return all.stream()
+                .map(Member::release)
+                .filter(Objects::nonNull)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** Whether the leader has reported the states of all servers. */
+    boolean areKnown() {
+        return all.stream().noneMatch(member -> member.is(State.UNKNOWN));
+    }
+
+    /**
+     * Whether a lost primary can no longer act, or there is a new one. Then the standbys wait. A server that does not
+     * reach the leader waits, too, but does not know the states of the others.
+     */
+    boolean oldLeaseHasExpired() {
+        return primary().isPresent() || (areKnown() && all.stream().anyMatch(member -> member.is(State.WAITING)));
+    }
+
+    /**
+     * What the servers do or wait for.
+     *
+     * @param restarting a server that is expected not to respond, or null
+     */
+    List<String> activities(String restarting) {
+        final boolean primaryRestarts =
+                primary().filter(member -> member.is(Restart.RESTARTING)).isPresent();
+        return all.stream()
+                .filter(member -> !member.is(State.UNKNOWN) && !member.works())
+                .filter(member ->
+                        !(member.is(State.UNREACHABLE) && member.name().equals(restarting)))
+                .filter(member -> !(member.is(State.CONNECTING) && primaryRestarts))
+                // Without a primary, all wait for the same.
+                .map(member -> (member.is(State.WAITING) && primary().isEmpty() ? "" : member.name() + ": ")
+                        + member.activity())
+                .toList();
     }
 }

@@ -1,6 +1,7 @@
 package org.pgraft.tool.cluster;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
@@ -8,6 +9,7 @@ import java.util.function.Supplier;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.sql.Session;
 
 /** Waits until the servers of a cluster with failover reach a state, and shows what they do meanwhile. */
@@ -21,11 +23,11 @@ public final class Progress {
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
     private final Output out;
-    private final Supplier<Servers> source;
-    private Servers last = Servers.UNKNOWN;
+    private final Supplier<Members> source;
+    private Members last = new Members(List.of());
     private String restarting;
 
-    Progress(Output out, Supplier<Servers> source) {
+    Progress(Output out, Supplier<Members> source) {
         this.out = out;
         this.source = source;
     }
@@ -34,13 +36,13 @@ public final class Progress {
     public static Progress through(Supplier<Session> sessions, Output out) {
         return new Progress(out, () -> {
             try (Session session = sessions.get()) {
-                return Servers.current(session.quiet().limit(Duration.ofSeconds(2)));
+                return Members.withServers(session.quiet().limit(Duration.ofSeconds(2)));
             }
         });
     }
 
     /** The last answer. */
-    public Servers servers() {
+    public Members servers() {
         return last;
     }
 
@@ -54,7 +56,7 @@ public final class Progress {
      *
      * @throws ToolException if the state is unknown at that time
      */
-    public boolean await(Duration limit, Predicate<Servers> condition) throws InterruptedException {
+    public boolean await(Duration limit, Predicate<Members> condition) throws InterruptedException {
         return Wait.until(limit, () -> {
             last = ask();
             if (condition.test(last)) {
@@ -65,7 +67,7 @@ public final class Progress {
         });
     }
 
-    private Servers ask() {
+    private Members ask() {
         try {
             return source.get();
         } catch (ToolException e) {
@@ -91,8 +93,8 @@ public final class Progress {
     public void awaitStreaming(String name, Duration limit) throws InterruptedException {
         final AtomicReference<Long> firstFailure = new AtomicReference<>();
         if (!await(limit, servers -> {
-            final Servers.Server server = servers.named(name);
-            if (server.is("failed")) {
+            final Member server = servers.named(name);
+            if (server.is(State.FAILED)) {
                 firstFailure.compareAndSet(null, System.nanoTime());
                 if (System.nanoTime() - firstFailure.get() >= FAILURE_LIMIT.toNanos()) {
                     throw ToolException.failed(
@@ -101,11 +103,11 @@ public final class Progress {
                                     + " The copy is repeated automatically.");
                 }
             }
-            return server.is("streaming");
+            return server.is(State.STREAMING);
         })) {
             throw ToolException.unknown(
                     name + " does not stream yet", "The copy continues. See its state in pgraft status.");
         }
-        out.say(name + " streams from " + last.primary().orElse("the primary"));
+        out.say(name + " streams from " + last.primary().map(Member::name).orElse("the primary"));
     }
 }

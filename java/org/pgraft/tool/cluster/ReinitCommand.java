@@ -1,7 +1,9 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
+import java.util.List;
 import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
@@ -13,7 +15,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         header = "Replace the data of a standby by a new copy of the primary.",
         description =
-                "It waits until the standby streams, which can take hours. If you interrupt it, the copy continues.")
+                "It waits until the standby streams, which can take hours. If you interrupt it, the copy continues."
+                        + " It asks first if the standby is delayed or paused, or does not respond.")
 public final class ReinitCommand implements Action {
     @Mixin
     private Target target;
@@ -21,18 +24,40 @@ public final class ReinitCommand implements Action {
     @Mixin
     private TimeLimit limit;
 
+    @Mixin
+    private Confirmation confirmation;
+
     @Parameters(paramLabel = "NAME", description = "The standby.")
     private String name;
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final Members.Member member;
+        final Member member;
+        final List<String> losses;
         try (Session session = target.connect()) {
             member = Members.read(session).named(name);
-            session.rows("SELECT pgraft_reinit($1)", member.serverName(session));
+            losses = losses(member, session);
+        }
+        if (!confirmation.approve(out, losses, "Replace the data of " + member.name() + "?")) {
+            return;
+        }
+        try (Session session = target.connect()) {
+            session.rows("SELECT pgraft_reinit($1)", member.serverName());
         }
         out.say(member.name() + " gets a new copy of the primary; if you interrupt this command, the copy continues");
         Progress.through(target.sessions(), out).awaitStreaming(member.name(), limit.or(Progress.COPY_LIMIT));
         out.field("copied", member.name());
+    }
+
+    /** The server itself keeps files with commits that the primary lacks. It does not keep an earlier state. */
+    private static List<String> losses(Member member, Session session) {
+        return session.rows("""
+                    SELECT replay_held FROM pgraft_failover_status()
+                     WHERE name = $1 AND replay_held IS NOT FALSE AND coalesce(role, 'standby') = 'standby'
+                    """, member.serverName()).stream()
+                .map(row -> "the replay on " + member.name() + (row.is("replay_held") ? " is" : " may be")
+                        + " delayed or paused; a new copy gives up the rows that the primary"
+                        + " has changed or deleted since")
+                .toList();
     }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.Optional;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -29,17 +30,22 @@ public final class RemoveCommand implements Action {
     public void run(Output out) throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             final Members members = Members.current(session.limit(limit.or(TimeLimit.CHANGE)));
-            final Optional<Members.Member> member = members.find(Members.resolve(target, name));
-            out.field("removed", member.map(Members.Member::name).orElse(null));
-            if (member.isEmpty()) {
-                out.say(name + " is not a member, so nothing was changed; the members are " + members.names());
-                return;
+            final Optional<Member> member = members.find(Members.resolve(target, name));
+            out.field("removed", member.map(Member::name).orElse(null));
+            if (member.isPresent()) {
+                session.rows(
+                        "SELECT pgraft_remove_node($1::integer)", member.get().id());
             }
-            session.rows("SELECT pgraft_remove_node($1::integer)", member.get().id());
-            out.say("removed " + member.get().name()
-                    + (target.sandbox().isPresent()
-                            ? "; stop its server with pgraft sandbox remove"
-                            : "; if its machine still exists, run pgraft leave there"));
+            final Optional<Sandbox> sandbox = target.sandbox();
+            // Also after an interrupted command, which has already removed the member.
+            if (sandbox.isPresent()) {
+                sandbox.get().drop(member.map(Member::name).orElse(name));
+            }
+            final String server = sandbox.isPresent()
+                    ? "its server is stopped, and its data stays"
+                    : "if its machine still exists, run pgraft leave there";
+            out.say(member.map(removed -> "removed " + removed.name() + "; " + server)
+                    .orElse(name + " is not a member, so nothing was changed; the members are " + members.names()));
         }
     }
 }

@@ -7,6 +7,8 @@ import java.util.Objects;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.Restart;
+import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -42,7 +44,7 @@ public final class RestartCommand implements Action {
         if (cancel && pendingOnly) {
             throw ToolException.usage("--pending and --cancel cannot be used together", "Leave out one of them.");
         }
-        final RestartResult result;
+        final boolean ordered;
         try (Session session = target.connect()) {
             if (cancel) {
                 final boolean canceled = session.is("SELECT pgraft_restart_cancel()");
@@ -53,32 +55,30 @@ public final class RestartCommand implements Action {
                 out.field("canceled", canceled);
                 return;
             }
-            final Servers before = Servers.current(session);
-            final boolean ordered = session.is("SELECT pgraft_restart($1)", pendingOnly);
+            ordered = session.is("SELECT pgraft_restart($1)", pendingOnly);
             if (!ordered) {
                 out.say("a rolling restart is already in progress");
             }
-            result = new RestartResult(before, ordered, pendingOnly);
         }
-        final Servers after = follow(result, out);
-        if (!after.withRestart("failed").isEmpty()) {
-            final String name = after.withRestart("failed").get(0);
+        final Members after = follow(out);
+        if (!after.withRestart(Restart.FAILED).isEmpty()) {
+            final String name = after.withRestart(Restart.FAILED).get(0);
             throw ToolException.failed(
                             "the rolling restart has stopped at " + name,
                             "Remove the cause, or undo the change with pgraft config revert. Then repeat the command.")
                     .withDetail(reason(name));
         }
-        result.report(after, out);
+        report(after, ordered, out);
     }
 
     /** Returns the state after the end. The time limit begins again with each server. */
-    private Servers follow(RestartResult result, Output out) throws IOException, InterruptedException {
+    private Members follow(Output out) throws IOException, InterruptedException {
         final Progress progress = Progress.through(target.sessions(), out);
         do {
-            final List<String> left = progress.servers().withRestart("waiting", "restarting");
+            final List<String> left = progress.servers().names(Member::isInRestart);
             if (!progress.await(limit.or(USUAL_LIMIT), servers -> {
-                result.restarted(servers).forEach(name -> out.progress(name + " has restarted"));
-                for (String name : servers.withRestart("restarting")) {
+                withResult(servers, "restarted").forEach(name -> out.progress(name + " has restarted"));
+                for (String name : servers.withRestart(Restart.RESTARTING)) {
                     progress.expectRestart(name);
                     out.progress("restarting " + name);
                 }
@@ -87,13 +87,13 @@ public final class RestartCommand implements Action {
                         .forEach(server -> out.progress(server.name() + ": " + server.detail()));
                 return servers.areKnown()
                         && (left.isEmpty()
-                                || !servers.withRestart("waiting", "restarting").equals(left));
+                                || !servers.names(Member::isInRestart).equals(left));
             })) {
                 throw ToolException.unknown(
                         "the rolling restart has not finished yet",
                         "It continues. See pgraft status, repeat the command, or run pgraft restart --cancel.");
             }
-        } while (progress.servers().all().stream().anyMatch(Servers.Server::isInRestart));
+        } while (progress.servers().all().stream().anyMatch(Member::isInRestart));
         return progress.servers();
     }
 
@@ -104,10 +104,44 @@ public final class RestartCommand implements Action {
                     session.unfenced()
                             .text(
                                     "SELECT error FROM pgraft_config() WHERE member = $1 AND error IS NOT NULL",
-                                    Members.read(session).named(name).serverName(session)),
+                                    Members.read(session).named(name).serverName()),
                     log);
         } catch (ToolException e) {
             return log + " The cluster could not report it: " + e.getMessage();
         }
+    }
+
+    /** Fails unless the restart has done all that the user wanted. */
+    private static void report(Members after, boolean ordered, Output out) {
+        final List<String> missing = withResult(after, "canceled");
+        if (!missing.isEmpty()) {
+            throw ToolException.failed(
+                            "the rolling restart has ended without " + String.join(", ", missing),
+                            "Check the servers with pgraft status, and repeat the command.")
+                    .withDetail("It was canceled, or failover was paused.");
+        }
+        final List<String> pending = after.withRestart(Restart.PENDING);
+        if (!pending.isEmpty()) {
+            throw ToolException.failed(
+                    "a restart is still pending on " + String.join(", ", pending),
+                    "See the settings with pgraft config show, and run pgraft restart --pending.");
+        }
+        final List<String> down = after.names(server -> server.is(State.UNREACHABLE));
+        down.forEach(name -> out.say(name + " does not respond; it gets the configuration when it returns"));
+        out.say(
+                ordered && withResult(after, "restarted").isEmpty()
+                        ? "no running server needs a restart"
+                        : "the rolling restart has finished"
+                                + after.primary()
+                                        .map(Member::name)
+                                        .map(name -> "; " + name + " is the primary")
+                                        .orElse(""));
+        out.field("restarted", withResult(after, "restarted"));
+        out.field("unreachable", down);
+        out.field("primary", after.primary().map(Member::name).orElse(null));
+    }
+
+    private static List<String> withResult(Members members, String result) {
+        return members.names(member -> result.equals(member.row().text("last_restart")));
     }
 }

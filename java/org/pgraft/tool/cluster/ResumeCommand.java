@@ -33,7 +33,7 @@ public final class ResumeCommand implements Action {
                     "failover is not paused, but there is no primary",
                     "See the states in pgraft status, and docs/how-to/repair-a-server.md.");
         }
-        final String primary = progress.servers().primary().orElseThrow();
+        final String primary = progress.servers().primary().orElseThrow().name();
         out.say((changed ? "failover is resumed" : "failover was not paused") + "; the primary is " + primary);
         out.field("changed", changed);
         out.field("primary", primary);

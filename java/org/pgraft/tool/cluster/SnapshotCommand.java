@@ -143,7 +143,7 @@ public final class SnapshotCommand {
             session.rows("SELECT pgraft_init($1)", file);
             final String name = ownName(session);
             out.say("restored " + file + ": " + name
-                    + " is the only member of the new cluster; add others with pgraft add");
+                    + " is the only member of the new cluster; add others with pgraft_add_node()");
             out.field("restored", file.toString());
             out.field("nodes", List.of(name));
         }

@@ -5,10 +5,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.Restart;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -33,30 +35,30 @@ public final class StatusCommand implements Action {
     }
 
     static void show(Target target, Output out) throws IOException, InterruptedException {
-        final ClusterState cluster;
+        final Members cluster;
         final List<String> cutover;
         try (Session session = target.connect()) {
-            cluster = ClusterState.read(session);
-            cutover = cluster.servers().areKnown() ? cutover(session, out) : List.of();
+            cluster = Members.asKnown(session);
+            cutover = cluster.areKnown() ? cutover(session, out) : List.of();
         }
         out.table(
                 "members",
-                cluster.members().all().stream()
+                cluster.all().stream()
                         .map(member -> row(cluster, member, out.isJson()))
                         .toList());
-        cluster.servers().all().stream()
+        cluster.all().stream()
                 .filter(server -> server.detail() != null)
                 .forEach(server -> out.say(server.name() + ": " + server.detail()));
-        final List<Members.Member> members = cluster.members().all();
+        final List<Member> members = cluster.all();
         if (cluster.hasFailover() && members.size() > 2) {
             members.stream()
                     .filter(member -> !member.votes())
                     .forEach(member ->
                             out.say(member.name() + " has no vote yet; if pgraft join was interrupted, repeat it"));
         }
-        showRestart(cluster.servers(), out);
+        showRestart(cluster, out);
         cutover.forEach(out::say);
-        showReleases(cluster.servers(), out);
+        showReleases(cluster, out);
         FaultTolerance.of(cluster).report(out);
     }
 
@@ -77,7 +79,7 @@ public final class StatusCommand implements Action {
         }
     }
 
-    private static void showReleases(Servers servers, Output out) {
+    private static void showReleases(Members servers, Output out) {
         if (servers.releases().size() > 1) {
             for (Long release : servers.releases()) {
                 out.say("PostgreSQL " + release + " runs on "
@@ -86,40 +88,35 @@ public final class StatusCommand implements Action {
         }
     }
 
-    private static void showRestart(Servers servers, Output out) {
-        final BiConsumer<String, UnaryOperator<String>> show = (word, line) -> {
+    private static void showRestart(Members servers, Output out) {
+        final BiConsumer<Restart, UnaryOperator<String>> show = (word, line) -> {
             if (!servers.withRestart(word).isEmpty()) {
                 out.say(line.apply(String.join(", ", servers.withRestart(word))));
             }
         };
-        show.accept("restarting", names -> "rolling restart: restarting " + names);
-        show.accept("waiting", names -> "rolling restart: still to restart " + names);
-        show.accept("failed", names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
-        show.accept("pending", names -> "a restart is pending on " + names + "; run pgraft restart --pending");
+        show.accept(Restart.RESTARTING, names -> "rolling restart: restarting " + names);
+        show.accept(Restart.WAITING, names -> "rolling restart: still to restart " + names);
+        show.accept(
+                Restart.FAILED, names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
+        show.accept(Restart.PENDING, names -> "a restart is pending on " + names + "; run pgraft restart --pending");
     }
 
-    private static Map<String, Object> row(ClusterState cluster, Members.Member member, boolean complete) {
-        final Map<String, Object> raft = member.row().values();
-        final Servers.Server server = cluster.servers().named(member.name());
+    private static Map<String, Object> row(Members cluster, Member member, boolean complete) {
+        final Map<String, Object> values = member.row().values();
         final Map<String, Object> row = new LinkedHashMap<>();
-        row.put("name", member.name());
-        row.put("address", raft.get("address"));
+        final Consumer<String> copy = column -> row.put(column, values.get(column));
+        List.of("name", "address").forEach(copy);
         if (cluster.hasFailover()) {
-            row.put("role", server.role());
-            row.put("state", server.state());
-            row.put("lag_bytes", server.lagBytes());
+            List.of("role", "state", "lag_bytes").forEach(copy);
         } else {
-            row.put("role", raft.get("raft_role"));
-            row.put("state", member.health());
-            row.put("lag", raft.get("lag"));
+            row.put("role", values.get("raft_role"));
+            row.put("state", values.get("health"));
+            copy.accept("lag");
         }
         if (complete) {
-            row.putAll(raft);
-            row.put("synchronous", server.synchronous());
-            row.put("detail", server.detail());
-            row.put("hint", server.hint());
-            row.put("restart", server.restart());
-            row.put("release", server.release());
+            List.of("id", "port", "raft_role", "health", "term", "applied", "lag", "contact_ms")
+                    .forEach(copy);
+            List.of("synchronous", "detail", "hint", "restart", "release").forEach(copy);
         }
         return row;
     }

@@ -6,6 +6,7 @@ import java.util.Optional;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -34,18 +35,21 @@ public final class SwitchoverCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        checkDatabases();
+        final Optional<String> unchecked = checkDatabases();
+        out.field("databases_checked", unchecked.isEmpty());
+        unchecked.ifPresent(reason -> out.say("warning: it is unknown whether the standbys have all locales and"
+                + " libraries, so their last result counts: " + reason));
         final String old;
         final String successor;
         try (Session session = target.connect()) {
             final Members members = Members.read(session);
-            final Members.Member wanted = name == null ? null : members.named(Members.resolve(target, name));
-            final Servers servers = Servers.current(session);
-            old = servers.primary().orElse(null);
+            final Member wanted = name == null ? null : members.named(Members.resolve(target, name));
+            final Members servers = Members.withServers(session);
+            old = servers.primary().map(Member::name).orElse(null);
             successor = wanted != null && wanted.name().equals(old)
                     ? old
                     : members.named(session.text(
-                                    "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName(session)))
+                                    "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName()))
                             .name();
             if (!successor.equals(old) && servers.named(successor).hint() != null) {
                 Output.warn(successor + ": " + servers.named(successor).detail());
@@ -64,15 +68,20 @@ public final class SwitchoverCommand implements Action {
         }
     }
 
-    /** A database can be newer than the last regular check. If this check fails, the result of that one counts. */
-    private void checkDatabases() throws IOException, InterruptedException {
+    /**
+     * A database can be newer than the last regular check. Any role can delay a new one, so the switchover does not
+     * depend on it.
+     *
+     * @return why there is no new result; empty if there is one
+     */
+    private Optional<String> checkDatabases() throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             try {
-                if (session.isSuperuser()) {
-                    session.rows("SELECT pgraft_check_databases()");
-                }
+                return session.is("SELECT pgraft_check_databases()")
+                        ? Optional.empty()
+                        : Optional.of("a server could not be asked, or has not finished its check");
             } catch (ToolException e) {
-                Output.warn("could not check the locales and libraries again: " + e.getMessage());
+                return Optional.of(e.getMessage());
             }
         }
     }
@@ -86,7 +95,7 @@ public final class SwitchoverCommand implements Action {
                 limit.or(USUAL_LIMIT),
                 "After 90 seconds, the switchover is canceled. Then the server log of " + old + " says so.");
         if (!progress.await(
-                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is("streaming"))) {
+                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is(State.STREAMING))) {
             throw ToolException.failed(
                     successor + " is the primary, but " + old + " does not stream yet",
                     "Its state is: " + progress.servers().named(old).condition()

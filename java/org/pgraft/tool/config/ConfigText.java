@@ -1,28 +1,23 @@
 package org.pgraft.tool.config;
 
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.ToolException;
 
 /** The configuration as text: settings as in {@code postgresql.conf}, and a section for each list. */
 public final class ConfigText {
-    private static final Pattern SETTING = Pattern.compile(
-            "\\s*([\\w.]++)\\s*=?\\s*(?:'((?:[^'\\\\]++|''|\\\\.)*+)'|([^\\s'#=]+))\\s*(#.*)?", Pattern.DOTALL);
     private static final Pattern FIELD = Pattern.compile("(?:\"[^\"]*+\"|\\S)++");
-    private static final Pattern ESCAPE = Pattern.compile("['\\\\](?:([0-7]{1,3})|(.))");
 
     private ConfigText() {}
 
@@ -40,21 +35,12 @@ public final class ConfigText {
         return FIELD.matcher(rule).results().map(MatchResult::group).collect(Collectors.joining(" "));
     }
 
-    /** A value as in a configuration file. */
-    public static String quote(String value) {
-        return "'"
-                + value.replace("\\", "\\\\")
-                        .replace("'", "''")
-                        .replace("\n", "\\n")
-                        .replace("\r", "\\r") + "'";
-    }
-
     static String write(Map<String, String> values) {
         final List<String> lines = new ArrayList<>(
                 List.of("# Settings of all members, as in postgresql.conf. To reset one, remove its line."));
         values.forEach((name, value) -> {
             if (!ClusterConfig.LISTS.contains(name)) {
-                lines.add(name + " = " + quote(value));
+                lines.add(ConfFile.line(name, value));
             }
         });
         for (String list : ClusterConfig.LISTS) {
@@ -73,7 +59,7 @@ public final class ConfigText {
         String list = null;
         for (int i = 0; i < lines.size(); i++) {
             final String line = lines.get(i);
-            final Optional<Map.Entry<String, String>> setting = setting(line);
+            final Optional<Map.Entry<String, String>> setting = ConfFile.setting(line);
             if (line.isEmpty() || (list == null && line.startsWith("#"))) {
                 continue;
             }
@@ -92,36 +78,14 @@ public final class ConfigText {
         return values;
     }
 
-    /** The name in lower case and the value, if a line of a configuration file has them. */
-    public static Optional<Map.Entry<String, String>> setting(String line) {
-        return Optional.of(SETTING.matcher(line))
-                .filter(Matcher::matches)
-                .map(found -> Map.entry(
-                        found.group(1).toLowerCase(Locale.ROOT),
-                        found.group(2) == null ? found.group(3) : unescape(found.group(2))));
-    }
-
-    /** An octal escape is one byte. */
-    private static String unescape(String value) {
-        final String bytes = ESCAPE.matcher(
-                        new String(value.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1))
-                .replaceAll(escape -> Matcher.quoteReplacement(
-                        escape.group(1) != null
-                                ? Character.toString(Integer.parseInt(escape.group(1), 8) & 0xff)
-                                : "bfnrt".contains(escape.group(2))
-                                        ? escape.group().translateEscapes()
-                                        : escape.group(2)));
-        return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
-    }
-
     /** Null is no value. The order of a list matters, so a line that has moved is removed and added. */
     static List<String> difference(String name, String before, String after) {
         if (!ClusterConfig.LISTS.contains(name)) {
             return Objects.equals(before, after)
                     ? List.of()
                     : Stream.concat(
-                                    Stream.ofNullable(before).map(value -> "- " + name + " = " + quote(value)),
-                                    Stream.ofNullable(after).map(value -> "+ " + name + " = " + quote(value)))
+                                    Stream.ofNullable(before).map(value -> "- " + ConfFile.line(name, value)),
+                                    Stream.ofNullable(after).map(value -> "+ " + ConfFile.line(name, value)))
                             .toList();
         }
         final List<String> difference = new ArrayList<>();

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.machine.Target;
@@ -75,7 +76,7 @@ final class ShowCommand implements Action {
             out.say("[" + name + "]" + comment);
             value.lines().forEach(out::say);
         } else {
-            out.say(name + " = " + ConfigText.quote(value) + comment);
+            out.say(ConfFile.line(name, value) + comment);
         }
         if (ClusterConfig.LISTS.contains(name)) {
             showOwnRules(rows, out);
@@ -101,7 +102,7 @@ final class ShowCommand implements Action {
         if (ClusterConfig.LISTS.contains(row.text("name"))) {
             return shared && row.is("differs") ? "not in use" : "";
         }
-        final String value = row.text("value") == null ? "unknown" : ConfigText.quote(row.text("value"));
+        final String value = row.text("value") == null ? "unknown" : ConfFile.quote(row.text("value"));
         final String source = row.is("differs") || !shared ? " (" + row.text("source") + ")" : "";
         if (row.is("pending_restart")) {
             return value + " until a restart" + source;

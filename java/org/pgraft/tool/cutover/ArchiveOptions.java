@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.CutoverState;
-import org.pgraft.tool.cluster.Servers;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.config.ClusterConfig;
 import picocli.CommandLine.Option;
@@ -80,7 +80,7 @@ final class ArchiveOptions {
     static void simplify(Connection connection) throws InterruptedException {
         final CutoverState state = connection.call(CutoverState::read);
         if (!state.isInProgress() && state.kept() == null && state.waitingFor() == null) {
-            final List<Long> releases = connection.call(Servers::current).releases();
+            final List<Long> releases = connection.call(Members::withServers).releases();
             if (releases.size() == 1) {
                 update(connection, (name, value) -> select(value, releases.get(0)));
             }

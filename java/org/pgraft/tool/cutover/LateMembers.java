@@ -5,7 +5,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.pgraft.failover.Finding;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.Progress;
@@ -13,11 +12,13 @@ import org.pgraft.tool.sql.Row;
 
 /** After a cutover, waits for the members that have not read the new data yet, and names those that follow later. */
 final class LateMembers {
+    private static final String UNVERIFIED = "unverified";
+
     /** How long a server can have a state on its way. A copy of the primary has no limit. */
     private static final Map<String, Duration> PATIENCE = Map.of(
             "unreachable",
             Duration.ofSeconds(30),
-            Finding.UNREADABLE,
+            UNVERIFIED,
             Duration.ofSeconds(20),
             "failed",
             Duration.ofSeconds(90),
@@ -29,7 +30,7 @@ final class LateMembers {
     private static final long POLL_MILLIS = 300;
 
     private static final String PENDING = """
-            SELECT s.name, coalesce(s.state, 'unknown') AS state, s.detail, s.hint, s.name = c.kept AS kept
+            SELECT s.name, coalesce(s.state, 'unknown') AS state, s.detail, s.hint, s.cutover, s.name = c.kept AS kept
             FROM pgraft_cutover() c, pgraft_failover_status() s
             WHERE (c.phase = 'done' AND strpos(', ' || c.waiting_for || ', ', ', ' || s.name || ', ') > 0)
                 OR s.state = 'waiting'""";
@@ -61,8 +62,8 @@ final class LateMembers {
         final String name = server.text("name");
         if (isOverdue(server)) {
             throw ToolException.failed(
-                            state(server).equals(Finding.UNREADABLE)
-                                    ? "the change is committed, but " + name + " " + Finding.UNREADABLE
+                            state(server).equals(UNVERIFIED)
+                                    ? "the change is committed, but " + name + " could not verify the new data"
                                     : "the primary has the new data, but " + name + " does not follow it",
                             server.text("hint"))
                     .withDetail(server.text("detail"));
@@ -78,16 +79,20 @@ final class LateMembers {
         if (server.is("kept")) {
             return Optional.of("keeps the old release; run pgraft upgrade --finish, or pgraft upgrade --rollback");
         }
-        if (server.text("state").equals("unreachable") && (has(server, Finding.ABSENT) || isOverdue(server))) {
+        if (server.text("state").equals("unreachable")
+                && (finding(server, "absent").isPresent() || isOverdue(server))) {
             return Optional.of("does not respond; it follows when it runs again");
         }
-        return has(server, Finding.DELAYED) ? Optional.of(Finding.DELAYED) : Optional.empty();
+        return finding(server, "delayed");
     }
 
-    private boolean has(Row server, String message) {
+    /** The message of the finding with a code. */
+    private Optional<String> finding(Row server, String code) {
         return findings.stream()
-                .anyMatch(finding -> finding.text("member").equals(server.text("name"))
-                        && finding.text("message").equals(message));
+                .filter(finding ->
+                        finding.text("member").equals(server.text("name")) && code.equals(finding.text("code")))
+                .map(finding -> finding.text("message"))
+                .findFirst();
     }
 
     private boolean isOverdue(Row server) {
@@ -100,7 +105,6 @@ final class LateMembers {
     }
 
     private static String state(Row server) {
-        final String detail = server.text("detail");
-        return detail != null && detail.contains(Finding.UNREADABLE) ? Finding.UNREADABLE : server.text("state");
+        return UNVERIFIED.equals(server.text("cutover")) ? UNVERIFIED : server.text("state");
     }
 }

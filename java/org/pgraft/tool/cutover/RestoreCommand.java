@@ -77,13 +77,19 @@ public final class RestoreCommand implements Action {
     @Option(
             names = "--server",
             paramLabel = "NAME",
-            description = "The member that recovers the backup, and becomes the primary. Default: the last primary.")
+            description = "The member that recovers the backup, and becomes the primary. Default: the last primary,"
+                    + " unless it lacks a locale or a library.")
     private String server;
 
     @Option(
             names = "--accept-incomplete",
             description = "Continue although --latest cannot replay all WAL, or a restored database is unusable.")
     private boolean acceptIncomplete;
+
+    @Option(
+            names = "--allow-workers",
+            description = "Let extensions such as pg_cron run the jobs in the backup of another cluster.")
+    private boolean allowWorkers;
 
     @Option(
             names = "--check",
@@ -144,7 +150,7 @@ public final class RestoreCommand implements Action {
         }
         final String source = server == null
                 ? null
-                : connection.call(session -> Members.read(session).named(server).serverName(session));
+                : connection.call(session -> Members.read(session).named(server).serverName());
         run.prepare(KIND, options(source), any -> run.hasOrdered());
     }
 
@@ -178,6 +184,7 @@ public final class RestoreCommand implements Action {
                         option("timeline", timeline),
                         option("tablespace_mapping", tablespaces == null ? null : String.join(",", tablespaces)),
                         option("accept_incomplete", acceptIncomplete ? "on" : null),
+                        option("allow_workers", allowWorkers ? "on" : null),
                         option("check", check ? "on" : null),
                         option("server", source))
                 .flatMap(Optional::stream)

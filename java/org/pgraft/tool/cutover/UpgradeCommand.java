@@ -15,8 +15,8 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.CutoverState;
+import org.pgraft.tool.cluster.Member;
 import org.pgraft.tool.cluster.Members;
-import org.pgraft.tool.cluster.Servers;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
@@ -188,7 +188,7 @@ public final class UpgradeCommand implements Action {
         }
         final String kept = keep == null
                 ? null
-                : connection.call(session -> Members.read(session).named(keep).serverName(session));
+                : connection.call(session -> Members.read(session).named(keep).serverName());
         if (!last.isInProgress()) {
             final long running = connection.call(UpgradeCommand::releaseOfPrimary);
             if (running == release && programs == null) {
@@ -215,9 +215,9 @@ public final class UpgradeCommand implements Action {
     }
 
     private static Long releaseOfPrimary(Session session) {
-        final Servers servers = Servers.current(session);
-        return servers.primary()
-                .map(name -> servers.named(name).release())
+        return Members.withServers(session)
+                .primary()
+                .map(Member::release)
                 .orElseThrow(() -> ToolException.failed("there is no primary", "See pgraft status."));
     }
 

@@ -9,8 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import org.pgraft.config.HostPort;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.Ports;
@@ -185,11 +187,7 @@ final class Doctor {
 
     /** Returns all findings, each once. */
     List<Finding> check() throws InterruptedException {
-        // The leader knows where the standbys are.
-        informed()
-                .filter(server -> server.hasFailover() && server.isSuperuser())
-                .ifPresent(server -> jobs.start("the databases", new ServerChecks(queries, server)::refreshDatabases));
-        findings.addAll(jobs.finish());
+        refreshDatabases();
         final Map<String, List<String>> poolers = new ConcurrentSkipListMap<>();
         for (Server server : servers.values()) {
             final ServerChecks checks = new ServerChecks(queries, server);
@@ -214,6 +212,28 @@ final class Doctor {
         comparePoolers(poolers);
         final Set<List<String>> seen = new HashSet<>();
         return findings.stream().filter(finding -> seen.add(finding.identity())).toList();
+    }
+
+    /** One server asks all. If that is not enough, each server is asked, so that the findings can name it. */
+    private void refreshDatabases() throws InterruptedException {
+        final Predicate<Server> canCheck = server -> server.hasFailover() && server.isSuperuser();
+        final AtomicBoolean incomplete = new AtomicBoolean();
+        // The leader knows where the standbys are.
+        informed()
+                .filter(canCheck)
+                .ifPresent(server -> jobs.start("the databases", () -> {
+                    incomplete.set(!new ServerChecks(queries, server).refreshDatabases(true));
+                    return List.of();
+                }));
+        findings.addAll(jobs.finish());
+        if (incomplete.get()) {
+            servers.values().stream()
+                    .filter(canCheck.and(server -> !server.isWitness()))
+                    .forEach(server -> jobs.start(
+                            "the databases of " + server.name(),
+                            new ServerChecks(queries, server)::refreshOwnDatabases));
+            findings.addAll(jobs.finish());
+        }
     }
 
     private void checkWitness(ServerChecks checks) {

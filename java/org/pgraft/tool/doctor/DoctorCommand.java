@@ -115,6 +115,8 @@ public final class DoctorCommand implements Action {
                 : new Finding(
                         found.member(),
                         found.what(),
-                        found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()));
+                        found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()),
+                        found.code(),
+                        found.subjects());
     }
 }

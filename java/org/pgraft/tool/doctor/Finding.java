@@ -13,16 +13,29 @@ import org.pgraft.tool.sql.Row;
  *
  * @param member the member concerned; null if there is no single one
  * @param hint what to do; null for a note, which does not change the exit status
+ * @param code for programs, as in {@code pgraft_doctor()}; can be null
+ * @param subjects what the code refers to
  */
-record Finding(String member, String what, String hint) {
+record Finding(String member, String what, String hint, String code, List<String> subjects) {
     static final String SEE_LOG = "See the server log.";
+
+    Finding(String member, String what, String hint) {
+        this(member, what, hint, null, List.of());
+    }
 
     static Finding on(String member, String problem, String hint) {
         return new Finding(member, member + ": " + problem, hint);
     }
 
     static Finding of(Row row) {
-        return new Finding(row.text("member"), row.text("problem"), row.text("hint"));
+        // The checks of a witness have no such column.
+        final String code = (String) row.values().get("code");
+        return new Finding(
+                row.text("member"),
+                row.text("problem"),
+                row.text("hint"),
+                code,
+                code == null ? List.of() : List.of(row.text("subjects").split(",", -1)));
     }
 
     static Finding notChecked(String member, String reason) {

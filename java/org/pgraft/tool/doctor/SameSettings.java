@@ -3,11 +3,9 @@ package org.pgraft.tool.doctor;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.config.Sharing;
+import org.pgraft.shared.postgres.Sharing;
 
 /** Compares the settings of the servers. */
 final class SameSettings {
@@ -33,10 +31,10 @@ final class SameSettings {
             "data_checksums",
             "pgraft.pooler_timeout");
 
-    /** Two findings of {@code sql/doctor.sql} that list settings. */
-    private static final Pattern OVERRIDDEN = Pattern.compile(".* does not use the cluster's value of (.*)");
+    /** The codes in {@code sql/doctor.sql} whose subjects are settings. */
+    private static final String OVERRIDDEN = "setting_overridden";
 
-    private static final Pattern UNEQUAL = Pattern.compile("the members differ in ([^;]*);.*");
+    private static final String UNEQUAL = "settings_differ";
 
     private SameSettings() {}
 
@@ -57,9 +55,8 @@ final class SameSettings {
         found.values().forEach(findings::addAll);
     }
 
-    private static List<String> listed(Pattern pattern, Finding finding) {
-        final Matcher list = pattern.matcher(finding.what());
-        return list.matches() ? List.of(list.group(1).split(", ", -1)) : List.of();
+    private static List<String> listed(String code, Finding finding) {
+        return code.equals(finding.code()) ? finding.subjects() : List.of();
     }
 
     private static List<Finding> differences(String setting, List<Server> servers) {

@@ -97,15 +97,35 @@ record ServerChecks(Queries queries, Server server) {
         }
     }
 
-    /** Lets all servers look for missing locales and libraries now. The results become part of {@link #own}. */
-    List<Finding> refreshDatabases() {
+    /**
+     * Lets servers look for missing locales and libraries now. The results become part of {@link #own}.
+     *
+     * @param standbys whether this server also asks the others
+     * @return false if a server shows an older result
+     */
+    boolean refreshDatabases(boolean standbys) {
         try {
-            queries.rows(server.endpoint(), Queries.LONG, "SELECT pgraft_check_databases()");
+            return queries
+                    .rows(server.endpoint(), Queries.LONG, "SELECT pgraft_check_databases($1) AS done", standbys)
+                    .stream()
+                    .allMatch(row -> row.is("done"));
         } catch (ToolException e) {
             if (!lacksExtension(e)) {
                 throw e;
             }
+            // own() reports that the server cannot check itself.
+            return true;
         }
-        return List.of();
+    }
+
+    /** Like {@link #refreshDatabases} for this server. Any role can delay it, so an unknown result is only a note. */
+    List<Finding> refreshOwnDatabases() {
+        return refreshDatabases(false)
+                ? List.of()
+                : List.of(Finding.on(
+                        server.name(),
+                        "it is unknown whether it has all locales and libraries, because its check has not finished."
+                                + " The check continues, and pgraft status shows what it finds.",
+                        null));
     }
 }

@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import org.pgraft.config.HostPort;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Plan;
 
-/** The files that the worker keeps about its membership; see {@code org.pgraft.identity.IdentityFiles}. */
+/** The files that the worker keeps about its membership; see {@code org.pgraft.node.identity.IdentityFiles}. */
 public record NodeFiles(Path data, Path directory) {
     private static final String RETIRED = "retired-";
 

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.pgraft.config.HostPort;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
 
 /** Hosts and TCP ports. */

@@ -2,21 +2,17 @@ package org.pgraft.tool.machine;
 
 import com.sun.jna.Native;
 import com.sun.jna.StringArray;
-import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.Program;
 import org.pgraft.tool.cli.ToolException;
 
-/** Runs other programs as the present user, without a shell. */
+/** Runs other programs as the present user, without a shell. They get neither the secrets nor the terminal of root. */
 public final class Programs {
     /** Names of environment variables. */
     private static final String HARMLESS =
@@ -51,28 +47,26 @@ public final class Programs {
     }
 
     /** The user of the server can choose the program, or debug it. So it gets only some variables of root. */
-    private static ProcessBuilder builder(List<?> command, String variables) {
-        final ProcessBuilder builder =
-                new ProcessBuilder(command.stream().map(Object::toString).toArray(String[]::new));
+    private static Program program(List<?> command, String variables) {
+        final Program program = Program.of(command).withInheritedLocale();
         if (hasLeftRoot()) {
             final Account user = Account.current();
-            builder.environment().keySet().removeIf(name -> !name.matches(variables));
-            builder.environment().putAll(Map.of("HOME", user.home(), "USER", user.name(), "LOGNAME", user.name()));
+            program.without(name -> !name.matches(variables))
+                    .with("HOME", user.home())
+                    .with("USER", user.name())
+                    .with("LOGNAME", user.name());
         }
-        return builder;
+        return program;
     }
 
     /** Runs a program without input, in a directory that each user can enter, and waits for its end. */
     public static Result run(Object... command) throws IOException, InterruptedException {
-        final ProcessBuilder builder = builder(List.of(command), HARMLESS).directory(new File("/"));
+        final Program program = program(List.of(command), HARMLESS).in(Path.of("/"));
         if (hasLeftRoot()) {
-            builder.command().addAll(0, List.of("setsid", "--wait"));
+            program.inOwnSession();
         }
-        final Process process = builder.redirectInput(new File("/dev/null")).start();
-        final CompletableFuture<String> errors =
-                CompletableFuture.supplyAsync(() -> read(process.errorReader()), task -> new Thread(task).start());
-        final String output = read(process.inputReader());
-        return new Result(process.waitFor(), output, errors.join());
+        final Program.Captured result = program.capture();
+        return new Result(result.status(), result.output(), result.errors());
     }
 
     /**
@@ -83,7 +77,8 @@ public final class Programs {
         if (!Files.isExecutable(Path.of("").toAbsolutePath())) {
             Libc.chdir("/");
         }
-        final ProcessBuilder builder = builder(command, HARMLESS + "|" + PREFERENCES);
+        final ProcessBuilder builder =
+                program(command, HARMLESS + "|" + PREFERENCES).builder();
         if (hasLeftRoot()) {
             if (RootTerminal.isOpen()) {
                 System.exit(RootTerminal.relay(builder, readsInput));
@@ -100,10 +95,6 @@ public final class Programs {
             Libc.execvpe(command.get(0), arguments, environment);
         }
         throw new IOException("could not run " + command.get(0) + ": error " + Native.getLastError());
-    }
-
-    private static String read(BufferedReader stream) {
-        return stream.lines().collect(Collectors.joining("\n"));
     }
 
     /** Looks for a program in the PATH and in {@code /usr/sbin}. */

@@ -7,11 +7,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.sql.Endpoint;
@@ -73,6 +74,13 @@ public record Sandbox(
         public boolean confirms(String query) {
             return ask(query).filter(row -> row.values().containsValue(true)).isPresent();
         }
+    }
+
+    /** The shutdown modes of PostgreSQL. */
+    public enum StopMode {
+        FAST,
+        IMMEDIATE,
+        SMART
     }
 
     public Sandbox {
@@ -162,6 +170,39 @@ public record Sandbox(
         return new Sandbox(directory, installation, sockets, others, settings);
     }
 
+    /** Stops a server, if it runs. */
+    public void stop(Node node, StopMode mode) throws IOException, InterruptedException {
+        if (node.isRunning()) {
+            final Programs.Result result = Programs.run(
+                    installation.program("pg_ctl"),
+                    "stop",
+                    "--silent",
+                    "--pgdata=" + node.server().data(),
+                    "--mode=" + mode.name().toLowerCase(Locale.ROOT));
+            if (node.isRunning()) {
+                result.orFail(
+                        node.name() + " did not stop",
+                        "Try pgraft sandbox stop --mode immediate, or pgraft sandbox kill.");
+            }
+        }
+    }
+
+    /** Stops and forgets the node with this name or id, if there is one. Its files stay. */
+    public void drop(String name) throws IOException, InterruptedException {
+        final Optional<Node> node = find(name);
+        if (node.isPresent()) {
+            stop(node.get(), StopMode.FAST);
+            with(nodes.stream().filter(other -> !other.equals(node.get())).toList())
+                    .save();
+        }
+    }
+
+    private Optional<Node> find(String name) {
+        return nodes.stream()
+                .filter(node -> node.name().equals(name) || node.name().equals("n" + name))
+                .findFirst();
+    }
+
     /** The program that starts a node. During a major upgrade, the nodes can need different releases. */
     public Path serverProgram(Node node) throws IOException, InterruptedException {
         final Path script = directory.resolve(node.name() + ".pgraft/postgres");
@@ -179,6 +220,11 @@ public record Sandbox(
         if (releases.size() == 1 && !releases.contains(installation.version())) {
             new Sandbox(directory, nodes.get(0).server().installation(), sockets, nodes, settings).save();
         }
+    }
+
+    public String clusterId() {
+        final List<String> ids = values(settings, "pgraft.cluster_id=");
+        return ids.get(ids.size() - 1);
     }
 
     public boolean hasFailover() {
@@ -212,9 +258,7 @@ public record Sandbox(
                     .orElseThrow(
                             () -> ToolException.failed("there was no primary within 60 seconds", "Run pgraft doctor."));
         }
-        return nodes.stream()
-                .filter(node -> node.name().equals(name) || node.name().equals("n" + name))
-                .findFirst()
+        return find(name)
                 .orElseThrow(() -> ToolException.usage(
                         "there is no node " + name + " in " + directory,
                         "The nodes are " + String.join(" ", names(nodes)) + "."));

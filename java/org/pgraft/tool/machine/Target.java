@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.pgraft.credentials.CredentialsDirectory;
+import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;

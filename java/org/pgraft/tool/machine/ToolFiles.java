@@ -7,7 +7,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
 
 /** The files of this program, which are all in one directory. */
 public final class ToolFiles {

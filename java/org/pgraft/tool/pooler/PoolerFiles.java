@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.stream.Collectors;
-import org.pgraft.config.HostPort;
+import org.pgraft.shared.os.HostPort;
 
 /** The configuration of the agent and of both PgBouncers. */
 record PoolerFiles(Path directory) {

@@ -12,8 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.pgraft.config.DebianCluster;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.DebianCluster;
 import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Programs;
 

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Servers;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Sandbox.Node;
@@ -39,26 +39,27 @@ final class Inspection {
         @Override
         public void run(Output out) throws IOException, InterruptedException {
             final Sandbox sandbox = option.open();
-            final Servers servers = sandbox.hasFailover()
-                    ? sandbox.leader().map(Status::servers).orElse(Servers.UNKNOWN)
-                    : Servers.UNKNOWN;
+            final Optional<Members> members =
+                    sandbox.hasFailover() ? sandbox.leader().map(Status::members) : Optional.empty();
             final List<Map<String, Object>> rows = new ArrayList<>();
             for (Node node : sandbox.nodes()) {
                 final Map<String, Object> row = describe(node);
                 if (sandbox.hasFailover()) {
-                    final Servers.Server server = servers.named(node.name());
-                    row.put("postgres", server.role());
-                    row.put("postgres_state", server.state());
-                    row.put("lag_bytes", server.lagBytes());
+                    final Map<String, Object> server = members.flatMap(all -> all.find(node.name()))
+                            .map(member -> member.row().values())
+                            .orElse(Map.of());
+                    row.put("postgres", server.get("role"));
+                    row.put("postgres_state", server.get("state"));
+                    row.put("lag_bytes", server.get("lag_bytes"));
                 }
                 rows.add(row);
             }
             out.table("nodes", rows);
         }
 
-        private static Servers servers(Node leader) {
+        private static Members members(Node leader) {
             try (Session session = Session.open(leader.endpoint())) {
-                return Servers.read(session);
+                return Members.asKnown(session);
             }
         }
 

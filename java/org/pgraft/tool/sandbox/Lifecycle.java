@@ -48,9 +48,9 @@ final class Lifecycle {
         }
     }
 
-    private static void stop(Sandbox sandbox, List<Node> nodes, Nodes.Mode mode, Output out)
+    private static void stop(Sandbox sandbox, List<Node> nodes, Sandbox.StopMode mode, Output out)
             throws IOException, InterruptedException {
-        Nodes.inParallel(nodes, node -> Nodes.stop(sandbox, node, mode));
+        Nodes.inParallel(nodes, node -> sandbox.stop(node, mode));
         Nodes.report(out, "stopped", nodes);
     }
 
@@ -89,7 +89,7 @@ final class Lifecycle {
                 paramLabel = "MODE",
                 defaultValue = "fast",
                 description = "fast, immediate or smart, as for pg_ctl. Default: fast.")
-        private Nodes.Mode mode;
+        private Sandbox.StopMode mode;
 
         @Override
         void apply(Sandbox sandbox, List<Node> nodes, Output out) throws IOException, InterruptedException {
@@ -101,7 +101,7 @@ final class Lifecycle {
     static final class Restart extends ForNodes {
         @Override
         void apply(Sandbox sandbox, List<Node> nodes, Output out) throws IOException, InterruptedException {
-            stop(sandbox, nodes, Nodes.Mode.FAST, out);
+            stop(sandbox, nodes, Sandbox.StopMode.FAST, out);
             start(sandbox, nodes, out);
         }
     }

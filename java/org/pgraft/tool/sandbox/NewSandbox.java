@@ -10,8 +10,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.pgraft.credentials.Generation;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
@@ -21,7 +21,6 @@ import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
-import org.pgraft.tool.machine.Sandbox.Node;
 import org.pgraft.tool.root.SandboxSteps;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -97,10 +96,7 @@ final class NewSandbox {
         final String clusterId = name.substring(0, Math.min(name.length(), 56)) + "-" + Generation.random(3);
         common.add("pgraft.cluster_id=" + clusterId);
         if (failover) {
-            // The servers reach each other over TCP, with the password of the user postgres.
             common.add("pgraft.failover=on");
-            common.add("pgraft.replication_options=user=postgres passfile='"
-                    + directory.resolve("pgpass").toString().replaceAll("['\\\\]", "\\\\$0") + "'");
         }
         common.addAll(settings);
         Sandbox sandbox = new Sandbox(
@@ -111,17 +107,11 @@ final class NewSandbox {
                         : run,
                 List.of(),
                 common);
-        // An interrupted restore leaves its first server running.
-        Nodes.stop(sandbox, new Node(1, port, peerPort, directory, run), Nodes.Mode.IMMEDIATE);
+
         deleteAllExcept(directory.resolve(INCOMPLETE));
 
         Files.createDirectories(sandbox.sockets());
-        final String password = Generation.random(18) + "\n";
-        Nodes.write(directory.resolve("password"), password);
-        if (sandbox.hasFailover()) {
-            Nodes.write(directory.resolve("pgpass"), "*:*:*:postgres:" + password);
-        }
-        new NodeCertificates(sandbox).addAuthority();
+        Nodes.write(directory.resolve("password"), Generation.random(18) + "\n");
         for (int id = 1; id <= count; id++) {
             sandbox = Nodes.extended(sandbox, id, port, peerPort);
         }

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -18,12 +17,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
-import org.pgraft.config.AccessRule;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.NewMember;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.Sandbox;
@@ -39,13 +37,6 @@ final class Nodes {
     private static final int START_ATTEMPTS = 20;
 
     private Nodes() {}
-
-    /** The shutdown modes of PostgreSQL. */
-    enum Mode {
-        FAST,
-        IMMEDIATE,
-        SMART
-    }
 
     interface Task {
         void run(Node node) throws IOException, InterruptedException;
@@ -109,37 +100,15 @@ final class Nodes {
         throw ToolException.failed("there is no free port from " + first, "Use a lower --port or --raft-port.");
     }
 
-    /** Creates a node that forms a cluster with all others when it is started. */
-    static void createMember(Sandbox sandbox, Node node) throws IOException, InterruptedException {
-        create(
-                sandbox,
-                node,
-                List.of("pgraft.initial_cluster="
-                        + sandbox.nodes().stream()
-                                .map(member -> member.name() + "=" + HOST + ":" + member.peerPort())
-                                .collect(Collectors.joining(","))));
-    }
-
-    /** Creates a node that waits until it is added to the cluster. */
-    static void createWaiting(Sandbox sandbox, Node node) throws IOException, InterruptedException {
-        create(
-                sandbox,
-                node,
-                List.of("pgraft.node_id=" + node.id(), "pgraft.address=" + HOST, "pgraft.port=" + node.peerPort()));
-    }
-
     /** Otherwise the lines for all roles would take precedence over the access rules of the cluster. */
-    private static void admitMembersFirst(Path file) throws IOException {
+    private static void admitSuperuserFirst(Path file) throws IOException {
         final List<String> lines = new ArrayList<>(Files.readAllLines(file));
-        lines.addAll(
-                0,
-                AccessRule.parse(lines).stream()
-                        .map(rule -> rule.text().replaceFirst("^([a-z]+ [a-z]+) all ", "$1 postgres "))
-                        .toList());
+        lines.add(0, "local all postgres trust");
         Files.write(file, lines);
     }
 
-    private static void create(Sandbox sandbox, Node node, List<String> identity)
+    /** Creates a node that forms a cluster with all others when it is started. */
+    static void create(Sandbox sandbox, Node node, LocalCredentials credentials)
             throws IOException, InterruptedException {
         final Path data = node.server().data();
         Programs.run(
@@ -153,7 +122,8 @@ final class Nodes {
                         "--auth-host=scram-sha-256",
                         "--pwfile=" + sandbox.directory().resolve("password"))
                 .orFail("initdb failed for " + node.name(), "Correct this problem, and repeat the command.");
-        admitMembersFirst(data.resolve("pg_hba.conf"));
+        admitSuperuserFirst(data.resolve("pg_hba.conf"));
+        credentials.setUp(data, node.name(), HOST);
         final List<String> settings = new ArrayList<>(List.of(
                 "listen_addresses=" + HOST,
                 "port=" + node.port(),
@@ -161,18 +131,18 @@ final class Nodes {
                 "cluster_name=" + node.name(),
                 "log_line_prefix=%m [%p] ",
                 "shared_preload_libraries=pgraft",
-                "pgraft.name=" + node.name()));
-        settings.addAll(identity);
-        final NodeCertificates certificates = new NodeCertificates(sandbox);
-        settings.addAll(NodeCertificates.SETTINGS);
-        certificates.installAuthorities(node);
-        certificates.installNew(node);
+                "pgraft.name=" + node.name(),
+                "pgraft.initial_cluster="
+                        + sandbox.nodes().stream()
+                                .map(member -> member.name() + "=" + HOST + ":" + member.peerPort())
+                                .collect(Collectors.joining(","))));
+
         settings.addAll(sandbox.settings());
         Files.write(
                 data.resolve("postgresql.conf"),
                 settings.stream()
-                        .map(setting ->
-                                setting.replace("\\", "\\\\").replace("'", "''").replaceFirst("=", " = '") + "'")
+                        .map(setting -> setting.split("=", 2))
+                        .map(setting -> ConfFile.line(setting[0], setting[1]))
                         .toList(),
                 StandardOpenOption.APPEND);
     }
@@ -213,50 +183,19 @@ final class Nodes {
         });
     }
 
-    /** Starts a server, and waits until it can be added. */
-    static NewMember startWaiting(Sandbox sandbox, Node node) throws IOException, InterruptedException {
-        start(sandbox, node);
-        // With failover, the server has no extension before it is a standby.
-        if (!sandbox.hasFailover()) {
-            awaitWorker(node);
-        } else if (!Wait.until(START_LIMIT, () -> Ports.responds(HOST, node.peerPort()))) {
-            throw notReady(node);
-        }
-        return new NewMember(node.id(), HOST, node.peerPort());
-    }
-
     static void awaitWorker(Node node) throws InterruptedException {
         final Row worker = Wait.value(
                         START_LIMIT,
                         () -> node.ask("SELECT worker_state, message FROM pgraft_node_status() WHERE worker_state IN"
                                 + " ('RUNNING', 'WAITING', 'ERROR')"))
-                .orElseThrow(() -> notReady(node));
+                .orElseThrow(
+                        () -> ToolException.failed(node.name() + " was not ready within 60 seconds", seeLog(node)));
         if (worker.text("worker_state").equals("ERROR")) {
             throw ToolException.failed(node.name() + ": " + worker.text("message"), "Run pgraft doctor.");
         }
     }
 
-    static void stop(Sandbox sandbox, Node node, Mode mode) throws IOException, InterruptedException {
-        if (node.isRunning()) {
-            final Programs.Result result = Programs.run(
-                    sandbox.installation().program("pg_ctl"),
-                    "stop",
-                    "--silent",
-                    "--pgdata=" + node.server().data(),
-                    "--mode=" + mode.name().toLowerCase(Locale.ROOT));
-            if (node.isRunning()) {
-                result.orFail(
-                        node.name() + " did not stop",
-                        "Try pgraft sandbox stop --mode immediate, or pgraft sandbox kill.");
-            }
-        }
-    }
-
-    private static ToolException notReady(Node node) {
-        return ToolException.failed(node.name() + " was not ready within 60 seconds", seeLog(node));
-    }
-
-    static String seeLog(Node node) {
+    private static String seeLog(Node node) {
         return "See pgraft sandbox logs " + node.name() + ".";
     }
 

@@ -7,9 +7,10 @@ import picocli.CommandLine.Command;
         header = "Run a cluster on this machine, for tests and development.",
         description = {
             "A sandbox is one directory. It contains cluster.conf, the sockets in run, and for each node a data"
-                    + " directory (n1), a pgraft directory (n1.pgraft) and a server log (n1.log). The file"
+                    + " directory (n1), a pgraft directory (n1.pgraft), credentials (n1.credentials)"
+                    + " and a server log (n1.log). The file"
                     + " password is for TCP connections of the user postgres.",
-            "A NODE is a name (n2) or an id (2), or with failover the word primary. Commands such as status and"
+            "A NODE is a name (n2) or an id (2), or with failover the word primary. Commands such as status, remove and"
                     + " switchover also accept --dir."
         },
         subcommands = {
@@ -19,11 +20,6 @@ import picocli.CommandLine.Command;
             Lifecycle.Restart.class,
             Lifecycle.Kill.class,
             Inspection.Status.class,
-            Membership.Add.class,
-            Membership.Remove.class,
-            Membership.Replace.class,
-            Creation.Restore.class,
-            Renewal.class,
             Inspection.Psql.class,
             Inspection.Logs.class,
             Creation.Destroy.class

@@ -1,7 +1,7 @@
 package org.pgraft.tool.setup;
 
-import static org.pgraft.config.AccessRule.DATABASE;
-import static org.pgraft.config.AccessRule.parse;
+import static org.pgraft.shared.postgres.AccessRule.DATABASE;
+import static org.pgraft.shared.postgres.AccessRule.parse;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.pgraft.config.AccessRule;
+import org.pgraft.shared.postgres.AccessRule;
 import org.pgraft.tool.config.ConfigText;
 
 /**

@@ -9,6 +9,9 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.TestedConnections;
 import org.pgraft.tool.sql.Session;
@@ -48,8 +51,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
 
     /** Returns false if there are enough members, but too few are ready. */
     private boolean promote(Session session) {
-        final List<Member> members = Member.all(session);
-        final List<Member> learners = Member.toPromote(members);
+        final List<Member> members = Members.measured(session);
+        final List<Member> learners = toPromote(members);
         for (Member learner : learners) {
             session.rows("SELECT pgraft_add_node($1, $2, $3)", learner.id(), learner.host(), learner.port());
             out.progress(learner.name() + " has a vote");
@@ -57,6 +60,17 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         return members.size() < 3
                 || !learners.isEmpty()
                 || members.stream().anyMatch(member -> member.id() == node.id() && member.votes());
+    }
+
+    /**
+     * The learners that get their votes now. Two voters would both be needed for a majority. So the second member gets
+     * its vote together with the third.
+     */
+    private static List<Member> toPromote(List<Member> members) {
+        final List<Member> ready = members.stream()
+                .filter(member -> !member.votes() && member.isReady())
+                .toList();
+        return members.stream().filter(Member::votes).count() + ready.size() >= 3 ? ready : List.of();
     }
 
     private void awaitPeerPort() throws IOException, InterruptedException {
@@ -69,8 +83,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     }
 
     private void add(Session session) {
-        final List<Member> members = Member.all(session);
-        if (members.stream().anyMatch(member -> member.name().equals(node.name()) && member.id() != node.id())) {
+        final List<Member> members = Members.measured(session);
+        if (members.stream().anyMatch(member -> member.serverName().equals(node.name()) && member.id() != node.id())) {
             throw ToolException.failed(
                     "another server has joined as " + node.name() + " meanwhile",
                     "Repeat the command with another --name.");
@@ -87,19 +101,15 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     private Member await(Predicate<Member> wanted) throws InterruptedException {
         long worked = System.nanoTime();
         while (true) {
-            final Member own = primary.ask(Member::all).stream()
+            final Member own = primary.ask(Members::measured).stream()
                     .filter(member -> member.id() == node.id())
                     .findAny()
                     .orElse(null);
             if (own != null && wanted.test(own)) {
                 return own;
             }
-            if (own != null
-                    && own.healthy()
-                    && own.detail() != null
-                    && !own.state().equals("unreachable")) {
-                // Of percentages, only the tens.
-                out.progress(node.name() + ": " + own.detail().replaceFirst("\\d %$", "0 %"));
+            if (own != null && own.healthy() && own.detail() != null && !own.is(State.UNREACHABLE)) {
+                out.progress(node.name() + ": " + own.activity());
             }
             if (own != null && own.healthy() && own.hint() == null) {
                 worked = System.nanoTime();
@@ -116,7 +126,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
 
     /** The leader cannot distinguish a server that is down from one that does not reach it. */
     private String hint(Member own) {
-        if (own != null && own.state().equals("unreachable") && service.isRunning()) {
+        if (own != null && own.is(State.UNREACHABLE) && service.isRunning()) {
             return "PostgreSQL runs, but the leader does not hear from it. Check the addresses in pgraft status, and"
                     + " open the peer ports in both directions. See also " + service.logName() + ".";
         }

@@ -20,14 +20,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.pgraft.config.AccessRule;
-import org.pgraft.config.Sharing;
-import org.pgraft.credentials.Roles;
-import org.pgraft.disk.DurableFile;
-import org.pgraft.failover.offline.ServerFiles;
+import org.pgraft.shared.credentials.Roles;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.AccessRule;
+import org.pgraft.shared.postgres.ConfFile;
+import org.pgraft.shared.postgres.Sharing;
+import org.pgraft.shared.postgres.UpgradeFiles;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.config.ConfigText;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
 
@@ -156,7 +156,7 @@ final class ConfigFiles {
     /** All settings, in the order in which PostgreSQL reads them. */
     List<Setting> settings() throws IOException {
         return places().stream()
-                .flatMap(place -> ConfigText.setting(decode(text(place)))
+                .flatMap(place -> ConfFile.setting(decode(text(place)))
                         .map(found -> new Setting(place.file(), found.getKey(), found.getValue()))
                         .stream())
                 .toList();
@@ -225,8 +225,8 @@ final class ConfigFiles {
     /** The defaults that an upgrade has changed, unless a file replaces them. Without pgraft, they have no effect. */
     Map<String, String> upgradeDefaults() throws IOException {
         final Map<String, String> defaults = new TreeMap<>();
-        for (String line : read(auto.resolveSibling(ServerFiles.DEFAULTS))) {
-            ConfigText.setting(decode(line)).ifPresent(found -> defaults.put(found.getKey(), found.getValue()));
+        for (String line : read(auto.resolveSibling(UpgradeFiles.DEFAULTS))) {
+            ConfFile.setting(decode(line)).ifPresent(found -> defaults.put(found.getKey(), found.getValue()));
         }
         defaults.keySet().removeAll(values(setting -> true).keySet());
         return defaults;
@@ -401,6 +401,6 @@ final class ConfigFiles {
     }
 
     private static String line(String name, String value) {
-        return new String((name + " = " + ConfigText.quote(value)).getBytes(StandardCharsets.UTF_8), BYTES);
+        return new String(ConfFile.line(name, value).getBytes(StandardCharsets.UTF_8), BYTES);
     }
 }

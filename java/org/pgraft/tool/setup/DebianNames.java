@@ -6,12 +6,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import org.pgraft.config.DebianCluster;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.DebianCluster;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
@@ -23,10 +25,6 @@ import org.pgraft.tool.sql.Session;
 /** The last part of an upgrade on Debian: root renames the server of each machine, such as 17/main to 18/main. */
 public record DebianNames(long release, Output out, Confirmation confirmation) {
     private static final String UNUSED = "manual # set by pgraft upgrade, which has found no data in this server\n";
-
-    static boolean isMisnamed(String detail) {
-        return detail != null && detail.contains(DebianCluster.MISNAMED);
-    }
 
     /** Renames a server that an operator or an interrupted command has stopped. This needs no connection. */
     public void renameStopped(Target target) throws IOException, InterruptedException {
@@ -169,8 +167,8 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
      * @param before the last result. These members remain while they restart
      */
     public static List<String> remaining(Session session, List<String> before) {
-        return Member.all(session).stream()
-                .filter(member -> isMisnamed(member.detail()) || (before.contains(member.name()) && !member.isReady()))
+        return Members.measured(session).stream()
+                .filter(member -> member.isMisnamed() || (before.contains(member.name()) && !member.isReady()))
                 .map(Member::name)
                 .toList();
     }

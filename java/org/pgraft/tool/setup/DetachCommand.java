@@ -13,7 +13,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
@@ -48,11 +49,7 @@ public final class DetachCommand implements Action {
 
         final Path file = copy.data().resolve("postgresql.auto.conf");
         final List<String> lines = settings(copy).entrySet().stream()
-                .map(setting -> setting.getKey() + " = '"
-                        + setting.getValue()
-                                .replace("\\", "\\\\")
-                                .replace("'", "''")
-                                .replace("\n", "\\n") + "'")
+                .map(setting -> ConfFile.line(setting.getKey(), setting.getValue()))
                 .toList();
         final List<Path> obsolete = filesOfMember(copy.data());
         final List<String> changes = new ArrayList<>(List.of("add to " + file + ":"));

@@ -9,15 +9,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.pgraft.config.HostPort;
-import org.pgraft.credentials.CredentialsDirectory;
-import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.shared.credentials.CredentialsDirectory;
+import org.pgraft.shared.credentials.SharedCredentials;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Ports;
@@ -97,7 +99,7 @@ public final class JoinCommand implements Action {
             }
             checkData(machine, primary);
         }
-        final List<Member> members = primary.ask(Member::all);
+        final List<Member> members = primary.ask(Members::measured);
         final Plan plan = new Plan();
         final Node node;
         if (earlier.isPresent() && continues(earlier.get(), machine, members)) {
@@ -109,6 +111,9 @@ public final class JoinCommand implements Action {
         } else {
             final boolean onlyVotes =
                     witness || machine.node().filter(Node::witness).isPresent();
+            if (earlier.isPresent() && !onlyVotes) {
+                MachineRequirements.checkAgain(machine.server().endpoint(), primary);
+            }
             final JoinConnections connections = new JoinConnections(primary::rows, login, contact.host(), onlyVotes);
             node = newNode(machine, shared.clusterId(), members, connections, primary);
             planReplacement(plan, members, primary);
@@ -211,7 +216,7 @@ public final class JoinCommand implements Action {
                 && machine.files().isMember()
                 && members.stream()
                         .anyMatch(member -> member.id() == node.id()
-                                && (!member.isGone() || !member.name().equals(replace)));
+                                && (!member.isGone() || !member.serverName().equals(replace)));
     }
 
     private Node newNode(
@@ -223,12 +228,12 @@ public final class JoinCommand implements Action {
         final int port = options.port(earlier, host);
         connections.requireOutgoing();
         for (Member member : members) {
-            if (!member.name().equals(replace)
-                    && (member.name().equals(name) || (member.host().equals(host) && member.port() == port))) {
+            if (!member.serverName().equals(replace)
+                    && (member.serverName().equals(name) || (member.host().equals(host) && member.port() == port))) {
                 throw ToolException.failed(
-                        "the cluster already has a member " + member.name() + " at "
+                        "the cluster already has a member " + member.serverName() + " at "
                                 + HostPort.format(member.host(), member.port()),
-                        "If its machine is lost or reinstalled, add --replace " + member.name()
+                        "If its machine is lost or reinstalled, add --replace " + member.serverName()
                                 + ". Otherwise, choose another --name.");
             }
         }
@@ -243,12 +248,13 @@ public final class JoinCommand implements Action {
         if (replace == null) {
             return;
         }
-        final Optional<Member> old =
-                members.stream().filter(member -> member.name().equals(replace)).findAny();
+        final Optional<Member> old = members.stream()
+                .filter(member -> member.serverName().equals(replace))
+                .findAny();
         if (old.isEmpty()) {
             // An interrupted command can have removed it.
             plan.note("warning: there is no member " + replace + ", so none is removed; the members are "
-                    + members.stream().map(Member::name).collect(Collectors.joining(", ")));
+                    + members.stream().map(Member::serverName).collect(Collectors.joining(", ")));
             return;
         }
         if (!old.get().isGone()) {

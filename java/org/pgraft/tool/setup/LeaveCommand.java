@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
@@ -17,6 +17,8 @@ import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 import org.pgraft.tool.sql.Session;
@@ -97,7 +99,7 @@ public final class LeaveCommand implements Action {
                 session.rows("BEGIN");
                 // An interrupted init may not have created it. The end of the session undoes this.
                 session.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");
-                members = Member.all(session);
+                members = Members.measured(session);
             } catch (ToolException e) {
                 throw e.withHint(
                         "Start the servers. If the cluster no longer exists, or has removed this member, use --force.");

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import org.pgraft.credentials.CredentialsDirectory;
-import org.pgraft.credentials.Generation;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.credentials.CredentialsDirectory;
+import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
@@ -55,15 +55,23 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     }
 
     Node member() {
-        return node.orElseThrow(() -> ToolException.failed(
+        return node.orElseThrow(Machine::notSetUp);
+    }
+
+    static ToolException notSetUp() {
+        return ToolException.failed(
                 "neither pgraft init nor pgraft join has set up this server",
-                "Run this command on a machine where one of them has."));
+                "Run this command on a machine where one of them has.");
+    }
+
+    boolean usesCredentials() throws IOException, InterruptedException {
+        return !server.setting("pgraft.credentials_dir").isEmpty();
     }
 
     /** Fails if an operator has configured pgraft on this server. */
-    void refuseOwnSettings() throws IOException {
+    void refuseOwnSettings() throws IOException, InterruptedException {
         if (node.isEmpty() && files.hasMemberData() && files.isMember()) {
-            if (Files.exists(credentials.shared())) {
+            if (Files.exists(credentials.shared()) && !usesCredentials()) {
                 throw ToolException.failed(
                         "postgresql.conf no longer includes the settings of this member",
                         "Add the line include_if_exists = 'pgraft.conf', on Debian include_dir = 'conf.d', and repeat"
@@ -71,7 +79,8 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
             }
             throw ToolException.failed(
                     "this server is a member of a cluster that was set up by settings",
-                    "Add servers to it with pgraft add, or first remove pgraft as the guide \"Uninstall\" describes.");
+                    "Add servers to it with pgraft_add_node(), or first remove pgraft as the guide"
+                            + " \"Uninstall\" describes.");
         }
     }
 

@@ -7,10 +7,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.pgraft.requirements.Missing;
-import org.pgraft.requirements.Requirements;
+import org.pgraft.shared.postgres.Missing;
+import org.pgraft.shared.postgres.Preloads;
+import org.pgraft.shared.postgres.Requirements;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -27,6 +29,7 @@ final class MachineRequirements {
     private final Endpoint own;
     private final Endpoint primary;
     private final String libraryPath;
+    private final Preloads preloads;
     private final Set<String> tested = new HashSet<>();
     private final List<Missing> missing = new ArrayList<>();
 
@@ -36,6 +39,10 @@ final class MachineRequirements {
         this.primary = primary.endpoint().with("application_name", "pgraft check");
         // The configuration of the cluster can replace this setting.
         libraryPath = own.text("SHOW dynamic_library_path") + ":$libdir:" + primary.text("SHOW dynamic_library_path");
+        // If the cluster has a value, the server gets it when it joins.
+        preloads = ClusterConfig.read(primary).values().containsKey("shared_preload_libraries")
+                ? Preloads.NONE
+                : Preloads.parse(primary.text("SHOW shared_preload_libraries"));
     }
 
     /** Refuses a server that lacks something essential that the primary has, and warns of the rest. */
@@ -59,6 +66,22 @@ final class MachineRequirements {
         }
     }
 
+    /**
+     * The same for a server that was a member, or has begun to join. It may be unable to start before it has joined.
+     */
+    static void checkAgain(Endpoint own, Primary primary) throws InterruptedException {
+        final Session session;
+        try {
+            session = Session.open(own);
+        } catch (ToolException e) {
+            Output.warn("this server checks its locales and libraries only when it has joined: " + e.getMessage());
+            return;
+        }
+        try (session) {
+            check(session.unfenced(), primary);
+        }
+    }
+
     private List<Missing> find(Session session) {
         final List<Row> logins = session.rows(Requirements.OF_LOGINS + LIMIT);
         logins.forEach(this::test);
@@ -73,7 +96,7 @@ final class MachineRequirements {
     private List<Row> requirementsOf(String database) {
         try (Session session = Session.open(primary.with("dbname", database))) {
             session.rows("SET statement_timeout = '4s'");
-            return session.rows(Requirements.OF_DATABASE + LIMIT);
+            return session.rows(Requirements.ofDatabase(preloads) + LIMIT);
         } catch (ToolException e) {
             Output.warn(Missing.unchecked(database, e.getMessage()));
             return List.of();

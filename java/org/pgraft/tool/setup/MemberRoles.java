@@ -6,9 +6,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import org.pgraft.credentials.Generation;
-import org.pgraft.credentials.RoleScripts;
-import org.pgraft.credentials.Roles;
+import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.credentials.RoleScripts;
+import org.pgraft.shared.credentials.Roles;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
@@ -24,10 +24,6 @@ import org.pgraft.tool.sql.Session;
 record MemberRoles(Session session) {
     static final String GROUP = Roles.MEMBERS;
 
-    /** The password identifies the server, so no certificate is verified, whatever the user's files contain. */
-    static final String SECURITY =
-            "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/nonexistent";
-
     private static final String ROLES = "FROM pg_roles WHERE " + RoleScripts.RESERVED;
 
     /** Sessions outlive their role. */
@@ -38,7 +34,7 @@ record MemberRoles(Session session) {
 
     /** Complete it with {@link Endpoint#at}. */
     static Endpoint login(String role, String password) {
-        return Endpoint.parse(SECURITY)
+        return Endpoint.parse(Roles.SECURITY)
                 .with("dbname", "postgres")
                 .with("user", role)
                 .with("password", password);

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import org.pgraft.config.HostPort;
-import org.pgraft.credentials.Generation;
+import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 
@@ -20,9 +20,10 @@ record Node(String clusterId, int id, String name, String host, int port, boolea
         return "pgraft-" + Generation.random(4);
     }
 
-    /** Empty unless this tool has configured the server. */
+    /** Empty unless init or join has configured the server. A sandbox and a container have only credentials. */
     static Optional<Node> of(LocalServer server) throws IOException, InterruptedException {
         return server.setting("pgraft.credentials_dir").isEmpty()
+                        || server.setting("pgraft.node_id").isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Node(
                         server.setting("pgraft.cluster_id"),

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Optional;
-import org.pgraft.config.HostPort;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.Addresses;

@@ -2,18 +2,16 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.ControlData;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.Programs;
 
 /** The settings that a former member needs to start without pgraft, which has raised them only in memory. */
 final class RecoverySettings {
-    private static final Pattern SETTING = Pattern.compile("(?m)^(wal_level|max_[a-z_]+) setting: *(\\w+)$");
 
     private RecoverySettings() {}
 
@@ -24,10 +22,7 @@ final class RecoverySettings {
                 .orFail(
                         "cannot read the control file in " + server.data(),
                         "Check that the data directory is complete.");
-        final Map<String, String> settings = new LinkedHashMap<>();
-        SETTING.matcher(control)
-                .results()
-                .forEach(line -> settings.put(line.group(1).replace("_xact", "_transaction"), line.group(2)));
+        final Map<String, String> settings = new ControlData(control.lines().toList()).settings();
         final long slots = DurableFile.list(server.data().resolve("pg_replslot")).stream()
                 .filter(slot -> !isOfMember(slot))
                 .count();

@@ -7,6 +7,8 @@ import java.util.function.BiPredicate;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.FaultTolerance;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 import org.pgraft.tool.machine.Target;
@@ -68,7 +70,7 @@ final class RenamingTurn {
 
     /** With fewer than three votes, the time never gets better. */
     private boolean canSpare(Session session) {
-        final List<Member> members = Member.all(session);
+        final List<Member> members = Members.measured(session);
         for (Member member : members) {
             if (!member.isReady() && !member.isGone()) {
                 return waitFor(member.name() + " is not ready.");
@@ -87,7 +89,7 @@ final class RenamingTurn {
     /** Returns when the server works under its new name. */
     void end(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
-            if (!self.isReady() || DebianNames.isMisnamed(self.detail())) {
+            if (!self.isReady() || self.isMisnamed()) {
                 return waitFor(self.name() + " is not ready.");
             }
             release(session);
@@ -114,7 +116,7 @@ final class RenamingTurn {
         long deadline = System.nanoTime() + Primary.PATIENCE.toNanos();
         while (true) {
             try (Session session = Target.at(server.data()).connect()) {
-                final Member self = Member.all(session).stream()
+                final Member self = Members.measured(session).stream()
                         .filter(member -> member.id() == node)
                         .findAny()
                         .orElseThrow(() -> ToolException.failed(

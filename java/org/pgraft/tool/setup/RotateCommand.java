@@ -8,14 +8,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.pgraft.credentials.Generation;
-import org.pgraft.credentials.SharedCredentials;
+import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.credentials.SharedCredentials;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -49,7 +52,10 @@ public final class RotateCommand implements Action {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         machine = server.machine().settled();
-        if (machine.member().witness()) {
+        if (!machine.usesCredentials()) {
+            throw Machine.notSetUp();
+        }
+        if (machine.node().filter(Node::witness).isPresent()) {
             throw ToolException.usage(
                     "a witness cannot replace the credentials", "Run this command on another member.");
         }
@@ -62,7 +68,7 @@ public final class RotateCommand implements Action {
                 .map(row -> row.text("member"))
                 .toList();
         // Only now has the leader noticed a member that has just failed.
-        final List<Member> members = machine.primary().ask(Member::all);
+        final List<Member> members = machine.primary().ask(Members::measured);
         checkMajority(members, off);
 
         final Plan plan = new Plan();
@@ -73,7 +79,7 @@ public final class RotateCommand implements Action {
         off.forEach(name -> plan.note(
                 "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
         members.stream()
-                .filter(member -> member.state().equals("copying"))
+                .filter(member -> member.is(State.COPYING))
                 .forEach(member -> plan.note("warning: " + member.name()
                         + " must begin its copy again; if pgraft join runs there, repeat it"));
         if (plan.carryOut(out, confirmation, "Replace the credentials?")) {
@@ -84,8 +90,9 @@ public final class RotateCommand implements Action {
 
     private static void checkMajority(List<Member> members, List<String> off) {
         final List<Member> voters = members.stream().filter(Member::votes).toList();
-        final List<Member> missing =
-                voters.stream().filter(member -> off.contains(member.name())).toList();
+        final List<Member> missing = voters.stream()
+                .filter(member -> off.contains(member.serverName()))
+                .toList();
         if (2 * missing.size() >= voters.size() || missing.stream().anyMatch(Member::healthy)) {
             throw ToolException.notAccepted(
                     "the cluster needs " + String.join(", ", off)

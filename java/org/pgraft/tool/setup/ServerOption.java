@@ -2,7 +2,7 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import org.pgraft.credentials.CredentialsDirectory;
+import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
 import org.pgraft.tool.machine.RootHelper;

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.pgraft.config.HostPort;
-import org.pgraft.credentials.CredentialsDirectory;
-import org.pgraft.credentials.ImageCertificate;
-import org.pgraft.credentials.SharedCredentials;
-import org.pgraft.disk.DurableFile;
+import org.pgraft.shared.credentials.CredentialsDirectory;
+import org.pgraft.shared.credentials.ImageCertificate;
+import org.pgraft.shared.credentials.SharedCredentials;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
@@ -43,9 +43,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
                             + credentials.path(),
                     () -> {
                         machine.createDirectories();
-                        credentials.write(shared);
-                        credentials.derive(shared);
-                        credentials.certify(node.name(), node.host());
+                        credentials.install(shared, node.name(), node.host());
                     });
         }
         service.planSettings(plan);
@@ -98,17 +96,10 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         final CredentialsDirectory credentials = machine.credentials();
         final String certificate = credentials.certificate().toString();
         final Map<String, String> settings = node.settings();
-        settings.put("pgraft.credentials_dir", credentials.path().toString());
-        settings.put("pgraft.tls_enabled", "on");
-        settings.put("pgraft.tls_cert_file", certificate);
-        settings.put("pgraft.tls_key_file", certificate);
-        settings.put("pgraft.tls_ca_file", credentials.authorities().toString());
+        settings.putAll(credentials.settings());
         if (machine.node().isEmpty()) {
             settings.put("pgraft.tls_allowed_names", "");
-            settings.put(
-                    "pgraft.replication_options",
-                    "passfile=" + credentials.passwords().toString().replaceAll("[\\s\\\\']", "\\\\$0") + " "
-                            + MemberRoles.SECURITY);
+            settings.put("pgraft.replication_options", credentials.replicationOptions());
         }
         if (statusPage) {
             settings.putAll(statusPageSettings());

@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.pgraft.shared.postgres.SessionSettings;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -33,30 +34,20 @@ public final class Session implements AutoCloseable {
     /** The SQLSTATE of a call of pgraft on a server that has not received the extension yet. */
     public static final String UNDEFINED_FUNCTION = "42883";
 
-    private static final String OPTIONS = "-c "
-            + String.join(
-                    " -c ",
-                    "search_path=pg_catalog,pg_temp",
-                    "role=none",
-                    "standard_conforming_strings=on",
-                    "array_nulls=on",
-                    "quote_all_identifiers=off",
-                    "exit_on_error=off",
-                    "statement_timeout=0",
-                    "lock_timeout=0",
-                    "idle_session_timeout=0",
-                    "idle_in_transaction_session_timeout=0",
-                    "default_transaction_read_only=off",
-                    "default_transaction_isolation=read\\ committed",
-                    "synchronous_commit=on",
-                    "DateStyle=ISO",
-                    "IntervalStyle=postgres",
-                    "extra_float_digits=1",
-                    "jit=off",
-                    "max_parallel_workers_per_gather=0",
-                    "temp_tablespaces=",
-                    "local_preload_libraries=",
-                    "client_min_messages=error");
+    private static final String OPTIONS = SessionSettings.options(List.of(
+            "quote_all_identifiers=off",
+            "synchronous_commit=on",
+            "DateStyle=ISO",
+            "IntervalStyle=postgres",
+            "extra_float_digits=1",
+            "plpgsql.extra_errors=none",
+            "plpgsql.extra_warnings=none"));
+
+    /** Each release adds settings, so no list is complete. The time zone remains, because operators enter times. */
+    private static final String OTHER_DEFAULTS = """
+            SELECT format('SET %s = %L', name, boot_val) AS statement FROM pg_settings
+             WHERE source = 'database' AND context = 'user' AND boot_val IS NOT NULL AND name <> 'TimeZone'
+            """;
 
     /** Time for the server to report that its own limit has passed. */
     private static final Duration MARGIN = Duration.ofSeconds(2);
@@ -107,10 +98,10 @@ public final class Session implements AutoCloseable {
             } catch (ToolException ended) {
                 session.close();
                 // The limit can be too short even for that statement.
-                return logIn(endpoint, OPTIONS + " -c transaction_timeout=0").withWarnings();
+                return logIn(endpoint, OPTIONS + " -c transaction_timeout=0").prepared();
             }
         }
-        return session.withWarnings();
+        return session.prepared();
     }
 
     private static Session logIn(Endpoint endpoint, String options) {
@@ -137,9 +128,12 @@ public final class Session implements AutoCloseable {
         return session;
     }
 
-    /** Warnings during the login could contain text of the owner of the database. */
-    private Session withWarnings() {
+    private Session prepared() {
         try {
+            if (isSuperuser()) {
+                rows(OTHER_DEFAULTS).forEach(row -> rows(row.text("statement")));
+            }
+            // Earlier warnings could contain text of the owner of the database.
             rows("SET client_min_messages = warning");
             return this;
         } catch (ToolException e) {

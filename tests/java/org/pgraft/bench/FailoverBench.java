@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FalseAlarm;
+import org.pgraft.harness.JoinedCluster;
 import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.MergedLog;
 import org.pgraft.harness.PatroniCluster;
@@ -40,13 +41,13 @@ final class FailoverBench {
 
     /** Starts a cluster with additional settings, and closes it after the measurement. */
     void measure(Map<String, String> settings, Measurement<FailoverCluster> measurement) throws Exception {
-        measure(FailoverCluster.started(all(settings)), measurement);
+        measure(JoinedCluster.formed(all(settings)), measurement);
     }
 
     /** As above, with a cluster that supports each {@link FalseAlarm}. */
     void measureWithFaultyDisks(Map<String, String> settings, Measurement<FailoverCluster> measurement)
             throws Exception {
-        measure(FalseAlarm.startCluster(all(settings)), measurement);
+        measure(FalseAlarm.start(JoinedCluster.installed(3, all(settings))), measurement);
     }
 
     /** As above, with several clusters of Patroni instead of pgraft. */

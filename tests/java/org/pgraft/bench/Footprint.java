@@ -11,6 +11,7 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.JoinedCluster;
 import org.pgraft.harness.ProcessUsage;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
@@ -36,7 +37,7 @@ final class Footprint {
     Plot run() throws Exception {
         Map<String, List<double[]>> memory = new LinkedHashMap<>();
         try (TestCluster cluster = TestCluster.started(3, bench.settings())) {
-            FailoverCluster database = FailoverCluster.started(bench.settings());
+            FailoverCluster database = JoinedCluster.formed(bench.settings());
             Sampling ours = new Sampling(() -> largest(workers(cluster)));
             // The JVM compiles periodic tasks only after about two hundred runs.
             try (TestCluster servers = database.cluster()) {

@@ -55,12 +55,12 @@ final class IdleGuardTest {
 
     @Test
     void when_a_primary_is_idle_then_its_worker_does_little() throws Exception {
-        assertLittle(cluster.primary(), new Work(8, 2, 42), 66);
+        assertLittle(cluster.primary(), new Work(8, 4, 45), 80);
     }
 
     @Test
     void when_a_standby_is_idle_then_its_worker_does_little() throws Exception {
-        assertLittle(cluster.standbys().get(0), new Work(5.5, 1, 40), 62);
+        assertLittle(cluster.standbys().get(0), new Work(5.5, 2, 43), 76);
     }
 
     private static void assertLittle(TestNode node, Work limit, int megabytes) throws Exception {

@@ -6,7 +6,7 @@ import java.util.List;
 import org.pgraft.harness.Certificates;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** Measures the cost of TLS between members: the same puts on a cluster with TLS and on one without it. */
 final class TlsCost {

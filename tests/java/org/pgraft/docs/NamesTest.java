@@ -32,7 +32,7 @@ final class NamesTest {
     private static final Pattern MAKE =
             Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
     private static final Pattern PATH =
-            Pattern.compile("(?<![\\w./…-])(?:scripts|tools|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
+            Pattern.compile("(?<![\\w./…-])(?:scripts|packaging|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
     /** The words after "pgraft". */
     private static final String CALL = "(?<![\\w/.-])pgraft ([a-z-][^`\n|;&#]*)";
     /** Words that follow the name of the project in messages. */
@@ -125,7 +125,7 @@ final class NamesTest {
     void when_a_page_names_an_option_then_it_exists() {
         check(Pattern.compile(TYPED + "make [^`\n#]*"), 40, call -> {
             String makefile = read(Path.of("Makefile"));
-            String environment = read(Path.of("scripts/cluster_tests"));
+            String environment = read(Path.of("tests/with_servers"));
             return Pattern.compile("\\b([A-Z_]+)=")
                     .matcher(call.group())
                     .results()

@@ -3,6 +3,7 @@ package org.pgraft.faults;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.TestNode;
 
 /**
@@ -17,19 +18,25 @@ public final class NameServer {
     }
 
     /** Installs the name server for nodes that have not been started yet. */
-    public static NameServer install(List<TestNode> nodes) throws IOException {
+    public static NameServer install(FailoverCluster cluster) throws IOException {
+        List<TestNode> nodes = cluster.nodes();
         String members = nodes.stream()
-                .map(node -> node.name() + "=" + node.host().address().replace('.', '-') + ".example.com:"
-                        + node.host().raftPort())
+                .map(node ->
+                        node.name() + "=" + hostName(node) + ":" + node.host().raftPort())
                 .collect(Collectors.joining(","));
         for (TestNode node : nodes) {
             String library = node.compile("tests/faults/network/names.c", "names.so", "-shared", "-fPIC", "-ldl");
             node.setEnvironment(List.of("LD_PRELOAD=" + library, "NAMES_OUTAGE=" + outage(node)));
             node.set("pgraft.initial_cluster", members);
+            cluster.certify(node, hostName(node));
             // otherwise, the JVM remembers names for 30 seconds
             node.set("pgraft.jvm_options", "-Dsun.net.inetaddr.ttl=0");
         }
         return new NameServer(nodes);
+    }
+
+    private static String hostName(TestNode node) {
+        return node.host().address().replace('.', '-') + ".example.com";
     }
 
     private static String outage(TestNode node) {

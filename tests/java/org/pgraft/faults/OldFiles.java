@@ -2,10 +2,10 @@ package org.pgraft.faults;
 
 import java.nio.ByteBuffer;
 import java.util.Base64;
-import org.pgraft.command.WireReader;
-import org.pgraft.failover.FlushedWal;
+import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.TestNode;
+import org.pgraft.node.protocol.WireReader;
 
 /** A copy of the files of a server. It can be put back later, so that the server goes back in time. */
 public final class OldFiles {
@@ -85,7 +85,7 @@ public final class OldFiles {
                     .text();
             WireReader in =
                     new WireReader(ByteBuffer.wrap(Base64.getMimeDecoder().decode(file)), "file");
-            return FlushedWal.decode(in.bytes()).of(server.number()).position() >= position;
+            return FlushedWal.decode(in.bytes()).of(server.id()).position() >= position;
         });
     }
 

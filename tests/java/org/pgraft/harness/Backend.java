@@ -18,7 +18,7 @@ public interface Backend extends AutoCloseable {
 
     /**
      * Opens the backend that the system property {@code pgraft.test.backend} selects: {@code containers},
-     * {@code namespaces} or {@code local}. It is set by scripts/cluster_tests.
+     * {@code namespaces} or {@code local}. It is set by tests/with_servers.
      *
      * @param build the binaries that the servers run; containers use their own
      */

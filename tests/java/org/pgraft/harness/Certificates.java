@@ -2,7 +2,7 @@ package org.pgraft.harness;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import org.pgraft.tls.TestAuthority;
+import org.pgraft.node.tls.TestAuthority;
 
 /** Installs TLS certificates in nodes. They take effect at the next start or reload. */
 public final class Certificates {

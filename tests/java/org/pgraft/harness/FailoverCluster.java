@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,8 @@ import java.util.stream.Collectors;
 /**
  * Servers with {@code pgraft.failover = on}: one is the primary, the others are its standbys. {@link #cluster} provides
  * what all clusters have in common, for example network faults.
+ *
+ * <p>The servers have {@link MemberCredentials}, unless the test is {@link SetUpBySettings}.
  */
 public class FailoverCluster {
     /** What the servers contain before the first start. */
@@ -36,8 +39,16 @@ public class FailoverCluster {
     /** Servers that were stopped or killed. A server that restarts in place is not one of them. */
     private final Set<TestNode> down = ConcurrentHashMap.newKeySet();
 
+    /** Empty if the servers have none, or get them from the program pgraft. */
+    private final Optional<MemberCredentials> credentials;
+
     FailoverCluster(TestCluster cluster) {
+        this(cluster, Optional.empty());
+    }
+
+    private FailoverCluster(TestCluster cluster, Optional<MemberCredentials> credentials) {
         this.cluster = cluster;
+        this.credentials = credentials;
     }
 
     /** Starts three servers with copies of the same data, and waits until each of them may fail. */
@@ -55,16 +66,21 @@ public class FailoverCluster {
     /** Starts all servers, and waits until each of them may fail. */
     public void form() throws Exception {
         try {
-            startAll();
-            awaitStreaming();
-            try (Session session = connect()) {
-                session.run("CREATE EXTENSION pgraft");
-            }
+            startFirstTime();
             awaitRecordedQuorum();
             awaitReplay();
         } catch (Exception | Error e) {
             cluster.closeAfterFailure(e);
             throw e;
+        }
+    }
+
+    /** Makes the servers members of one cluster that has the extension. */
+    void startFirstTime() throws Exception {
+        startAll();
+        awaitStreaming();
+        try (Session session = connect()) {
+            session.run("CREATE EXTENSION pgraft");
         }
     }
 
@@ -78,8 +94,10 @@ public class FailoverCluster {
             throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("pgraft.failover", "on"));
         all.putAll(settings);
+        Optional<MemberCredentials> credentials =
+                SetUpBySettings.Scope.isActive() ? Optional.empty() : Optional.of(MemberCredentials.create());
         List<String> templates = new ArrayList<>();
-        return new FailoverCluster(TestCluster.prepared(size, all, build, node -> {
+        TestCluster servers = TestCluster.prepared(size, all, build, node -> {
             if (data == Data.SEPARATE) {
                 node.init(List.of());
                 return;
@@ -92,15 +110,26 @@ public class FailoverCluster {
                                 : List.of(templates.get(0), TestNode.INITIALIZED));
                 templates.add(node.data());
             }
-        }));
+        });
+        credentials.ifPresent(shared -> servers.nodes().forEach(shared::install));
+        return new FailoverCluster(servers, credentials);
+    }
+
+    private void initialize(TestNode node) {
+        node.init(List.of());
+        credentials.ifPresent(shared -> shared.install(node));
+    }
+
+    /** Gives a stopped server a certificate for a host name instead of its address. */
+    public void certify(TestNode node, String host) {
+        credentials.ifPresent(shared -> shared.write(node, host));
     }
 
     /** Creates and starts another server, which has no data and waits to be added. */
     public TestNode startAnother(Map<String, String> settings) throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("pgraft.failover", "on"));
         all.putAll(settings);
-        TestNode another =
-                cluster.createNamed(1, all, node -> node.init(List.of())).get(0);
+        TestNode another = cluster.createNamed(1, all, this::initialize).get(0);
         another.startServer();
         return another;
     }
@@ -183,6 +212,7 @@ public class FailoverCluster {
         properties.setProperty("hostRecheckSeconds", "0");
         properties.setProperty("connectTimeout", Integer.toString(connectTimeout));
         properties.setProperty("socketTimeout", Integer.toString(responseTimeout));
+        properties.setProperty("sslmode", TestNode.SSL_MODE);
         properties.setProperty("options", UnusualDefaults.options());
         String hosts = nodes().stream().map(node -> node.host().clientAddress()).collect(Collectors.joining(","));
         return new Session(DriverManager.getConnection("jdbc:postgresql://" + hosts + "/postgres", properties));
@@ -246,7 +276,7 @@ public class FailoverCluster {
     public void makeLeader(TestNode target) throws InterruptedException {
         Await.until(target + " is the leader", () -> {
             if (!target.leads()) {
-                target.rows("SELECT pgraft_transfer_leadership(?)", target.number());
+                target.rows("SELECT pgraft_transfer_leadership(?)", target.id());
             }
             return target.leads();
         });
@@ -296,7 +326,7 @@ public class FailoverCluster {
     /** Replaces the data directory of a stopped server by a new one, as an operator does with initdb. */
     public void recreate(TestNode node) {
         node.host().run("rm", "-rf", node.data()).orFail("rm");
-        node.init(List.of());
+        initialize(node);
     }
 
     /** Starts a server that was stopped or killed, and waits until it accepts connections. */

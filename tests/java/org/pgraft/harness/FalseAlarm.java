@@ -3,7 +3,6 @@ package org.pgraft.harness;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.pgraft.faults.FaultyDisk;
@@ -116,9 +115,8 @@ public enum FalseAlarm {
         }
     };
 
-    /** Starts three servers that support all of these faults, and waits until each of them may fail. */
-    public static FailoverCluster startCluster(Map<String, String> settings) throws Exception {
-        FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, settings);
+    /** Starts new servers so that they support all of these faults, and waits until each of them may fail. */
+    public static FailoverCluster start(FailoverCluster cluster) throws Exception {
         try {
             for (TestNode node : cluster.nodes()) {
                 node.set("fsync", "on");

@@ -91,6 +91,11 @@ public final class Machines {
         return node.host().run(command(node, arguments).toArray(String[]::new));
     }
 
+    /** As {@link #run}. If the command restarts the server, that keeps its limits and its simulated disk. */
+    public static Output asService(TestNode node, String... arguments) {
+        return node.runAsService(command(node, arguments));
+    }
+
     /** Returns the output of a command that must succeed. */
     public static String pgraft(TestNode node, String... arguments) {
         return run(node, arguments).orFail("pgraft " + arguments[0]).text();

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Builds pgraft with a patch, using scripts/patched_build. The sources and the normal build do not change. */
+/** Builds pgraft with a patch, using tests/patched_build. The sources and the normal build do not change. */
 public final class PatchedBuild {
     private static final long MINUTES = 5;
 
@@ -32,7 +32,7 @@ public final class PatchedBuild {
     }
 
     private static List<String> run(Path patch, List<String> more) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of("scripts/patched_build", patch.toString()));
+        List<String> command = new ArrayList<>(List.of("tests/patched_build", patch.toString()));
         command.addAll(more);
         Path output = Files.createTempFile("pgraft-patched", ".txt");
         Path errors = Files.createTempFile("pgraft-patched", ".txt");

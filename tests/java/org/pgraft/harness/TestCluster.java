@@ -184,7 +184,7 @@ public final class TestCluster implements AutoCloseable {
         return created;
     }
 
-    private List<TestNode> createNodes(int count, Initializer initializer) throws Exception {
+    List<TestNode> createNodes(int count, Initializer initializer) throws Exception {
         List<Integer> numbers = new ArrayList<>();
         for (int i = 1; i <= count; i++) {
             numbers.add(nodes.size() + i);

@@ -26,8 +26,12 @@ public final class TestNode {
      */
     static final String INITIALIZED = System.getProperty("pgraft.test.initialized", "/var/lib/postgresql/initialized");
 
+    /** Tests connect for most statements. They avoid the cost of a handshake, unless the server requires TLS. */
+    static final String SSL_MODE = "allow";
+
     private final int number;
     private final NodeHost host;
+    private int id;
     private String binaries;
     private final String data;
     private final String log;
@@ -43,13 +47,24 @@ public final class TestNode {
 
     TestNode(int number, NodeHost host) {
         this.number = number;
+        this.id = number;
         this.host = host;
         this.binaries = host.binaries();
         this.data = host.directory() + "/data";
         this.log = host.directory() + "/server.log";
     }
 
-    /** The node id, starting at 1. */
+    /** The present node id. It differs from {@link #number} after {@link #setId}. */
+    public int id() {
+        return id;
+    }
+
+    /** Records the id with which the server has joined again. */
+    public void setId(int id) {
+        this.id = id;
+    }
+
+    /** The position in the cluster, starting at 1. It is also the first node id. */
     public int number() {
         return number;
     }
@@ -109,7 +124,7 @@ public final class TestNode {
         set("shared_buffers", "16MB");
         set("log_line_prefix", "%m [%p] ");
         // PostgreSQL's own data need not survive a crash; the engine still calls fsync
-        set("fsync", "off");
+        settings.putIfAbsent("fsync", "off");
         set("shared_preload_libraries", "pgraft");
 
         // the test network is private
@@ -229,11 +244,16 @@ public final class TestNode {
 
     private Output runStart(String wait) {
         writeSettings();
+        return runAsService(List.of(binaries + "/pg_ctl", "-D", data, "-l", log, wait, "-t", "60", "-s", "start"));
+    }
+
+    /** Runs a program that starts the server, with the launcher and the environment of the server. */
+    Output runAsService(List<String> program) {
         List<String> command = new ArrayList<>(launcher);
         // the language of messages, if lc_messages is not C
         command.addAll(List.of("env", "LANGUAGE=de"));
         command.addAll(environment);
-        command.addAll(List.of(binaries + "/pg_ctl", "-D", data, "-l", log, wait, "-t", "60", "-s", "start"));
+        command.addAll(program);
         return host.run(command.toArray(String[]::new));
     }
 
@@ -392,6 +412,7 @@ public final class TestNode {
         properties.setProperty("loginTimeout", Integer.toString(2 * connectTimeout));
         properties.setProperty("socketTimeout", Integer.toString(responseTimeout));
         properties.setProperty("preferQueryMode", "simple");
+        properties.setProperty("sslmode", SSL_MODE);
         properties.setProperty("options", UnusualDefaults.options());
         return new Session(
                 DriverManager.getConnection("jdbc:postgresql://" + host.clientAddress() + "/" + database, properties));

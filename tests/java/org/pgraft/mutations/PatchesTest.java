@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.pgraft.harness.PatchedBuild;
-import org.pgraft.scenarios.RollingUpgradeTest;
+import org.pgraft.scenarios.operations.RollingUpgradeTest;
 
 /** The patches of "make mutations" and of the rolling upgrade still fit the sources. */
 @Tag("cluster")

@@ -12,12 +12,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.pgraft.pooler.ServerView.State;
 
-/** The agent knows the states of {@code native/failover/poolers.h}. */
+/** The agent knows the states of {@code native/failover/fence/poolers.h}. */
 final class ServerViewTest {
     @Test
     void when_a_server_of_this_version_reports_a_state_then_the_agent_knows_it() throws IOException {
         final List<String> names = Pattern.compile("return \"(.+)\";")
-                .matcher(Files.readString(Path.of("native/failover/poolers.h")))
+                .matcher(Files.readString(Path.of("native/failover/fence/poolers.h")))
                 .results()
                 .map(found -> found.group(1))
                 .toList();

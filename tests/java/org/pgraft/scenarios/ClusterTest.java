@@ -18,21 +18,21 @@ import org.pgraft.harness.TestCluster;
 @Tag("cluster")
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
-abstract class ClusterTest {
+public abstract class ClusterTest {
     private final List<TestCluster> opened = new ArrayList<>();
 
     /** Starts a cluster and waits for its leader. The cluster is closed after the test. */
-    TestCluster cluster(int size) throws Exception {
+    protected TestCluster cluster(int size) throws Exception {
         return closeAfterTest(TestCluster.started(size));
     }
 
     /** Like {@link #cluster(int)}, with settings. */
-    TestCluster cluster(int size, Map<String, String> settings) throws Exception {
+    protected TestCluster cluster(int size, Map<String, String> settings) throws Exception {
         return closeAfterTest(TestCluster.started(size, settings));
     }
 
     /** Closes a cluster at the end of the test. */
-    TestCluster closeAfterTest(TestCluster cluster) {
+    protected TestCluster closeAfterTest(TestCluster cluster) {
         opened.add(cluster);
         return cluster;
     }

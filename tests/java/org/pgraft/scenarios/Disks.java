@@ -5,15 +5,15 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.TestNode;
 
 /** A directory for tablespaces, which has another path on each member. */
-final class Disks {
+public final class Disks {
     private Disks() {}
 
-    static String of(TestNode node) {
+    public static String of(TestNode node) {
         return node.host().directory() + "/disk";
     }
 
     /** Before the servers start. */
-    static void mapTablespaces(FailoverCluster cluster) {
+    public static void mapTablespaces(FailoverCluster cluster) {
         for (TestNode node : cluster.nodes()) {
             node.set(
                     "pgraft.tablespace_mapping",

@@ -12,9 +12,9 @@ import org.pgraft.harness.Machines;
 import org.pgraft.harness.TestNode;
 
 /** Base class of the tests that set up a cluster with the commands of {@code pgraft}. */
-abstract class MachinesFixture extends ClusterTest {
-    Machines machines;
-    TestNode n1;
+public abstract class MachinesFixture extends ClusterTest {
+    protected Machines machines;
+    protected TestNode n1;
 
     @BeforeEach
     void createFirstMachine() throws Exception {
@@ -24,32 +24,32 @@ abstract class MachinesFixture extends ClusterTest {
     }
 
     /** Returns the token. */
-    String init() {
+    protected String init() {
         return token(pgraft(n1, "init", "--yes"));
     }
 
     /** Lets a new machine join through the first one. */
-    TestNode joined(String token, String... options) throws Exception {
+    protected TestNode joined(String token, String... options) throws Exception {
         TestNode node = machines.add();
         pgraft(node, join(node, n1, token, options));
         return node;
     }
 
-    static String voters(TestNode node) throws SQLException {
+    public static String voters(TestNode node) throws SQLException {
         return node.text("SELECT string_agg(name, ' ' ORDER BY name) FROM pgraft_members() WHERE is_voter");
     }
 
-    static void assertContains(String output, String... parts) {
+    public static void assertContains(String output, String... parts) {
         for (String part : parts) {
             assertTrue(output.contains(part), () -> part + " is missing in:\n" + output);
         }
     }
 
-    static void awaitWrite(TestNode node) throws InterruptedException {
+    public static void awaitWrite(TestNode node) throws InterruptedException {
         Await.until(node + " accepts writes", () -> node.number("SELECT txid_current()") > 0);
     }
 
-    static void awaitRejection(TestNode node) throws InterruptedException {
+    public static void awaitRejection(TestNode node) throws InterruptedException {
         Await.value(
                 node + " is rejected",
                 () -> node.text("SHOW pgraft.problem"),

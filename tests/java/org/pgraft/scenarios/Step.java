@@ -5,7 +5,7 @@ import java.util.concurrent.FutureTask;
 
 /** A part of a test. */
 @FunctionalInterface
-interface Step {
+public interface Step {
     void run() throws Exception;
 
     static Future<Void> inBackground(Step step) {

@@ -10,7 +10,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.pgraft.command.BatchResult;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.runtime.StoreFailedException;
 
 /** Several log entries in one transaction of the store. */
 final class CommonTransactionTest extends StoreFixture {

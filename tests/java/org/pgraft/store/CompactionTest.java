@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.pgraft.command.Failure;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
 import org.pgraft.store.TestStore.Row;
 
 /** Compaction drops history up to a revision and keeps the current keys. */

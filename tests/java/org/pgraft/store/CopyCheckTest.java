@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Txn;
-import org.pgraft.command.GrantRequest;
+import org.pgraft.node.protocol.GrantRequest;
+import org.pgraft.node.runtime.StoreFailedException;
 import org.pgraft.store.files.SnapshotWriter;
 
 /** Copies of a store with inconsistent TTL leases or grants. */

@@ -15,9 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Batch;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.runtime.StoreFailedException;
 import org.pgraft.store.files.SnapshotWriter;
 
 /** Copies of a store: consistency check, and preparation for a new cluster. */

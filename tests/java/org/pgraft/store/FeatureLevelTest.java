@@ -8,11 +8,11 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.lmdbjava.Txn;
-import org.pgraft.command.FeatureLevel;
-import org.pgraft.command.Op;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.FeatureLevel;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.SqlState;
 
 /**
  * Members with different versions. Level 0 stands for a version that knows no operation of this one.
@@ -34,8 +34,7 @@ final class FeatureLevelTest extends StoreFixture {
                     assertThrows(PgraftException.class, () -> members.requireLevel(Op.Log.PUT, OLDER));
             assertEquals(SqlState.NOT_SUPPORTED, rejected.failure().sqlState());
             assertEquals(
-                    "Node 2 runs an older version of pgraft.",
-                    rejected.failure().detail());
+                    "An older version of pgraft runs on n.", rejected.failure().detail());
 
             members.start(txn, start(2, FeatureLevel.CURRENT, 2), OLDER);
             members.requireLevel(Op.Log.PUT, OLDER);

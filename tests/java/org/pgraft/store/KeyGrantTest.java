@@ -8,15 +8,16 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Authorized;
-import org.pgraft.command.Failure;
-import org.pgraft.command.GrantRequest;
-import org.pgraft.command.Limits;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.Requests;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.Authorized;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.GrantRequest;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Requests;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.StoreFailedException;
 
 /** Grants on keys in the replicated state, and requests with a grants version. */
 final class KeyGrantTest extends StoreFixture {

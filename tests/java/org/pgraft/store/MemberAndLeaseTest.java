@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.command.Batch;
-import org.pgraft.command.BatchResult;
-import org.pgraft.command.Failure;
-import org.pgraft.command.Incarnations;
-import org.pgraft.command.Request;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.Incarnations;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
 
 /** The replicated records of members and of the leader lease. */
 final class MemberAndLeaseTest extends StoreFixture {
@@ -67,7 +67,7 @@ final class MemberAndLeaseTest extends StoreFixture {
         final Failure rejected = store.rejected(start(FOREIGN, run(2)));
 
         assertEquals(SqlState.WRONG_STATE, rejected.sqlState());
-        assertTrue(rejected.message().contains("node " + NODE), rejected.message());
+        assertTrue(rejected.message().startsWith("name "), rejected.message());
         assertEquals(OWN, store.store.member(NODE).orElseThrow().directory());
     }
 

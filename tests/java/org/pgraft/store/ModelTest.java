@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.pgraft.command.WireReader;
+import org.pgraft.node.protocol.WireReader;
 import org.pgraft.store.TestStore.Row;
 import org.pgraft.store.files.StoreDirectory;
 

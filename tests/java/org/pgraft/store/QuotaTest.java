@@ -11,8 +11,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.command.Failure;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.SqlState;
 import org.pgraft.store.TestStore.Row;
 
 /** Writes that exceed the quota are rejected, with the same result on every member. */

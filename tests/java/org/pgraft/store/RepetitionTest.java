@@ -9,11 +9,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.pgraft.command.Batch;
-import org.pgraft.command.BatchResult;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.StoreFailedException;
 
 /** Repeated batches, repeated entries, and logs that do not continue the store. */
 final class RepetitionTest extends StoreFixture {

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.command.Batch;
-import org.pgraft.command.BatchResult;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.runtime.StoreFailedException;
 import org.pgraft.store.files.SnapshotWriter;
 import org.pgraft.store.files.StoreDirectory;
 

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.WireReader;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.WireReader;
 import org.pgraft.store.TestStore.Page;
 import org.pgraft.store.TestStore.Row;
 

@@ -12,12 +12,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import org.lmdbjava.Txn;
-import org.pgraft.command.Batch;
-import org.pgraft.command.BatchResult;
-import org.pgraft.command.Failure;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Responses;
-import org.pgraft.command.WireReader;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.WireReader;
+import org.pgraft.node.runtime.StoreFailedException;
 
 /** A store with helpers that apply requests as log entries. Each request is one entry unless a test builds a batch. */
 public final class TestStore implements AutoCloseable {

@@ -9,9 +9,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.TxnOp;
-import org.pgraft.command.WireReader;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.TxnOp;
+import org.pgraft.node.protocol.WireReader;
 import org.pgraft.store.TestStore.Page;
 import org.pgraft.store.TestStore.Row;
 

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.pgraft.command.Failure;
-import org.pgraft.command.Limits;
-import org.pgraft.command.Responses;
-import org.pgraft.command.SqlState;
-import org.pgraft.command.WireReader;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.protocol.WireReader;
 import org.pgraft.store.TestStore.Row;
 
 /** TTL leases in the replicated state: attached keys, revocation and expiry. */

@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
-import org.pgraft.command.LeaseRequest;
-import org.pgraft.command.PgraftException;
-import org.pgraft.command.Request;
-import org.pgraft.command.Requests;
-import org.pgraft.command.TxnOp;
-import org.pgraft.command.WireWriter;
+import org.pgraft.node.protocol.LeaseRequest;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Requests;
+import org.pgraft.node.protocol.TxnOp;
+import org.pgraft.node.protocol.WireWriter;
 
 /** Encodes requests as sessions do. */
 public final class Wire {

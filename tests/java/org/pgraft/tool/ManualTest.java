@@ -60,12 +60,12 @@ final class ManualTest {
         assertEquals(List.of("fast", "immediate", "smart"), complete("pgraft sandbox stop --mode "));
         assertEquals(List.of("--server-ca"), complete("pgraft pooler setup 10.0.0.1 --se"));
         assertEquals(List.of("n1", "n12"), complete("pgraft sandbox stop" + dir + " n"));
-        assertEquals(List.of("n12"), complete("pgraft sandbox replace" + dir + " n12"));
-        assertEquals(List.of(), complete("pgraft sandbox replace" + dir + " n1 n"), "replace takes one node");
+        assertEquals(List.of("n12"), complete("pgraft remove" + dir + " n12"));
+        assertEquals(List.of(), complete("pgraft remove" + dir + " n1 n"), "remove takes one node");
         assertEquals(List.of("n1", "n12"), complete("pgraft failover" + dir + " --accept-data-loss n"));
         assertEquals(List.of("n1", "n12"), complete("pgraft snapshot take" + dir + " n"));
         assertEquals(List.of(), complete("pgraft sandbox stop" + dir + "/nowhere n"));
-        assertEquals(List.of("--nodes"), complete("pgraft sandbox restore /a/file --no"));
+        assertEquals(List.of("--nodes"), complete("pgraft sandbox init --failover --no"));
         assertEquals(
                 List.of(), complete("pgraft status --dsn failover --acc"), "the value of an option is not a command");
         assertEquals(List.of(sandbox.toString()), complete("pgraft status --dir " + directory + "/clus"));

@@ -8,7 +8,7 @@ import io.prometheus.client.CollectorRegistry;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.pgraft.metrics.Latencies;
+import org.pgraft.node.runtime.Latencies;
 
 /** Which pauses of the worker are recorded. */
 class PauseWatchTest {

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.config.TestSettings;
 import org.pgraft.harness.Await;
-import org.pgraft.shmem.TestPages;
+import org.pgraft.node.settings.TestSettings;
+import org.pgraft.worker.shmem.TestPages;
 
 /** The last call of a primary that stops. No later call can correct it. */
 final class RoleWatchTest {

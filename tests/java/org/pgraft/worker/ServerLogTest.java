@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.config.LogLevel;
+import org.pgraft.node.settings.LogLevel;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /** Errors that a library catches and logs. */

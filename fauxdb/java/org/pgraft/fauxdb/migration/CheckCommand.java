@@ -27,7 +27,8 @@ public final class CheckCommand {
             errors.println("usage: fauxdb check SOURCE [TARGET]");
             return 2;
         }
-        try (Source source = Source.open(resolve(arguments.get(0)));
+        try (OpenFiles files = new OpenFiles();
+                Source source = Source.open(resolve(arguments.get(0)), files);
                 LiveServer target = arguments.size() == 2 ? new LiveServer(resolve(arguments.get(1))) : null) {
             Map<Name, Description> collections = source.collections();
             if (collections.isEmpty()) {

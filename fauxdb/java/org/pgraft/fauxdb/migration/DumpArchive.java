@@ -1,7 +1,6 @@
 package org.pgraft.fauxdb.migration;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Map;
@@ -20,16 +19,14 @@ import org.pgraft.fauxdb.bson.Fields;
 final class DumpArchive implements Source {
     private static final int MAGIC = 0x8199e26d;
 
+    private final OpenFiles files;
     private final Path path;
     private final boolean compressed;
 
-    DumpArchive(Path path) throws IOException {
-        // A pipe cannot be read twice.
-        if (!Files.isRegularFile(path)) {
-            throw new IOException("\"" + path + "\" is not a connection string, a directory or a regular file");
-        }
+    DumpArchive(OpenFiles files, Path path) throws IOException {
+        this.files = files;
         this.path = path;
-        try (DumpFile file = new DumpFile(path, false)) {
+        try (DumpFile file = new DumpFile(files, path, false)) {
             compressed = (file.integer() & 0xffff) == GZIPInputStream.GZIP_MAGIC;
         }
     }
@@ -56,14 +53,14 @@ final class DumpArchive implements Source {
 
     @Override
     public Map<Name, Description> collections() throws IOException {
-        try (DumpFile file = new DumpFile(path, compressed)) {
+        try (DumpFile file = new DumpFile(files, path, compressed)) {
             return readPrelude(file);
         }
     }
 
     @Override
     public void read(Set<Name> names, BiConsumer<Name, byte[]> reader) throws IOException {
-        try (DumpFile file = new DumpFile(path, compressed)) {
+        try (DumpFile file = new DumpFile(files, path, compressed)) {
             readPrelude(file);
             Set<Name> unfinished = new HashSet<>(names);
             while (!unfinished.isEmpty() || file.hasMore()) {

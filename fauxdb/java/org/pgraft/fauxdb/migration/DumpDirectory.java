@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -21,27 +22,39 @@ final class DumpDirectory implements Source {
 
     private final Map<Name, Description> collections = new TreeMap<>();
     private final Map<Name, Path> documents = new HashMap<>();
+    private final OpenFiles files;
 
-    DumpDirectory(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory.toRealPath(), 2)) {
-            for (Path path : files.filter(Files::isRegularFile).toList()) {
-                Matcher found = FILE.matcher(path.getFileName().toString());
-                if (found.matches()) {
-                    add(path, found.group(1), found.group(2));
-                }
+    DumpDirectory(OpenFiles files) throws IOException {
+        this.files = files;
+        for (Path path : files.paths()) {
+            Matcher found = match(path);
+            if (found.matches()) {
+                add(path, found.group(1), found.group(2));
             }
         }
     }
 
-    private static DumpFile openFile(Path path) throws IOException {
-        return new DumpFile(path, path.toString().endsWith(".gz"));
+    /** The files in a directory that belong to a dump. */
+    static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> all = Files.walk(directory.toRealPath(), 2)) {
+            return all.filter(path -> Files.isRegularFile(path) && match(path).matches())
+                    .toList();
+        }
+    }
+
+    private static Matcher match(Path path) {
+        return FILE.matcher(path.getFileName().toString());
+    }
+
+    private DumpFile openFile(Path path) throws IOException {
+        return new DumpFile(files, path, path.toString().endsWith(".gz"));
     }
 
     /** A view has only metadata. mongorestore also accepts documents without metadata. */
     private void add(Path path, String stem, String ending) throws IOException {
         Path described = path.resolveSibling(stem + ".metadata.json" + ending);
         RawBsonDocument metadata = RawBsonDocument.parse("{}");
-        if (Files.exists(described)) {
+        if (files.paths().contains(described)) {
             try (DumpFile file = openFile(described)) {
                 metadata = RawBsonDocument.parse(file.text());
             }

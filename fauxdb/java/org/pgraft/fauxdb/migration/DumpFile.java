@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.zip.GZIPInputStream;
@@ -19,9 +18,9 @@ final class DumpFile implements AutoCloseable {
     private final Path path;
     private final InputStream input;
 
-    DumpFile(Path path, boolean compressed) throws IOException {
+    DumpFile(OpenFiles files, Path path, boolean compressed) throws IOException {
         this.path = path;
-        InputStream file = Files.newInputStream(path);
+        InputStream file = files.read(path);
         input = new BufferedInputStream(compressed ? new GZIPInputStream(file) : file);
     }
 

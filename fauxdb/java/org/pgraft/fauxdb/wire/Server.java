@@ -47,13 +47,19 @@ public final class Server {
     final AtomicInteger commands = new AtomicInteger();
 
     private final Settings settings;
+    private final SslContext tls;
     private final Map<String, Executor> starting = new ConcurrentHashMap<>();
     private final Map<String, Executor> continuing = new ConcurrentHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
-    public Server(Services services) {
+    /** Reads the key for TLS. */
+    public Server(Services services) throws IOException {
         settings = services.settings();
+        tls = settings.tlsKeyFile().isEmpty()
+                ? null
+                : SslContextBuilder.forServer(new File(settings.tlsCertificateFile()), new File(settings.tlsKeyFile()))
+                        .build();
         dispatcher = new Dispatcher(services);
         groups = new GroupQueues(services, dispatcher);
         activity = services.activity();
@@ -86,10 +92,6 @@ public final class Server {
 
     /** Opens the port. */
     public void listen() throws IOException {
-        SslContext tls = settings.tlsKeyFile().isEmpty()
-                ? null
-                : SslContextBuilder.forServer(new File(settings.tlsCertificateFile()), new File(settings.tlsKeyFile()))
-                        .build();
         int loops = Math.max(1, Runtime.getRuntime().availableProcessors() / 4);
         Throwable failure = new ServerBootstrap()
                 .group(new MultiThreadIoEventLoopGroup(

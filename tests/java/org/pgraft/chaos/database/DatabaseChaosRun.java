@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assertions;
 import org.pgraft.chaos.Options;
@@ -16,6 +17,7 @@ import org.pgraft.chaos.RoundResult;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.JoinedCluster;
 import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.TestNode;
 
@@ -26,7 +28,10 @@ public final class DatabaseChaosRun {
             Map.of("max_prepared_transactions", "20", "pgraft.log_level", "info", "fsync", "on");
 
     private final Options options;
-    private final Build build;
+
+    /** Creates servers, without starting them. */
+    private final Callable<FailoverCluster> servers;
+
     private final Random random;
     private final Report report;
     private final List<RoundFaults> scheduled = new ArrayList<>();
@@ -35,16 +40,18 @@ public final class DatabaseChaosRun {
     private boolean restarts;
     private final List<RoundResult> results = new ArrayList<>();
 
-    private DatabaseChaosRun(Options options, Build build) {
+    private DatabaseChaosRun(Options options, Callable<FailoverCluster> servers) {
         this.options = options;
-        this.build = build;
+        this.servers = servers;
         this.random = new Random(options.seed());
         this.report = new Report(options, System.getProperty("pgraft.test.backend", "local"));
     }
 
     /** Runs the rounds, writes the report, and fails if a round failed. */
     public static void run(Options options) throws Exception {
-        List<String> failures = rounds(options, Build.plain()).stream()
+        List<RoundResult> results =
+                new DatabaseChaosRun(options, () -> JoinedCluster.installed(options.nodes(), SETTINGS)).run();
+        List<String> failures = results.stream()
                 .filter(RoundResult::failed)
                 .map(RoundResult::toString)
                 .toList();
@@ -54,13 +61,19 @@ public final class DatabaseChaosRun {
                         + "\nRepeat with: " + options.command());
     }
 
-    /** Runs the rounds on a build, writes the report, and returns the results. */
+    /**
+     * Runs the rounds on a build, writes the report, and returns the results. The harness forms the cluster, so the
+     * faults of {@link MemberCommands} are not possible.
+     */
     public static List<RoundResult> rounds(Options options, Build build) throws Exception {
-        System.out.println("seed " + options.seed() + ": " + options.command());
-        return new DatabaseChaosRun(options, build).run();
+        return new DatabaseChaosRun(
+                        options,
+                        () -> FailoverCluster.prepared(options.nodes(), FailoverCluster.Data.SAME, SETTINGS, build))
+                .run();
     }
 
     private List<RoundResult> run() throws Exception {
+        System.out.println("seed " + options.seed() + ": " + options.command());
         Files.createDirectories(options.directory());
         long end = System.nanoTime() + options.time().toNanos();
         schedule();
@@ -92,7 +105,7 @@ public final class DatabaseChaosRun {
             hasRelays = fault.needsRelays();
         }
         if (cluster == null) {
-            cluster = FailoverCluster.prepared(options.nodes(), FailoverCluster.Data.SAME, SETTINGS, build);
+            cluster = servers.call();
             for (TestNode node : cluster.nodes()) {
                 FaultyDisk.installForServer(node);
             }

@@ -3,7 +3,6 @@ package org.pgraft.chaos.database;
 import static org.pgraft.chaos.database.FaultSteps.anyNode;
 import static org.pgraft.chaos.database.FaultSteps.awaitTakeover;
 import static org.pgraft.chaos.database.FaultSteps.breakDisk;
-import static org.pgraft.chaos.database.FaultSteps.change;
 import static org.pgraft.chaos.database.FaultSteps.cut;
 import static org.pgraft.chaos.database.FaultSteps.cutPort;
 import static org.pgraft.chaos.database.FaultSteps.cutPower;
@@ -95,28 +94,9 @@ enum DatabaseFault {
     }),
     FULL_DISK((cluster, random) -> breakDisk(anyNode(cluster, random), FaultyDisk::fillAll, "full", random)),
     STALL_DISK((cluster, random) -> breakDisk(anyNode(cluster, random), FaultyDisk::stall, "stalled", random)),
-    /** A standby is removed and added again, and the primary fails meanwhile. */
-    CHANGE_MEMBERS((cluster, random) -> {
-        TestNode primary = cluster.primary();
-        TestNode removed = standby(cluster, random);
-        change(cluster, "SELECT pgraft_remove_node(" + removed.number() + ")");
-        cluster.stop(removed, "fast");
-        removed.host()
-                .run("rm", "-rf", removed.engineData(), removed.data() + "/pgraft.identity")
-                .orFail("rm");
-        removed.unset("pgraft.name");
-        removed.unset("pgraft.initial_cluster");
-        removed.set("pgraft.node_id", Integer.toString(removed.number()));
-        removed.set("pgraft.address", removed.host().address());
-        cluster.start(removed);
-        Thread adding = inBackground(() -> change(cluster, "SELECT pgraft_add_node(" + removed.sqlArguments() + ")"));
-        Thread.sleep(random.nextInt(3_000));
-        cluster.kill(primary);
-        hold(random);
-        cluster.start(primary);
-        adding.join();
-        return removed + " removed and added, " + primary + " killed";
-    }),
+    JOIN((cluster, random) -> new MemberCommands(cluster, random).rejoin()),
+    REPLACE((cluster, random) -> new MemberCommands(cluster, random).replace()),
+    ROTATE((cluster, random) -> new MemberCommands(cluster, random).rotate()),
     /** The second primary fails while the first one is joining again. */
     TWO_FAILOVERS((cluster, random) -> {
         TestNode first = cluster.primary();

@@ -70,14 +70,6 @@ final class FaultSteps {
                 name -> true);
     }
 
-    static void change(FailoverCluster cluster, String sql) throws InterruptedException {
-        Await.until(sql, () -> {
-            try (Session session = cluster.connect(30)) {
-                return session.truth(sql);
-            }
-        });
-    }
-
     static String breakDisk(TestNode node, Consumer<FaultyDisk> fault, String result, Random random)
             throws InterruptedException {
         FaultyDisk disk = FaultyDisk.of(node);

@@ -35,7 +35,9 @@ record RoundFaults(DatabaseFault fault, Optional<LastingFault> lasting) {
     /** False if the steps of the round rely on the other servers to keep running in their roles. */
     boolean allowsRestarts() {
         return switch (fault) {
-            case CHANGE_MEMBERS,
+            case JOIN,
+                    REPLACE,
+                    ROTATE,
                     TWO_FAILOVERS,
                     KILL_NEW_PRIMARY,
                     KILL_RESTARTED_PRIMARY,

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -63,26 +64,20 @@ final class FaultToleranceTest {
     }
 
     private static FaultTolerance of(String durability, Machine... machines) {
-        List<Members.Member> members = new ArrayList<>();
-        List<Servers.Server> servers = new ArrayList<>();
+        List<Member> members = new ArrayList<>();
+
         for (Machine machine : machines) {
             String name = "n" + (members.size() + 1);
-            members.add(new Members.Member(
-                    new Row(Map.of("name", name, "raft_role", machine.raftRole(), "health", machine.health()))));
-            servers.add(new Servers.Server(
-                    name,
-                    machine.equals(PRIMARY) ? "primary" : null,
-                    machine.state(),
-                    null,
-                    machine.synchronous(),
-                    machine.eligible(),
-                    null,
-                    null,
-                    null,
-                    null,
-                    null,
-                    null));
+            Map<String, Object> row =
+                    new HashMap<>(Map.of("name", name, "raft_role", machine.raftRole(), "health", machine.health()));
+            row.put("role", machine.equals(PRIMARY) ? "primary" : null);
+            row.put("state", machine.state());
+            row.put("synchronous", machine.synchronous());
+            row.put("eligible", machine.eligible());
+            row.put("durability", durability);
+            List.of("restart", "pause", "unreached").forEach(column -> row.put(column, null));
+            members.add(new Member(new Row(row)));
         }
-        return FaultTolerance.of(new ClusterState(new Members(members), new Servers(servers), durability));
+        return FaultTolerance.of(new Members(members));
     }
 }

@@ -6,34 +6,50 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.ServerState;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.sql.Row;
 
 /** What a command shows and concludes while it waits for servers. */
 final class ProgressTest {
-    private static Servers.Server server(String name, String state, String detail) {
-        return new Servers.Server(name, null, state, null, null, true, detail, null, null, null, null, null);
+    private static Member server(String name, String state, String detail) {
+        Map<String, Object> row = new HashMap<>(Map.of("name", name, "role", "standby"));
+        row.put("state", state);
+        row.put("detail", detail);
+        return new Member(new Row(row));
     }
 
-    private static Servers inStates(String... states) {
-        return new Servers(
+    private static Members inStates(String... states) {
+        return new Members(
                 Stream.of(states).map(state -> server("n", state, null)).toList());
     }
 
     @Test
     void when_a_state_is_unknown_or_expected_then_the_progress_does_not_show_it() {
-        Servers servers = new Servers(List.of(
+        Members servers = new Members(List.of(
                 server("n1", null, null),
                 server("n2", "starting", "replaying its WAL"),
                 server("n3", "streaming", null),
                 server("n4", "unreachable", null),
                 server("n5", "copying", "copied 47 %")));
         assertEquals(List.of("n2: replaying its WAL", "n5: copied 40 %"), servers.activities("n4"));
+    }
+
+    @Test
+    void when_a_server_has_a_state_then_the_tool_understands_it() {
+        for (ServerState state : ServerState.values()) {
+            Member member = server("n1", state.word(), null);
+            assertEquals(state.name(), member.state().name());
+            assertEquals(state.works(), member.works(), state.name());
+        }
     }
 
     /** Before, {@code pgraft_failover()} would be refused. */
@@ -53,7 +69,7 @@ final class ProgressTest {
         assertEquals("n2 has not become the primary yet", failure(() -> inStates("running")));
     }
 
-    private static String failure(Supplier<Servers> source) {
+    private static String failure(Supplier<Members> source) {
         Progress progress = new Progress(new Output(true), source);
         ToolException error = assertThrows(ToolException.class, () -> progress.awaitPrimary("n2", Duration.ZERO, null));
         assertEquals(ExitStatus.UNKNOWN, error.status());

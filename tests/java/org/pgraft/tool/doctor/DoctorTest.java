@@ -147,11 +147,17 @@ final class DoctorTest {
         answer(
                 "n1",
                 "pgraft_doctor",
-                row("member problem hint", "n3", "n3 does not use the cluster's value of archive_command", "Reset."));
+                row(
+                        "member problem hint code subjects",
+                        "n3",
+                        "n3 does not use the cluster's value of archive_command",
+                        "Reset.",
+                        "setting_overridden",
+                        "archive_command"));
         answer(
                 "n3",
                 "pgraft_doctor",
-                row("member problem hint", null, "the members differ in archive_mode; see pgraft config show", null));
+                row("member problem hint code subjects", null, "any text", null, "settings_differ", "archive_mode"));
         assertEquals("""
     n3 does not use the cluster's value of archive_command
       Reset.
@@ -317,5 +323,17 @@ final class DoctorTest {
         });
         assertEquals("a: slow\ncould not check b: no response\n  Repeat.\n", text(jobs.finish()));
         assertEquals(List.of(List.of("a", "b"), List.of("a"), List.of()), shown);
+    }
+
+    @Test
+    void when_a_server_does_not_finish_the_check_of_its_databases_then_its_result_is_unknown() throws Exception {
+        server("n1", "");
+        server("n2", "");
+        answer("n1", "pgraft_check_databases", row("done", false));
+        answer("n2", "pgraft_check_databases", row("done", true));
+        assertEquals(
+                "n1: it is unknown whether it has all locales and libraries, because its check has not finished."
+                        + " The check continues, and pgraft status shows what it finds.\n",
+                examine("n1", "n2"));
     }
 }

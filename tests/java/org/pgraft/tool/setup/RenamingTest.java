@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.nio.file.Path;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.pgraft.config.DebianCluster;
+import org.pgraft.shared.postgres.DebianCluster;
 import org.pgraft.tool.root.NewNames;
 
 /** The new names in configuration files. {@code org.pgraft.releases} renames real servers. */

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.config.Sharing;
-import org.pgraft.credentials.Roles;
+import org.pgraft.shared.credentials.Roles;
+import org.pgraft.shared.postgres.Sharing;
 
 /** What {@code pgraft init} shares, and what it removes afterwards. */
 final class TakeOverTest {

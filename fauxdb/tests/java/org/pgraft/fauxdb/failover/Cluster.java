@@ -103,7 +103,7 @@ final class Cluster implements AutoCloseable {
                 node,
                 new TestFauxdb(
                         ports.get(node),
-                        "jdbc:postgresql://127.0.0.1:" + postgresPorts.get(node) + "/fauxdb",
+                        "jdbc:postgresql://127.0.0.1:" + postgresPorts.get(node) + "/fauxdb?sslmode=disable",
                         "postgres_password=" + password(),
                         "authentication=on",
                         // So some commands run alone, and some in groups.

@@ -1,8 +1,0 @@
-/**
- * One configuration for all members: settings, and lines of {@code pg_hba.conf} and {@code pg_ident.conf}.
- *
- * <p>Start with {@link org.pgraft.clusterconfig.Configuration}, the replicated state.
- * {@link org.pgraft.clusterconfig.ConfigRequests} answers sessions, with a thread for each request.
- * {@link org.pgraft.clusterconfig.ConfigKeeper} keeps the files of this server up to date, on one thread.
- */
-package org.pgraft.clusterconfig;

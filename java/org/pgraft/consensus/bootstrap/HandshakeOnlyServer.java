@@ -1,0 +1,132 @@
+package org.pgraft.consensus.bootstrap;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.pgraft.consensus.lease.RaftLeaseQuorum;
+import org.pgraft.consensus.peer.EventLoops;
+import org.pgraft.consensus.peer.MessageCheck;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.peer.PeerService;
+import org.pgraft.node.identity.IdentityFiles;
+import org.pgraft.node.identity.PresentedDirectory;
+
+/**
+ * The server on the peer port while this node may not participate yet. It only responds to handshakes, so that nodes
+ * that start together can verify each other. Ratis is not running, so this node neither votes nor appends entries.
+ *
+ * <p>One thread opens and closes it; gRPC's threads handle messages.
+ */
+public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver, AutoCloseable {
+    private static final long CLOSE_SECONDS = 5;
+
+    private final int self;
+    private final UUID cluster;
+    private final InetSocketAddress address;
+    private final PeerServerLimits port;
+    private final IdentityFiles identity;
+    private final JoinVerifier joinVerifier;
+    private final ExistingCluster existing;
+    private final HandshakeServer handshakeServer;
+    private volatile EventLoopGroup threads;
+    private volatile Server server;
+
+    public HandshakeOnlyServer(
+            int self,
+            UUID cluster,
+            InetSocketAddress address,
+            PeerServerLimits port,
+            IdentityFiles identity,
+            JoinVerifier joinVerifier,
+            ExistingCluster existing) {
+        this.self = self;
+        this.cluster = cluster;
+        this.address = address;
+        this.port = port;
+        this.identity = identity;
+        this.joinVerifier = joinVerifier;
+        this.existing = existing;
+        this.handshakeServer = new HandshakeServer(self, identity, joinVerifier);
+    }
+
+    void open() throws IOException {
+        threads = EventLoops.start("pgraft-handshake");
+        server = port.guard(NettyServerBuilder.forAddress(address))
+                .bossEventLoopGroup(threads)
+                .workerEventLoopGroup(threads)
+                .addService(PeerService.definition(new PeerMessageDecoder(cluster, this)))
+                .intercept(new MessageCheck(cluster, message -> Optional.empty(), port.connectionLimiter()::identified))
+                .build()
+                .start();
+        existing.startedListening();
+    }
+
+    @Override
+    public void contactedBy(int member) {
+        existing.contactedBy(member);
+    }
+
+    @Override
+    public Answer hello(int from, PresentedDirectory shown, boolean participates) {
+        final Map<Integer, String> members = identity.identity().member() ? joinVerifier.remembered() : Map.of();
+        final Set<Integer> ids = members.keySet();
+        return handshakeServer.answer(from, shown, participates, ids, Optional.empty());
+    }
+
+    @Override
+    public CompletionStage<Answer> join(int asNode, String clusterId, Optional<UUID> removed) {
+        return CompletableFuture.completedFuture(
+                Answer.refused("node " + self + " " + joinVerifier.waitReason().orElse("is still starting")));
+    }
+
+    @Override
+    public Answer confirmLease() {
+        return RaftLeaseQuorum.refusal(self, identity.identity().directory());
+    }
+
+    @Override
+    public CompletionStage<Answer> forwarded(int from, ByteBuffer batch) {
+        return CompletableFuture.completedFuture(Answer.of(Verdict.NOT_LEADER));
+    }
+
+    @Override
+    public CompletionStage<Answer> execute(int from, ByteBuffer request) {
+        return CompletableFuture.completedFuture(Answer.of(Verdict.NOT_LEADER));
+    }
+
+    @Override
+    public Answer members(Map<Integer, String> announced) {
+        joinVerifier.learn(announced);
+        return Answer.of(Verdict.UNKNOWN);
+    }
+
+    /** Closes the peer port. It can be opened again afterwards. */
+    @Override
+    public void close() {
+        if (threads == null) {
+            return;
+        }
+        if (server != null) {
+            port.connectionLimiter().closeUnidentified();
+            server.shutdownNow();
+            try {
+                server.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        threads.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
+    }
+}

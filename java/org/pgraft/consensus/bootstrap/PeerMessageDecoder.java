@@ -1,0 +1,148 @@
+package org.pgraft.consensus.bootstrap;
+
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerService;
+import org.pgraft.node.identity.PresentedDirectory;
+import org.pgraft.node.proto.PeerProtos.HelloProto;
+import org.pgraft.node.proto.PeerProtos.JoinProto;
+import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.PgraftException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decodes messages of other members and passes them to the receiver. It rejects messages of other clusters and
+ * malformed messages.
+ *
+ * <p>Runs on gRPC's threads. Stateless, without locks.
+ */
+public final class PeerMessageDecoder implements PeerService.Handler {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerMessageDecoder.class);
+
+    /** Handles the messages. The methods must not block, except that a handshake may write to disk. */
+    public interface Receiver {
+        /** Called for a message that only members of a cluster with this cluster id send. */
+        void contactedBy(int member);
+
+        /**
+         * Handles a handshake.
+         *
+         * @param participates whether the requesting node is about to participate, or only asks whether it may
+         */
+        Answer hello(int from, PresentedDirectory shown, boolean participates);
+
+        /**
+         * Makes this node a member of the sender's cluster.
+         *
+         * @param removed the directory with which the node was a member before it was removed; empty if there is none
+         */
+        CompletionStage<Answer> join(int asNode, String clusterId, Optional<UUID> removed);
+
+        /** Answers a lease request with this node's term and directory. */
+        Answer confirmLease();
+
+        /** Appends another node's batch to the log. */
+        CompletionStage<Answer> forwarded(int from, ByteBuffer batch);
+
+        /** Carries out another node's request as the leader. */
+        CompletionStage<Answer> execute(int from, ByteBuffer request);
+
+        /**
+         * The ids of the members of the current configurations, encoded by {@code KnownPeers.encode}.
+         *
+         * @param announced the members, if a leader tells them
+         */
+        Answer members(Map<Integer, String> announced);
+
+        /** Called when a node reports that its disk is slow. Only a node that participates needs to know. */
+        default void slowDisk(int from) {}
+
+        /** Receives the shared credentials of another node. */
+        default Answer credentials(int from, ByteBuffer body) {
+            return Answer.refused("it is starting");
+        }
+
+        /** Answers a question about the configuration of this server. */
+        default CompletionStage<Answer> config(int from, ByteBuffer body) throws PgraftException {
+            return CompletableFuture.completedFuture(Answer.refused("it is starting"));
+        }
+
+        default CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
+            return CompletableFuture.completedFuture(Answer.refused("it is starting"));
+        }
+    }
+
+    private final UUID cluster;
+    private final Receiver receiver;
+
+    public PeerMessageDecoder(UUID cluster, Receiver receiver) {
+        this.cluster = cluster;
+        this.receiver = receiver;
+    }
+
+    @Override
+    public CompletionStage<byte[]> handle(byte[] request) {
+        try {
+            final PeerMessage message = PeerMessage.decode(request);
+            if (!message.cluster().equals(cluster)) {
+                return CompletableFuture.completedFuture(Answer.refused(
+                                "the server at this address belongs to another cluster; compare pgraft.cluster_id on"
+                                        + " both servers")
+                        .encode());
+            }
+            return answer(message).thenApply(Answer::encode);
+        } catch (PeerMessage.MalformedException | PgraftException e) {
+            LOG.debug("received a malformed message on the peer port", e);
+            return CompletableFuture.completedFuture(
+                    Answer.refused("the message is malformed").encode());
+        }
+    }
+
+    private Answer hello(int from, ByteBuffer body) throws PgraftException {
+        final HelloProto in = Messages.decode(body, HelloProto.parser(), "handshake");
+        if (in.getMember()) {
+            receiver.contactedBy(from);
+        }
+        final PresentedDirectory shown = new PresentedDirectory(
+                Messages.uuid(in.getDirectory()),
+                in.getPrevious(),
+                in.getRun(),
+                Messages.uuid(in.hasPredecessor(), in.getPredecessor()));
+        return receiver.hello(from, shown, in.getParticipates());
+    }
+
+    private CompletionStage<Answer> join(ByteBuffer body) throws PgraftException {
+        final JoinProto in = Messages.decode(body, JoinProto.parser(), "join request");
+        return receiver.join(in.getNode(), in.getClusterId(), Messages.uuid(in.hasRemoved(), in.getRemoved()));
+    }
+
+    private CompletionStage<Answer> answer(PeerMessage message) throws PgraftException {
+        final ByteBuffer body = message.body();
+        if (message.kind() != PeerMessage.Kind.HELLO && message.kind() != PeerMessage.Kind.JOIN) {
+            receiver.contactedBy(message.from());
+        }
+        return switch (message.kind()) {
+            case HELLO -> CompletableFuture.completedFuture(hello(message.from(), body));
+            case JOIN -> join(body);
+            case LEASE -> CompletableFuture.completedFuture(receiver.confirmLease());
+            case FORWARD -> receiver.forwarded(message.from(), body);
+            case EXECUTE -> receiver.execute(message.from(), body);
+            case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
+            case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
+            case CATALOG -> receiver.catalog(message.from(), body);
+            case CONFIG -> receiver.config(message.from(), body);
+            case SLOW_DISK -> {
+                receiver.slowDisk(message.from());
+                yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));
+            }
+        };
+    }
+}

@@ -1,0 +1,130 @@
+package org.pgraft.consensus.peer;
+
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.tls.TlsAlerts;
+
+/**
+ * Explains why this node could not connect to another one, and what to do about it. When a connection attempt times
+ * out, gRPC reports only the deadline, with the actual failures in its description. So this class searches the text for
+ * known causes. For an unknown cause, the reason is gRPC's own text. Immutable.
+ *
+ * @param reason a clause; "the server" is the node to which this one tried to connect
+ * @param hint what to do, in full sentences
+ */
+public record ConnectionFailure(String reason, String hint) {
+    private static final String REFUSED = "pgraft does not listen there (connection refused)";
+    private static final String CHECK_NETWORK =
+            "Check that the machine runs, that its address is correct, and that no firewall blocks the peer port"
+                    + " (pgraft.port) between the members.";
+    private static final String CHECK_TLS =
+            "Use the same value of pgraft.tls_enabled on all members. The log of the server shows why it rejected the"
+                    + " connection.";
+
+    /**
+     * @param pattern matches the text of a failure
+     * @param reason may contain {@code %s} for the group of the pattern
+     */
+    private record Cause(Pattern pattern, String reason, String hint) {
+        Cause(String pattern, String reason, String hint) {
+            this(Pattern.compile(pattern), reason, hint);
+        }
+
+        ConnectionFailure toFailure(Matcher match) {
+            return new ConnectionFailure(match.groupCount() == 0 ? reason : reason.formatted(match.group(1)), hint);
+        }
+    }
+
+    private static final List<Cause> CAUSES = List.of(
+            new Cause(
+                    "deadline exceeded|DEADLINE_EXCEEDED|[Cc]onnection timed out|did not respond in time",
+                    "the connection timed out",
+                    CHECK_NETWORK),
+            new Cause(
+                    "No route to host|NoRouteToHost|Network is unreachable",
+                    "there is no route to the address",
+                    CHECK_NETWORK),
+            new Cause(
+                    "Unable to resolve host ([^\\s,\\]]+)",
+                    "the host name \"%s\" cannot be resolved",
+                    "Specify an IP address, or a host name that all members can resolve."),
+            new Cause("Connection refused", REFUSED, Errors.RUN_DOCTOR),
+            new Cause(
+                    "not an SSL/TLS record",
+                    "the server does not use TLS",
+                    "Set pgraft.tls_enabled on the server as on the members, and install a certificate signed by their"
+                            + " authority."),
+            new Cause(
+                    "Network closed for unknown reason|First received frame was not SETTINGS|closed while performing"
+                            + " TLS negotiation|Connection reset|Broken pipe",
+                    "the server closed the connection",
+                    CHECK_TLS),
+            new Cause(
+                    "PKIX path building failed",
+                    "the certificate of the server is not signed by an authority in pgraft.tls_ca_file; "
+                            + TlsAlerts.OTHER_AUTHORITY,
+                    TlsAlerts.OTHER_AUTHORITY_HINT),
+            new Cause(
+                    "(Not(?:After|Before): [^\\n]+)",
+                    "the certificate of the server is not valid now (%s)",
+                    "Renew the certificate. If it is valid, correct the clocks of the machines."),
+            new Cause(
+                    "No subject alternative |No name matching ",
+                    "the certificate of the server is not valid for the address",
+                    "Install a certificate on the server that has the address in its subject alternative names, or"
+                            + " specify an address that the certificate has."),
+            new Cause(
+                    "(none of the names \\[[^\\n]*\\] of the certificate is in pgraft.tls_allowed_names)",
+                    "%s",
+                    "Add a name of the certificate to pgraft.tls_allowed_names on all members."),
+            new Cause(
+                    TlsAlerts.AUTHORITY,
+                    "the server rejected the certificate that it received (%s); " + TlsAlerts.OTHER_AUTHORITY,
+                    TlsAlerts.OTHER_AUTHORITY_HINT),
+            new Cause(
+                    TlsAlerts.CERTIFICATE,
+                    "the server rejected the certificate that it received (%s)",
+                    "The log of the server shows the reason. Check pgraft.tls_ca_file and pgraft.tls_allowed_names"
+                            + " there."),
+            // If two causes match at the same position, the first one wins: this one must follow TlsAlerts.CERTIFICATE.
+            new Cause(TlsAlerts.ANY, "the server aborted the TLS handshake (%s)", CHECK_TLS));
+
+    /** Whether the machine has responded, but no process listens on the port. */
+    public boolean isRefusal() {
+        return reason.equals(REFUSED);
+    }
+
+    /** Explains the exception of a call. If its text contains several causes, the last one counts. */
+    public static ConnectionFailure of(Throwable failure) {
+        final Throwable unwrapped = EngineThreads.cause(failure);
+        final Status status = Status.fromThrowable(unwrapped);
+        final String text = status + " " + unwrapped;
+        ConnectionFailure last = null;
+        int position = -1;
+        for (Cause cause : CAUSES) {
+            final Matcher match = cause.pattern().matcher(text);
+            while (match.find()) {
+                if (match.start() > position) {
+                    position = match.start();
+                    last = cause.toFailure(match);
+                }
+            }
+        }
+        if (last != null) {
+            return last;
+        }
+        final String description = Stream.of(status.getDescription(), unwrapped.getMessage())
+                .filter(candidate -> candidate != null && !candidate.isBlank())
+                .findFirst()
+                .orElse(unwrapped.getClass().getSimpleName());
+        return new ConnectionFailure(
+                "the connection failed: "
+                        + description.strip().lines().findFirst().orElseThrow(),
+                CHECK_NETWORK);
+    }
+}

@@ -1,0 +1,133 @@
+package org.pgraft.consensus.ratis;
+
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.util.LifeCycle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a new member vote before it knows that it is a member. The leader counts a new member as soon as the
+ * configuration that lists it is in the leader's log. If that leader fails before the new member has the entry, the
+ * next election may need the vote of the new member. This is always the case when a cluster of one grows to two. So a
+ * server must vote even if its own configuration does not list it (Ongaro, "Consensus: Bridging Theory and Practice",
+ * section 4.1).
+ *
+ * <p>Works around Ratis 3.3.0: a new member rejects vote requests with ServerNotReadyException until it has received an
+ * AppendEntries message that is not part of the catch-up. Observed in {@code InterruptedInitTest}: the cluster had no
+ * leader after the restart of a member. Remove this class when Ratis votes in the state STARTING.
+ *
+ * <p>A candidate with committed entries also ignores the votes of members whose log is empty, because these can have
+ * lost their disk. Observed in {@code ReelectionTest}: two of three members had no leader, because one of them had
+ * never received an entry. In pgraft, a member that has lost its directory does not start ({@code JoinVerifier}), so
+ * these votes count.
+ *
+ * <p>Before a vote request, this class passes such a message without entries to Ratis. Ratis then takes the candidate
+ * for the leader until the election ends, for one election timeout at most, and the status of this node shows it as the
+ * leader. If no leader contacts this node after the vote, Ratis closes the group, because the configuration of this
+ * node does not list it. The engine then restarts ({@link #isAbandoned}).
+ *
+ * <p>Thread-safe. Runs on gRPC's handler threads.
+ */
+final class NewMemberVotes implements ServerInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(NewMemberVotes.class);
+
+    private final Supplier<Optional<RaftServer.Division>> group;
+
+    /** Whether this node may have voted since its configuration last listed it. */
+    private volatile boolean votedAsNonMember;
+
+    /** @param group this node's Raft group; empty if there is none */
+    NewMemberVotes(Supplier<Optional<RaftServer.Division>> group) {
+        this.group = group;
+    }
+
+    /** Called when a configuration was applied. */
+    void configured() {
+        group.get().ifPresent(LearnerRole::update);
+        if (group.get()
+                .map(member -> member.getRaftConf().getPeer(member.getId()))
+                .isPresent()) {
+            votedAsNonMember = false;
+        }
+    }
+
+    /** Whether Ratis has closed the group because no leader contacted this node after its vote. */
+    boolean isAbandoned() {
+        return votedAsNonMember && group.get().isEmpty();
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        return new SimpleForwardingServerCallListener<>(next.startCall(new CountedVote<>(call), headers)) {
+            @Override
+            public void onMessage(Q message) {
+                if (message instanceof RequestVoteRequestProto request) {
+                    group.get().filter(member -> member.getInfo().isListener()).ifPresent(member -> {
+                        votedAsNonMember = true;
+                        LearnerRole.allowVote(member);
+                    });
+                    group.get()
+                            .filter(NewMemberVotes::isNew)
+                            .ifPresent(member -> prepare(member, request.getServerRequest()));
+                }
+                super.onMessage(message);
+            }
+        };
+    }
+
+    /** Omits the end of the log from a vote. Then the candidate counts the vote, even if the log is empty. */
+    private static final class CountedVote<Q, R> extends SimpleForwardingServerCall<Q, R> {
+        CountedVote(ServerCall<Q, R> call) {
+            super(call);
+        }
+
+        @Override
+        @SuppressWarnings("unchecked")
+        public void sendMessage(R response) {
+            super.sendMessage(
+                    response instanceof RequestVoteReplyProto vote
+                            ? (R) vote.toBuilder().clearLastEntry().build()
+                            : response);
+        }
+    }
+
+    private static boolean isNew(RaftServer.Division member) {
+        return member.getInfo().getLifeCycleState() == LifeCycle.State.STARTING;
+    }
+
+    private void prepare(RaftServer.Division member, RaftRpcRequestProto candidate) {
+        votedAsNonMember = true;
+        // If Ratis knows a leader in this term, it accepts the message only from that leader.
+        final RaftPeerId leader = member.getInfo().getLeaderId();
+        final RaftRpcRequestProto.Builder sender = candidate.toBuilder();
+        if (leader != null) {
+            sender.setRequestorId(leader.toByteString());
+        }
+        try {
+            member.getRaftServer()
+                    .appendEntries(AppendEntriesRequestProto.newBuilder()
+                            .setServerRequest(sender)
+                            .setLeaderTerm(member.getInfo().getCurrentTerm())
+                            .setLeaderCommit(RaftLog.INVALID_LOG_INDEX)
+                            .build());
+        } catch (IOException e) {
+            LOG.info("this node cannot vote yet: {}", e.toString());
+        }
+    }
+}

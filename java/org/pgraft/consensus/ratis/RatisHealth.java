@@ -1,0 +1,79 @@
+package org.pgraft.consensus.ratis;
+
+import java.io.IOException;
+import java.nio.file.attribute.FileTime;
+import java.util.Optional;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.LifeCycle;
+import org.pgraft.consensus.group.RaftHealth;
+import org.pgraft.consensus.ratis.storage.TermCheck;
+import org.pgraft.node.runtime.EngineException;
+
+/** Finds out whether the threads of Ratis and its files still work. */
+final class RatisHealth implements RaftHealth {
+    private final RatisServer server;
+    private final RatisStateMachine stateMachine;
+    private final NewMemberVotes newMemberVotes;
+    private final TermCheck terms;
+
+    RatisHealth(RatisServer server, RatisStateMachine stateMachine, NewMemberVotes newMemberVotes, TermCheck terms) {
+        this.server = server;
+        this.stateMachine = stateMachine;
+        this.newMemberVotes = newMemberVotes;
+        this.terms = terms;
+    }
+
+    @Override
+    public long processedIndex() {
+        return stateMachine.handledIndex();
+    }
+
+    @Override
+    public long dueIndex() {
+        return stateMachine.isApplying()
+                ? server.division()
+                        .map(RaftServer.Division::getRaftLog)
+                        .map(RatisHealth::committedHere)
+                        .orElse(RaftLog.INVALID_LOG_INDEX)
+                : RaftLog.INVALID_LOG_INDEX;
+    }
+
+    /** The highest committed log index that this node has. */
+    private static long committedHere(RaftLog log) {
+        return Math.min(log.getLastCommittedIndex(), log.getNextIndex() - 1);
+    }
+
+    /**
+     * Whether Ratis has closed the group although its configuration lists this node. Ratis 3.3.0 does so after an error
+     * on one of its essential threads, without any notification. {@code DiskFailureTest} covers it. Remove this check
+     * when Ratis notifies the state machine.
+     */
+    @Override
+    public boolean isClosedByError() {
+        return !stateMachine.isClosedNormally()
+                && server.closedMembers()
+                        .filter(members -> members.contains(server.node()))
+                        .isPresent();
+    }
+
+    @Override
+    public boolean isAbandoned() {
+        return newMemberVotes.isAbandoned();
+    }
+
+    @Override
+    public Optional<EngineException> termFailure() {
+        return terms.check();
+    }
+
+    @Override
+    public void removeAbortedTransfers(FileTime idleSince) throws IOException {
+        stateMachine.removeAbortedTransfers(idleSince);
+    }
+
+    /** Whether log and store are closed. */
+    boolean isClosed() {
+        return stateMachine.getLifeCycleState() == LifeCycle.State.CLOSED;
+    }
+}

@@ -1,0 +1,148 @@
+package org.pgraft.consensus.ratis;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import javax.management.ObjectName;
+import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.server.DivisionProperties;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.util.AwaitForSignal;
+import org.apache.ratis.util.JmxRegister;
+import org.apache.ratis.util.JvmPauseMonitor;
+import org.apache.ratis.util.Timestamp;
+
+/**
+ * The private methods and fields of Ratis 3.3.0 that pgraft uses. The callers explain why they need them.
+ *
+ * <p>All are looked up when the class is loaded. So a version of Ratis that lacks one fails at the start, and not
+ * during an election.
+ *
+ * <p>Stateless. The callers hold the locks that Ratis needs.
+ */
+final class RatisInternals {
+    private static final String IMPL = "org.apache.ratis.server.impl.";
+    private static final String MEMBER = IMPL + "RaftServerImpl";
+
+    private static final Method CHANGE_TO_CANDIDATE = method(MEMBER, "changeToCandidate", boolean.class);
+    private static final Method GET_ROLE = method(MEMBER, "getRole");
+    private static final Method SET_ROLE = method(MEMBER, "setRole", RaftPeerRole.class, Object.class);
+    private static final Method GET_FOLLOWER_STATE = method(IMPL + "RoleInfo", "getFollowerState");
+    private static final Method CATCH_UP = method(IMPL + "FollowerInfoImpl", "catchUp");
+    private static final Field LAST_MESSAGE = field(IMPL + "FollowerState", "lastRpcTime");
+    private static final Field EXECUTOR = field(MEMBER, "serverExecutor");
+    private static final Field STATE = field(MEMBER, "state");
+    private static final Field UPDATER = field(IMPL + "ServerState", "stateMachineUpdater");
+    private static final Field APPLY_SIGNAL = field(IMPL + "StateMachineUpdater", "awaitForSignal");
+    private static final Field PROPERTIES = field(MEMBER, "divisionProperties");
+    private static final Field FIRST_ELECTION = field(MEMBER, "firstElectionSinceStartup");
+    private static final Field PAUSE_MONITOR = field(IMPL + "RaftServerProxy", "pauseMonitor");
+    private static final Field BEAN = field(MEMBER, "jmxAdapter");
+    private static final Field BEAN_NAME = field(JmxRegister.class.getName(), "registeredName");
+
+    private RatisInternals() {}
+
+    /**
+     * Starts an election with a pre-vote. The public method, for leadership transfers, skips the pre-vote.
+     *
+     * @throws IllegalStateException if Ratis refuses it
+     */
+    static void startElection(RaftServer.Division member) {
+        call(CHANGE_TO_CANDIDATE, member, false);
+    }
+
+    static void setRole(RaftServer.Division member, RaftPeerRole role) {
+        call(SET_ROLE, member, role, "its configuration");
+    }
+
+    /** Sets the time of the leader's last message, if the member is a follower. */
+    static void setLastMessage(RaftServer.Division member, Timestamp time) {
+        ((Optional<?>) call(GET_FOLLOWER_STATE, call(GET_ROLE, member)))
+                .ifPresent(follower -> set(LAST_MESSAGE, follower, time));
+    }
+
+    static void endCatchUp(FollowerInfo follower) {
+        call(CATCH_UP, follower);
+    }
+
+    /** Replaces the thread pool for the messages of other members. */
+    static void wrapExecutor(RaftServer.Division member, UnaryOperator<ExecutorService> wrapper) {
+        set(EXECUTOR, member, wrapper.apply((ExecutorService) get(EXECUTOR, member)));
+    }
+
+    /** Replaces the signal for which the apply thread waits, and returns the previous one. */
+    static AwaitForSignal replaceApplySignal(RaftServer.Division member, AwaitForSignal signal) {
+        final Object updater = ((Supplier<?>) get(UPDATER, get(STATE, member))).get();
+        final AwaitForSignal previous = (AwaitForSignal) get(APPLY_SIGNAL, updater);
+        set(APPLY_SIGNAL, updater, signal);
+        return previous;
+    }
+
+    /** Replaces the timeouts, also for the first election, for which Ratis would use others. */
+    static void setProperties(RaftServer.Division member, DivisionProperties properties) {
+        set(PROPERTIES, member, properties);
+        ((AtomicBoolean) get(FIRST_ELECTION, member)).set(false);
+    }
+
+    static JvmPauseMonitor pauseMonitor(RaftServer server) {
+        return (JvmPauseMonitor) get(PAUSE_MONITOR, server);
+    }
+
+    /** Sets whether Ratis assumes that the JMX bean of a member is registered. */
+    static void setBeanRegistered(RaftServer.Division member, boolean registered) {
+        set(BEAN_NAME, get(BEAN, member), registered ? ObjectName.WILDCARD : null);
+    }
+
+    private static Method method(String owner, String name, Class<?>... parameters) {
+        try {
+            final Method method = Class.forName(owner).getDeclaredMethod(name, parameters);
+            method.setAccessible(true);
+            return method;
+        } catch (ReflectiveOperationException e) {
+            throw failure(name, e);
+        }
+    }
+
+    private static Field field(String owner, String name) {
+        try {
+            final Field field = Class.forName(owner).getDeclaredField(name);
+            field.setAccessible(true);
+            return field;
+        } catch (ReflectiveOperationException e) {
+            throw failure(name, e);
+        }
+    }
+
+    private static Object call(Method method, Object owner, Object... arguments) {
+        try {
+            return method.invoke(owner, arguments);
+        } catch (ReflectiveOperationException e) {
+            throw failure(method.getName(), e);
+        }
+    }
+
+    private static Object get(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw failure(field.getName(), e);
+        }
+    }
+
+    private static void set(Field field, Object owner, Object value) {
+        try {
+            field.set(owner, value);
+        } catch (IllegalAccessException e) {
+            throw failure(field.getName(), e);
+        }
+    }
+
+    private static IllegalStateException failure(String name, ReflectiveOperationException cause) {
+        return new IllegalStateException("could not use " + name + " of Ratis", cause);
+    }
+}

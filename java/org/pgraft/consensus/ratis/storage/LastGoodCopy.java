@@ -1,0 +1,53 @@
+package org.pgraft.consensus.ratis.storage;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.shared.os.DurableFile;
+
+/**
+ * Keeps a copy of a small file that Ratis replaces, in {@code <name>.kept} next to it. Stateless.
+ *
+ * <p>Works around Ratis 3.3.0: {@code AtomicFileOutputStream} renames the new file into place even if a write failed,
+ * so a full disk leaves an empty file. Observed in {@code DiskFailureTest}. Remove this class when a failed write keeps
+ * the old file.
+ */
+public final class LastGoodCopy {
+    private LastGoodCopy() {}
+
+    /**
+     * Updates the copy if the file has changed.
+     *
+     * @return whether it has, so that the directory was synced
+     */
+    public static boolean save(Path file, DirectorySync sync) throws IOException {
+        final byte[] content = Files.readAllBytes(file);
+        final Path copy = of(file);
+        final boolean changed = !Files.exists(copy) || !Arrays.equals(content, Files.readAllBytes(copy));
+        if (changed) {
+            DurableFile.replace(copy, content, sync);
+        }
+        return changed;
+    }
+
+    /** Restores the file from its copy if it is empty and the copy exists. */
+    public static void restoreIfEmpty(Path file, DirectorySync sync) throws IOException {
+        final Path copy = of(file);
+        if (Files.exists(file) && Files.size(file) == 0 && Files.exists(copy)) {
+            DurableFile.replace(file, Files.readAllBytes(copy), sync);
+        }
+    }
+
+    /** The content of the copy; empty if there is none. */
+    static byte[] read(Path file) throws IOException {
+        final Path copy = of(file);
+        return Files.exists(copy) ? Files.readAllBytes(copy) : new byte[0];
+    }
+
+    /** Path of the copy. */
+    static Path of(Path file) {
+        return file.resolveSibling(file.getFileName() + ".kept");
+    }
+}

@@ -1,0 +1,250 @@
+package org.pgraft.consensus.ratis.transport;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
+import org.apache.ratis.thirdparty.io.netty.bootstrap.Bootstrap;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelPromise;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldBasedFrameDecoder;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.MessageToByteEncoder;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufDecoder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.util.NettyUtils;
+import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.node.runtime.HostNames;
+import org.pgraft.shared.os.HostPort;
+
+/**
+ * The connections on which a leader sends its log to the followers, and they respond. Each message is a protobuf
+ * message of Ratis after its length in four bytes. These messages are small and frequent, so that gRPC would add half
+ * to the CPU time of a write. All other messages between members use gRPC, on the same port.
+ *
+ * <p>The responses also renew the leader lease. Each one contains the term that the follower has when it responds, and
+ * thereby confirms. Ratis may have created the response in an earlier term.
+ *
+ * <p>Thread-safe, never blocks. One event loop serves all connections.
+ */
+public final class LogTransport implements AutoCloseable {
+    private static final int LENGTH_BYTES = 4;
+
+    /** Maximum length of a response. */
+    private static final int RESPONSE_BYTES_MAX = 1024;
+
+    private static final int CONNECT_TIMEOUT_MILLIS = 1000;
+
+    /** A leader whose machine fails does not close its connections. Keep-alive detects that. */
+    private static final int KEEP_ALIVE_SECONDS = 60;
+
+    private static final int KEEP_ALIVE_RETRY_SECONDS = 10;
+
+    /**
+     * Runs tasks that can block. In the common pool of the JVM, which can have a single thread, they could delay log
+     * messages.
+     */
+    static final Executor BLOCKING = EngineThreads.blocking("pgraft-log-task");
+
+    private final EventLoopGroup loop = NettyUtils.newEventLoopGroup("pgraft-log", 1, true);
+    private final Optional<SslContext> clientTls;
+    private final int requestBytesMax;
+    private final BootClock clock;
+    private final Responses responses;
+    private final Set<NettyLogAppender> appenders = ConcurrentHashMap.newKeySet();
+    private volatile RaftServer server;
+    private volatile Consumer<RaftPeerId> leaderDisconnected = leader -> {};
+
+    /** Receives the term in each response of a follower. Called on the event loop, so it must not block. */
+    @FunctionalInterface
+    public interface Responses {
+        /**
+         * Called after a response.
+         *
+         * @param term the term of the follower, which it has confirmed
+         * @param connectedNanos time on the clock after the connection was established
+         * @param sentNanos time on the clock before the message was created that the follower has answered
+         */
+        void responded(RaftPeerId follower, long term, long connectedNanos, long sentNanos);
+    }
+
+    /**
+     * @param clientTls TLS configuration for connections to followers; empty if they are not encrypted
+     * @param requestBytesMax maximum size of a message from a leader, less than 16 MB
+     */
+    public LogTransport(Optional<SslContext> clientTls, int requestBytesMax, BootClock clock, Responses responses) {
+        this.clientTls = clientTls;
+        this.requestBytesMax = requestBytesMax;
+        this.clock = clock;
+        this.responses = responses;
+    }
+
+    /** Sets what to call when a connection of a leader has ended. It may block. */
+    public void onDisconnect(Consumer<RaftPeerId> receiver) {
+        leaderDisconnected = receiver;
+    }
+
+    /** Called when a connection has ended on which a leader has sent messages. */
+    void disconnected(RaftPeerId leader) {
+        BLOCKING.execute(() -> leaderDisconnected.accept(leader));
+    }
+
+    /** Sets the server that receives the messages of leaders. */
+    public void deliverTo(RaftServer receiver) {
+        server = receiver;
+    }
+
+    /**
+     * Moves a connection from a leader to the event loop of this object, and handles its messages there. So other
+     * connections to this node do not wait when Ratis waits for the disk.
+     *
+     * @param accepted a connection without handlers that read its data, other than those for TLS
+     * @param check whether to accept a message from an address
+     * @param confirm called before each response, with the time when the message arrived. Confirms the current term of
+     *     this node, and returns it. Must not block.
+     * @return completes when the handlers are ready
+     */
+    public ChannelFuture accept(
+            Channel accepted, BiPredicate<AppendEntriesRequestProto, SocketAddress> check, LongUnaryOperator confirm) {
+        final ChannelPromise moved = accepted.newPromise();
+        moved.addListener(registered -> {
+            addCodec(accepted, requestBytesMax, AppendEntriesRequestProto.getDefaultInstance());
+            accepted.pipeline().addLast(new LogRequestHandler(this, server, check, confirm));
+            accepted.config().setAutoRead(true);
+        });
+        accepted.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+        accepted.config().setOption(EpollChannelOption.TCP_KEEPINTVL, KEEP_ALIVE_RETRY_SECONDS);
+        accepted.config().setAutoRead(false);
+        accepted.deregister().addListener(left -> loop.register(moved));
+        return moved;
+    }
+
+    /** Sends a heartbeat to each follower that receives the log through this object. */
+    public void sendHeartbeats() {
+        appenders.forEach(NettyLogAppender::sendHeartbeat);
+    }
+
+    /** Passes a message of a leader to Ratis. Called on the event loop. */
+    CompletableFuture<AppendEntriesReplyProto> deliver(AppendEntriesRequestProto message) throws IOException {
+        return server.appendEntriesAsync(message);
+    }
+
+    /**
+     * The thread that sends and receives log messages. Its tasks must not block, except while Ratis holds its lock or
+     * its queue for the disk is full.
+     */
+    public ScheduledExecutorService eventLoop() {
+        return loop;
+    }
+
+    /** Called when an appender starts. */
+    void started(NettyLogAppender appender) {
+        appenders.add(appender);
+    }
+
+    /** Called when an appender ends. */
+    void ended(NettyLogAppender appender) {
+        appenders.remove(appender);
+    }
+
+    /** The current time for {@link Responses}. */
+    long nanos() {
+        return clock.nanos();
+    }
+
+    /** Called for each response, see {@link Responses}. */
+    void responded(RaftPeerId follower, long term, long connectedNanos, long sentNanos) {
+        responses.responded(follower, term, connectedNanos, sentNanos);
+    }
+
+    /**
+     * Resolves the host name in the address of a member.
+     *
+     * @param attempt selects one of the addresses, if the host name has several
+     */
+    static InetSocketAddress resolve(String member, int attempt) throws ExecutionException, InterruptedException {
+        final InetSocketAddress address = HostPort.parse(member);
+        final List<InetAddress> resolved =
+                HostNames.KNOWN.resolve(address.getHostString()).get();
+        return new InetSocketAddress(resolved.get(attempt % resolved.size()), address.getPort());
+    }
+
+    /**
+     * Connects to a follower.
+     *
+     * @param address the resolved address. Its host name is compared with the certificate.
+     * @param handler receives the responses
+     */
+    ChannelFuture connect(InetSocketAddress address, ChannelHandler handler) {
+        return new Bootstrap()
+                .group(loop)
+                .channel(NettyUtils.getSocketChannelClass(loop))
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        clientTls.ifPresent(tls -> channel.pipeline()
+                                .addLast(tls.newHandler(channel.alloc(), address.getHostString(), address.getPort())));
+                        addCodec(channel, RESPONSE_BYTES_MAX, AppendEntriesReplyProto.getDefaultInstance());
+                        channel.pipeline().addLast(handler);
+                    }
+                })
+                .connect(address);
+    }
+
+    private static void addCodec(Channel channel, int receivedBytesMax, MessageLite received) {
+        channel.pipeline()
+                .addLast(
+                        new LengthFieldBasedFrameDecoder(receivedBytesMax, 0, LENGTH_BYTES, 0, LENGTH_BYTES),
+                        new ProtobufDecoder(received),
+                        new Encoder());
+    }
+
+    /** Writes a message after its length. Netty's encoders would need three buffers for that. */
+    private static final class Encoder extends MessageToByteEncoder<MessageLite> {
+        Encoder() {
+            super(MessageLite.class);
+        }
+
+        @Override
+        protected ByteBuf allocateBuffer(ChannelHandlerContext context, MessageLite message, boolean direct) {
+            return context.alloc().ioBuffer(LENGTH_BYTES + message.getSerializedSize());
+        }
+
+        @Override
+        protected void encode(ChannelHandlerContext context, MessageLite message, ByteBuf out) {
+            out.writeInt(message.getSerializedSize()).writeBytes(message.toByteArray());
+        }
+    }
+
+    /** Closes all connections. */
+    @Override
+    public void close() {
+        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    }
+}

@@ -1,0 +1,518 @@
+package org.pgraft.consensus.ratis.transport;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppenderBase;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler.Sharable;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.SimpleChannelInboundHandler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends the log to a follower. It does not wait for the response to a message before it sends the next one. When the
+ * connection has failed, it connects again and continues after the last entry that the follower has confirmed.
+ *
+ * <p>It uses Ratis' own appender, which uses gRPC, to send a snapshot.
+ *
+ * <p>Threads: new entries are sent by the thread that appends them, so that no other thread has to wake up. The event
+ * loop sends heartbeats for the leader lease, and receives the responses. The appender's own thread connects, and sends
+ * snapshots, and entries that may have to be read from disk. While the leader has no lease, it also sends the
+ * heartbeats, twice per election timeout. A thread holds {@link #sending} while it creates and sends messages. No
+ * thread waits for this lock.
+ */
+public final class NettyLogAppender extends LogAppenderBase {
+    private static final Logger LOG = LoggerFactory.getLogger(NettyLogAppender.class);
+
+    /** Maximum number of messages with entries that the follower has not answered, as in Ratis' own appender. */
+    public static final int UNANSWERED_MAX = 8;
+
+    /** Maximum size of these messages. The follower can queue so much for its disk, so it still handles heartbeats. */
+    private static final long UNANSWERED_BYTES_MAX = 4 << 20;
+
+    /** The number of entries at the end of the log that are usually in memory. */
+    private static final long RECENT_ENTRIES = 100;
+
+    /**
+     * When the follower has not responded for this time, not even to heartbeats, the appender connects again. TCP would
+     * wait longer and longer between retransmissions.
+     */
+    private static final long SILENCE_MILLIS_MAX = 3000;
+
+    private static final long RETRY_MILLIS_MAX = 100;
+
+    private static final long UNCHANGED = -1;
+
+    private final LogTransport transport;
+    private final long firstIndex;
+    private final int entriesMax;
+    private final long entriesBytesMax;
+
+    /**
+     * The last call id. Each id is the time before the message was created, so a response tells how old the message is.
+     */
+    private final AtomicLong lastCallId = new AtomicLong();
+
+    private final ReentrantLock sending = new ReentrantLock();
+
+    /** Whether there may be something to send since a thread with the lock has last checked. */
+    private volatile boolean unsent;
+
+    /**
+     * Whether to send a heartbeat now, even if there are entries. The response to entries can wait for the follower's
+     * disk.
+     */
+    private volatile boolean heartbeatRequested;
+
+    private volatile Thread thread;
+
+    /**
+     * Whether the follower has responded since the last failed attempt to connect. Used only by the appender's own
+     * thread.
+     */
+    private boolean reachable = true;
+
+    /** Null while there is no connection, or the other appender is in use. */
+    private volatile Connection connection;
+
+    private volatile GrpcLogAppender grpc;
+
+    public NettyLogAppender(
+            RaftServer.Division server, LeaderState leader, FollowerInfo follower, LogTransport transport) {
+        super(server, leader, follower);
+        this.transport = transport;
+        this.firstIndex = follower.getNextIndex();
+        final RaftProperties properties = server.getRaftServer().getProperties();
+        this.entriesMax = RaftServerConfigKeys.Log.Appender.bufferElementLimit(properties);
+        this.entriesBytesMax =
+                RaftServerConfigKeys.Log.Appender.bufferByteLimit(properties).getSize();
+    }
+
+    @Override
+    public long getCallId() {
+        return lastCallId.get() + 1;
+    }
+
+    @Override
+    public Comparator<Long> getCallIdComparator() {
+        return Long::compare;
+    }
+
+    @Override
+    public boolean hasPendingDataRequests() {
+        final GrpcLogAppender substitute = grpc;
+        final Connection current = connection;
+        return substitute != null
+                ? substitute.hasPendingDataRequests()
+                : current != null && !current.unanswered.isEmpty();
+    }
+
+    /** Also called by Ratis when there are new entries or the commit index has changed. */
+    @Override
+    public void notifyLogAppender() {
+        final GrpcLogAppender substitute = grpc;
+        if (substitute == null) {
+            send();
+        } else {
+            substitute.notifyLogAppender();
+        }
+    }
+
+    @Override
+    public void triggerHeartbeat() {
+        final GrpcLogAppender substitute = grpc;
+        if (substitute == null) {
+            super.triggerHeartbeat();
+        } else {
+            substitute.triggerHeartbeat();
+        }
+    }
+
+    /** Sends a heartbeat now, unless the other appender is in use. Never blocks. */
+    void sendHeartbeat() {
+        if (grpc == null) {
+            heartbeatRequested = true;
+            send();
+        }
+    }
+
+    /**
+     * Ends when this node is no longer the leader, or the follower has been removed. Ratis then interrupts the thread.
+     */
+    @Override
+    public void run() throws InterruptedException {
+        transport.started(this);
+        try {
+            keepConnected();
+        } finally {
+            transport.ended(this);
+        }
+    }
+
+    private void keepConnected() throws InterruptedException {
+        thread = Thread.currentThread();
+        long pauseMillis = 1;
+        int attempt = 0;
+        while (isRunning()) {
+            final Connection opened = new Connection();
+            try {
+                opened.connect(attempt);
+                use(opened);
+            } catch (IOException | ExecutionException | RuntimeException e) {
+                if (reachable) {
+                    LOG.info("could not send the log to {}: {}", getFollower().getPeer(), e.toString());
+                }
+            } finally {
+                connection = null;
+                opened.close();
+            }
+            reachable &= opened.answered;
+            attempt = opened.answered ? 0 : attempt + 1;
+            if (isRunning()) {
+                pauseMillis = opened.answered && !opened.failed ? 1 : Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
+                TimeUnit.MILLISECONDS.sleep(pauseMillis);
+            }
+        }
+    }
+
+    /** Sends until the connection fails. */
+    private void use(Connection opened) {
+        while (isRunning() && opened.isAlive()) {
+            if (shouldInstallSnapshot() != null) {
+                connection = null;
+                useGrpc();
+                opened.restart();
+            } else {
+                connection = opened;
+                send();
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()));
+            }
+            if (!reachable && opened.answered) {
+                // After failed attempts, gRPC would not connect for up to two minutes, and the leadership could not be
+                // transferred.
+                CompletableFuture.runAsync(
+                        () -> getServerRpc().handleException(getFollowerId(), null, true), LogTransport.BLOCKING);
+                reachable = true;
+            }
+        }
+    }
+
+    /** Runs Ratis' own appender on this thread until the follower needs no snapshot. */
+    private void useGrpc() {
+        final GrpcLogAppender substitute = new GrpcLogAppender(getServer(), getLeaderState(), getFollower()) {
+            private volatile boolean finished;
+
+            /** Called before each message with entries. */
+            @Override
+            public SnapshotInfo shouldInstallSnapshot() {
+                final SnapshotInfo snapshot = super.shouldInstallSnapshot();
+                finished = snapshot == null;
+                return snapshot;
+            }
+
+            @Override
+            public boolean isRunning() {
+                return NettyLogAppender.this.isRunning() && !finished;
+            }
+        };
+        grpc = substitute;
+        try {
+            substitute.run();
+        } catch (IOException | RuntimeException e) {
+            LOG.info("{} failed", substitute, e);
+        } finally {
+            grpc = null;
+        }
+    }
+
+    /** Sends everything that may be sent now. If another thread is sending, that thread does it. */
+    private void send() {
+        unsent = true;
+        while (unsent && sending.tryLock()) {
+            try {
+                unsent = false;
+                sendAll(connection);
+            } finally {
+                sending.unlock();
+            }
+        }
+    }
+
+    private void sendAll(Connection current) {
+        try {
+            while (current != null && sendNext(current)) {}
+        } catch (IOException | RuntimeException e) {
+            LOG.info("could not send the log to {}", getFollower().getPeer(), e);
+            current.failed = true;
+            current.close();
+        }
+    }
+
+    private boolean sendNext(Connection current) throws IOException {
+        final FollowerInfo follower = getFollower();
+        final long index = current.nextIndex.getAndSet(UNCHANGED);
+        if (index != UNCHANGED) {
+            follower.setNextIndex(index);
+        }
+        final boolean heartbeat = heartbeatRequested || !current.unused.isEmpty();
+        final long missing = getRaftLog().getNextIndex() - follower.getNextIndex();
+        final boolean entries = !heartbeat && missing > 0 && current.acceptsEntries();
+        if (!heartbeat && !entries && getHeartbeatWaitTimeMs() > 0) {
+            return false;
+        }
+        if (entries && missing > RECENT_ENTRIES && Thread.currentThread() != thread) {
+            wakeUpThread();
+            return false;
+        }
+        // Any message replaces the requested heartbeat, because it contains the commit index.
+        resetHeartbeatTrigger();
+        if (heartbeat) {
+            heartbeatRequested = false;
+        }
+        final long callId = lastCallId.updateAndGet(last -> Math.max(last + 1, transport.nanos()));
+        final AppendEntriesRequestProto request = newRequest(current, callId, entries && getHeartbeatWaitTimeMs() > 0);
+        if (request == null) {
+            // The log does not contain the next entry any more.
+            wakeUpThread();
+            return false;
+        }
+        final int count = request.getEntriesCount();
+        if (count > 0) {
+            follower.updateNextIndex(request.getEntries(count - 1).getIndex() + 1);
+            current.unanswered.put(
+                    callId, new Unanswered(request.getEntries(0).getIndex(), request.getSerializedSize()));
+        }
+        follower.updateLastRpcSendTime(count == 0);
+        final Channel unused = current.unused.poll();
+        final Channel channel = unused != null ? unused : count == 0 ? current.heartbeats : current.entries;
+        // Also from the event loop, because a direct write would overtake the earlier messages of other threads.
+        channel.eventLoop().execute(() -> channel.writeAndFlush(request, channel.voidPromise()));
+        return true;
+    }
+
+    /**
+     * Creates the next message; null if the log does not contain the next entry any more.
+     *
+     * <p>Works around Ratis 3.3.0: {@code LogAppenderBase.newAppendEntriesRequest} collects entries in a buffer. If it
+     * fails to read one, the buffer is never empty again, and each later call fails. When Ratis clears the buffer after
+     * an error, that method can replace this one; {@code LogAppenderErrorsTest} covers it.
+     */
+    private AppendEntriesRequestProto newRequest(Connection current, long callId, boolean withEntries)
+            throws IOException {
+        final FollowerInfo follower = getFollower();
+        final long next = follower.getNextIndex();
+        final TermIndex previous = getPrevious(next);
+        if (!withEntries) {
+            // The follower may receive a heartbeat before the entries that were sent earlier.
+            return getLeaderState()
+                    .newAppendEntriesRequestProto(
+                            follower, List.of(), current.unanswered.isEmpty() ? previous : null, callId);
+        }
+        final boolean isVerifiable = previous != null || next == RaftLog.LEAST_VALID_LOG_INDEX;
+        final List<LogEntryProto> entries = isVerifiable ? read(next) : List.of();
+        return entries.isEmpty()
+                ? null
+                : getLeaderState().newAppendEntriesRequestProto(follower, entries, previous, callId);
+    }
+
+    /** Reads as many entries as fit into a message. */
+    private List<LogEntryProto> read(long first) throws IOException {
+        final List<LogEntryProto> entries = new ArrayList<>();
+        final long end = Math.min(getRaftLog().getNextIndex(), first + entriesMax);
+        long bytes = 0;
+        for (long index = first; index < end; index++) {
+            final LogEntryProto entry = getRaftLog().get(index);
+            bytes += entry == null ? 0 : entry.getSerializedSize();
+            if (entry == null || (!entries.isEmpty() && bytes > entriesBytesMax)) {
+                break;
+            }
+            entries.add(entry);
+        }
+        return entries;
+    }
+
+    private void wakeUpThread() {
+        if (Thread.currentThread() != thread) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    /** A message with entries that the follower has not answered. */
+    private record Unanswered(long firstIndex, int bytes) {}
+
+    /**
+     * A connection to the follower, and the handler of its responses. Heartbeats have their own TCP connection, so that
+     * they do not wait for entries on a slow network.
+     */
+    @Sharable
+    private final class Connection extends SimpleChannelInboundHandler<AppendEntriesReplyProto> {
+        /** By call id. */
+        private final Map<Long, Unanswered> unanswered = new ConcurrentHashMap<>();
+
+        /** Where to continue. The thread that sends the next message applies it. */
+        private final AtomicLong nextIndex = new AtomicLong();
+
+        /**
+         * Each gets a heartbeat first, because the follower closes connections on which it receives nothing. Guarded by
+         * the lock.
+         */
+        private final Queue<Channel> unused = new ArrayDeque<>();
+
+        private volatile Channel entries;
+        private volatile Channel heartbeats;
+        private volatile long connectedNanos;
+        private volatile boolean answered;
+        private volatile long respondedAt = System.nanoTime();
+
+        /** Whether an error on this node has closed the connection. */
+        private volatile boolean failed;
+
+        Connection() {
+            restart();
+        }
+
+        /**
+         * Continues after the last entry that the follower has confirmed. When Ratis installs a snapshot, it forgets
+         * the entries that wait for the disk, and never responds to them.
+         */
+        void restart() {
+            unanswered.clear();
+            final long confirmed = getFollower().getMatchIndex();
+            nextIndex.set(confirmed < 0 ? firstIndex : confirmed + 1);
+            respondedAt = System.nanoTime();
+        }
+
+        /** @param attempt selects one of the addresses, if the host name has several */
+        void connect(int attempt) throws IOException, ExecutionException, InterruptedException {
+            final InetSocketAddress address =
+                    LogTransport.resolve(getFollower().getPeer().getAddress(), attempt);
+            // The time for the host name does not count.
+            respondedAt = System.nanoTime();
+            final ChannelFuture first = transport.connect(address, this);
+            final ChannelFuture second = transport.connect(address, this);
+            heartbeats = first.channel();
+            entries = second.channel();
+            first.sync();
+            second.sync();
+            connectedNanos = transport.nanos();
+            unused.addAll(List.of(heartbeats, entries));
+        }
+
+        void close() {
+            if (entries != null) {
+                heartbeats.close();
+                entries.close();
+            }
+        }
+
+        boolean isAlive() {
+            final long silenceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - respondedAt);
+            return heartbeats.isActive()
+                    && entries.isActive()
+                    && silenceMillis
+                            < Math.max(
+                                    SILENCE_MILLIS_MAX,
+                                    2L * getServer().properties().minRpcTimeoutMs());
+        }
+
+        /**
+         * Whether the follower can take more entries. Until it responds, it gets only one message, which may not match
+         * its log.
+         */
+        boolean acceptsEntries() {
+            return unanswered.isEmpty()
+                    || (answered
+                            && unanswered.size() < UNANSWERED_MAX
+                            && unanswered.values().stream()
+                                            .mapToLong(Unanswered::bytes)
+                                            .sum()
+                                    < UNANSWERED_BYTES_MAX
+                            && entries.isWritable());
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, AppendEntriesReplyProto response) {
+            final FollowerInfo follower = getFollower();
+            final Unanswered request =
+                    unanswered.remove(response.getServerReply().getCallId());
+            if (!answered) {
+                answered = true;
+                // It may have to reset the connection of gRPC, before a leadership transfer needs that.
+                wakeUpThread();
+            }
+            respondedAt = System.nanoTime();
+            follower.updateLastRpcResponseTime();
+            switch (response.getResult()) {
+                case SUCCESS -> {
+                    getLeaderState().onFollowerCommitIndex(follower, response.getFollowerCommit());
+                    if (follower.updateMatchIndex(response.getMatchIndex())) {
+                        getLeaderState().onFollowerSuccessAppendEntries(follower);
+                    }
+                }
+                case NOT_LEADER -> onFollowerTerm(response.getTerm());
+                case INCONSISTENCY -> {
+                    // After the first of several messages that do not match, the others are already sent again.
+                    if (request != null || response.getIsHearbeat()) {
+                        unanswered.clear();
+                        nextIndex.set(getNextIndexForInconsistency(
+                                request == null ? RaftLog.INVALID_LOG_INDEX : request.firstIndex(),
+                                response.getNextIndex()));
+                    }
+                }
+                default -> throw new IllegalArgumentException("unknown result " + response.getResult());
+            }
+            getLeaderState().onAppendEntriesReply(NettyLogAppender.this, response);
+            notifyLogAppender();
+            transport.responded(
+                    getFollowerId(),
+                    response.getTerm(),
+                    connectedNanos,
+                    response.getServerReply().getCallId());
+        }
+
+        @Override
+        public void channelWritabilityChanged(ChannelHandlerContext context) {
+            notifyLogAppender();
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            LockSupport.unpark(thread);
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            if (context.channel().isOpen()) {
+                LOG.info("closing the connection to {}: {}", getFollower().getPeer(), cause.toString());
+                context.close();
+            }
+        }
+    }
+}

@@ -1,8 +1,0 @@
-/**
- * What the tasks of upgrades and restores share: folders, the programs of a release, and queries on this server.
- *
- * <p>Threads: the one that runs the tasks. The methods block, and an interrupt ends them.
- *
- * <p>Start reading at {@link org.pgraft.cutover.work.Procedure}.
- */
-package org.pgraft.cutover.work;

@@ -1,0 +1,103 @@
+package org.pgraft.database.connections;
+
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.connections.ConnectionProbe.Result;
+
+/**
+ * The regular tests of the connections to one member. A failure counts only if the next test fails, too: the member may
+ * just have stopped, or the credentials may just have changed.
+ *
+ * <p>One thread calls the methods. They do not block.
+ */
+final class MemberConnection {
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** Logins start processes, and can appear in the server log. Most of what breaks them needs a reload. */
+    private static final long LOGIN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final ConnectionProbe probe;
+    private final Executor executor;
+
+    /** Null between two tests. */
+    private FutureTask<Result> running;
+
+    private OtherMember tested;
+    private long startedNanos;
+    private long dueNanos;
+    private long loginDueNanos;
+    private boolean failed;
+    private Optional<Obstacle> found = Optional.empty();
+
+    MemberConnection(ConnectionProbe probe, Executor executor) {
+        this.probe = probe;
+        this.executor = executor;
+    }
+
+    /** Takes the result of the last test, and starts the next one if it is due. */
+    void round(OtherMember member, long nowNanos) {
+        if (running != null && (running.isDone() || nowNanos - startedNanos > TIMEOUT_NANOS)) {
+            record(finish(), nowNanos);
+            running = null;
+        }
+        final boolean changed = !member.equals(tested);
+        if (running == null && (changed || nowNanos >= dueNanos)) {
+            final boolean logIn = changed || failed || nowNanos >= loginDueNanos;
+            if (logIn) {
+                loginDueNanos = nowNanos + LOGIN_INTERVAL_NANOS;
+            }
+            tested = member;
+            startedNanos = nowNanos;
+            running = new FutureTask<>(() -> probe.test(member, logIn));
+            executor.execute(running);
+        }
+    }
+
+    private Result finish() {
+        cancel();
+        try {
+            return running.isCancelled() ? unfinished("the test did not end in time") : running.get();
+        } catch (ExecutionException e) {
+            return unfinished(e.getCause().toString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return unfinished("the engine stops");
+        }
+    }
+
+    private Result unfinished(String reason) {
+        return new Result(
+                new Obstacle(
+                        "could not test the connections to " + tested.name() + ": " + reason,
+                        "See the server logs of {server} and " + tested.name() + "."),
+                true);
+    }
+
+    private void record(Result result, long nowNanos) {
+        final boolean works = result.obstacle().isNone();
+        if (works || failed) {
+            found = Optional.of(result.obstacle());
+        }
+        dueNanos = nowNanos + (works || (failed && result.refused()) ? INTERVAL_NANOS : RETRY_NANOS);
+        failed = !works;
+    }
+
+    /** {@link Obstacle#NONE} if the connections work; empty if that is not known yet. */
+    Optional<Obstacle> found() {
+        return found;
+    }
+
+    /** Ends a test that is in progress. */
+    void cancel() {
+        if (running != null) {
+            running.cancel(true);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package org.pgraft.database.datadir;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.pgraft.database.datadir.ServerFiles.Kind;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.FreeSpace;
+import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.WalEnd;
+
+/**
+ * Copies the primary into a folder of the data directory, with pg_basebackup, and finds out what is lost. Blocks; an
+ * interrupt ends it.
+ */
+record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) {
+    private static final String VERSION = "SELECT current_setting('server_version_num')::int / 10000";
+
+    private static final String TABLESPACES =
+            "SELECT (1.05 * coalesce(pg_tablespace_size(oid), 0))::bigint, pg_tablespace_location(oid) FROM"
+                    + " pg_tablespace UNION ALL SELECT 3 * pg_size_bytes(current_setting('wal_segment_size')), ''";
+
+    private static final Pattern PROGRESS = Pattern.compile("\\((\\d+)%\\)");
+
+    /**
+     * Takes a copy. When it returns, the copy is on disk.
+     *
+     * @param percent receives the progress
+     * @return the name of the folder
+     * @throws IOException if there is no copy; the message is for operators
+     */
+    String take(String primary, IntConsumer percent) throws IOException, InterruptedException {
+        // A program of an earlier attempt can still run after a crash of the worker. It fails when its folder is gone.
+        final String name = files.unused(Kind.NEW, WalEnd.EMPTY);
+        files.delete(Kind.NEW);
+        final List<String> command = new ArrayList<>(List.of(
+                programs.resolve("pg_basebackup").toString(),
+                "--dbname=" + primary,
+                "--pgdata=" + files.folder(name),
+                "--waldir=" + files.walFolder(name),
+                "--wal-method=stream",
+                "--checkpoint=fast",
+                "--progress",
+                "--no-password"));
+        command.addAll(check(primary, name));
+        Files.createDirectories(files.folders());
+        Files.createDirectories(files.walFolders());
+        try {
+            SpaceWatch.forRebuild(files).run("the copy", () -> copy(command, percent));
+        } catch (IOException e) {
+            files.delete(name);
+            throw e;
+        }
+        DurableFile.sync(files.folders());
+        DurableFile.sync(files.walFolders());
+        return name;
+    }
+
+    private static void copy(List<String> command, IntConsumer percent) throws IOException, InterruptedException {
+        Program.of(command).runOrFail(line -> {
+            final Matcher progress = PROGRESS.matcher(line);
+            if (progress.find()) {
+                percent.accept(Integer.parseInt(progress.group(1)));
+            }
+        });
+    }
+
+    /**
+     * Checks that {@code pg_rewind} can work, and writes the checkpoint that it needs on the primary, while this server
+     * still runs.
+     *
+     * @return the connection string for {@code pg_rewind}; empty if only a copy is possible
+     * @throws IOException if it would fail; the message is for operators
+     */
+    Optional<String> prepareRewind(String primary) throws IOException, InterruptedException {
+        final SourceServer source = SourceServer.of(programs, primary);
+        try {
+            RewindCheck.run(source, files.data());
+        } catch (SourceServer.UnsuitableException e) {
+            // pg_basebackup skips more files, for example those in pg_wal, and can create tablespaces.
+            source.checkCopy();
+            return Optional.empty();
+        }
+        if (Rewind15.applies(files.data())) {
+            Rewind15.checkpoint(programs, source.connection()).runOrFail();
+        }
+        return Optional.of(source.connection());
+    }
+
+    /** Counts the commits in a part of this server's WAL. */
+    long commits(long timeline, long from, long to) throws IOException, InterruptedException {
+        final AtomicLong commits = new AtomicLong();
+        Program.of(
+                        programs.resolve("pg_waldump"),
+                        "--path=" + files.data().resolve("pg_wal"),
+                        "--timeline=" + timeline,
+                        "--start=" + WalEnd.lsn(from),
+                        "--end=" + WalEnd.lsn(to),
+                        "--rmgr=Transaction")
+                .runOrFail(line -> {
+                    if (line.contains("desc: COMMIT") || line.contains("desc: PREPARE")) {
+                        commits.incrementAndGet();
+                    }
+                });
+        return commits.get();
+    }
+
+    /** Returns further arguments for pg_basebackup. */
+    private List<String> check(String primary, String name) throws IOException, InterruptedException {
+        final SourceServer source = SourceServer.of(programs, primary);
+        final String version = source.query(VERSION);
+        if (!version.equals(files.version())) {
+            throw new IOException(
+                    "the primary runs PostgreSQL " + version + ", this server PostgreSQL " + files.version());
+        }
+        files.checkMounts();
+        final FreeSpace space = new FreeSpace();
+        final List<String> arguments = mapping.prepare(source.rows(TABLESPACES), files, name, space);
+        space.require("the copy", "The present files stay until the copy works");
+        RewindCheck.checkWritable(files.data());
+        source.checkCopy();
+        return arguments;
+    }
+}

@@ -1,0 +1,56 @@
+package org.pgraft.database.datadir;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.zip.CRC32C;
+import org.pgraft.shared.os.Program;
+import org.pgraft.shared.postgres.Release;
+
+/**
+ * What the {@code pg_rewind} of PostgreSQL 15 needs. It takes the timeline of both servers from their last checkpoints.
+ * But a new primary completes its first checkpoint only after minutes. Later versions of {@code pg_rewind} also look
+ * elsewhere.
+ */
+public final class Rewind15 {
+    // Positions in global/pg_control, see ControlFileData in PostgreSQL's catalog/pg_control.h
+    private static final int CHECKPOINT_TIMELINE = 48;
+    private static final int RECOVERY_TIMELINE = 144;
+    private static final int CRC = 288;
+
+    private Rewind15() {}
+
+    /** Whether a server has this version. */
+    public static boolean applies(Path data) throws IOException {
+        return Release.version(data).equals("15");
+    }
+
+    /**
+     * The command that writes a checkpoint on the primary. It fails during recovery, because that checkpoint would have
+     * the timeline from before the promotion.
+     *
+     * @param programs the directory of PostgreSQL's programs
+     * @param primary connection string with a database
+     */
+    public static Program checkpoint(Path programs, String primary) {
+        return new SourceServer(programs, primary).psql("SELECT WHERE pg_current_wal_lsn() IS NULL; CHECKPOINT");
+    }
+
+    /**
+     * Sets the timeline of the last checkpoint to the one that recovery has reached.
+     *
+     * @param control the content of {@code global/pg_control} of the server that is rewound
+     * @return the content for {@code pg_rewind}; PostgreSQL may be unable to start with it
+     */
+    static byte[] withCurrentTimeline(byte[] control) {
+        final byte[] changed = control.clone();
+        final ByteBuffer fields = ByteBuffer.wrap(changed).order(ByteOrder.nativeOrder());
+        fields.putInt(
+                CHECKPOINT_TIMELINE, Math.max(fields.getInt(CHECKPOINT_TIMELINE), fields.getInt(RECOVERY_TIMELINE)));
+        final CRC32C crc = new CRC32C();
+        crc.update(changed, 0, CRC);
+        fields.putInt(CRC, (int) crc.getValue());
+        return changed;
+    }
+}

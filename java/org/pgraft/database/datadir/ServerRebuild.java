@@ -1,0 +1,322 @@
+package org.pgraft.database.datadir;
+
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.datadir.ServerFiles.Kind;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Promotion;
+import org.pgraft.database.rules.ReplacedFiles;
+import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.shared.postgres.WalEnd;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Rebuilds the data of this server. It prepares everything while the server runs, records a {@link Plan}, and requests
+ * a restart. During the restart, the plan is carried out.
+ *
+ * <p>Threads: one thread at a time calls the methods. A thread of its own runs one task at a time.
+ */
+public final class ServerRebuild implements Rebuild, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerRebuild.class);
+
+    /** After so many attempts without success, the server takes a copy. */
+    private static final int REWINDS_MAX = 3;
+
+    private static final String COPY = "copying the primary";
+    private static final String CLEAN = "deleting files that are no longer needed";
+    private static final String CANCEL = "canceling the change of the data directory";
+
+    private static final long FIRST_PAUSE_MILLIS = 1000;
+    private static final long PAUSE_MILLIS_MAX = 60_000;
+
+    /** Detects a lost connection. */
+    private static final String CONNECTION =
+            " connect_timeout=10 keepalives_idle=10 keepalives_interval=5 keepalives_count=6";
+
+    private final ServerFiles files;
+    private final PrimaryCopy copy;
+    private final BackupSource backups;
+    private final int rewinds;
+    private final ExecutorService thread =
+            Executors.newSingleThreadExecutor(work -> EngineThreads.daemon("pgraft-rebuild", work));
+
+    private Future<?> task = CompletableFuture.completedFuture(null);
+    private String purpose = "";
+    private boolean clean;
+    private volatile Optional<WalEnd> replaced = Optional.empty();
+    private volatile FailoverState state = FailoverState.INITIAL;
+    private volatile boolean planned;
+    private volatile boolean copied;
+    private volatile boolean backupFailed;
+
+    /** Whether the thread only deletes files, which may continue while the server is promoted. */
+    private volatile boolean deleting;
+
+    private volatile OptionalLong lost = OptionalLong.empty();
+    private volatile Optional<Condition> progress = Optional.empty();
+
+    /**
+     * @param data the data directory of the server
+     * @param programs directory of PostgreSQL's programs
+     * @param tablespaces value of {@code pgraft.tablespace_mapping}
+     * @throws IOException if the data directory cannot be read
+     */
+    public ServerRebuild(Path data, Path programs, String tablespaces, BackupSource backups) throws IOException {
+        this.backups = backups;
+        files = new ServerFiles(data);
+        copy = new PrimaryCopy(files, programs, TablespaceMapping.parse(tablespaces));
+        rewinds = files.names(Kind.REWOUND).size();
+        copied = files.isCopied();
+        planned = Plan.exists(files);
+    }
+
+    /** A task that can fail and is repeated then. */
+    private interface Work {
+        void run() throws IOException, InterruptedException;
+    }
+
+    /** Starts to prepare a restart, unless that is already done or in progress. */
+    private void prepare(ServerState as, String what, String primary, Work work) {
+        final String wanted = what + " " + primary;
+        if (!planned && !isRunning(wanted)) {
+            replaceTask(wanted, what, () -> {
+                // The previous task can have ended since the check above. A new copy would delete the planned files.
+                planned = Plan.exists(files);
+                if (!planned) {
+                    progress = progress(as, what);
+                    work.run();
+                }
+            });
+        }
+    }
+
+    private static Optional<Condition> progress(ServerState state, String text) {
+        return Optional.of(new Condition(state, new Obstacle(text, "")));
+    }
+
+    private boolean isRunning(String wanted) {
+        return purpose.equals(wanted) && !task.isDone();
+    }
+
+    private void replaceTask(String wanted, String what, Work work) {
+        task.cancel(true);
+        purpose = wanted;
+        clean = false;
+        task = thread.submit(() -> repeat(what, work));
+    }
+
+    /** Runs a task until it succeeds, or another one replaces it. */
+    private void repeat(String what, Work work) {
+        long pause = FIRST_PAUSE_MILLIS;
+        try {
+            while (!succeeds(what, work, pause)) {
+                Thread.sleep(pause);
+                pause = Math.min(2 * pause, PAUSE_MILLIS_MAX);
+            }
+        } catch (InterruptedException e) {
+            LOG.info("{} was interrupted", what);
+        }
+        progress = Optional.empty();
+    }
+
+    private boolean succeeds(String what, Work work, long pause) throws InterruptedException {
+        LOG.info("{}", what);
+        try {
+            work.run();
+            return true;
+        } catch (IOException | RuntimeException e) {
+            // These exceptions have only a path as their message, or none.
+            final boolean unclear = e instanceof RuntimeException || e instanceof FileSystemException;
+            final String text = what + " has failed: " + (unclear ? e.toString() : e.getMessage());
+            progress = progress(ServerState.FAILED, text);
+            LOG.warn("{}; next attempt in {} s", text, TimeUnit.MILLISECONDS.toSeconds(pause));
+            return false;
+        }
+    }
+
+    @Override
+    public boolean rewind(String primary, WalEnd end, FailoverState current) {
+        if (rewinds >= REWINDS_MAX) {
+            return copy(primary, Optional.of(end), current);
+        }
+        prepare(
+                ServerState.REWINDING,
+                "preparing the removal of changes that the primary does not have",
+                primary,
+                () -> {
+                    final Optional<String> source = copy.prepareRewind(primary + CONNECTION);
+                    if (source.isPresent()) {
+                        plan(Plan.rewind(files.unused(Kind.REWOUND, end), source.get()));
+                    } else {
+                        replaced = Optional.of(end);
+                        state = current;
+                        copyNow(primary);
+                    }
+                });
+        return planned;
+    }
+
+    @Override
+    public boolean copy(String primary, Optional<WalEnd> end, FailoverState current) {
+        replaced = end;
+        state = current;
+        prepare(ServerState.COPYING, COPY, primary, () -> copyNow(primary));
+        return planned;
+    }
+
+    private void copyNow(String primary) throws IOException, InterruptedException {
+        deleteUnneeded();
+        final Optional<String> filled = fromBackup(primary);
+        final String folder = filled.isPresent()
+                ? filled.get()
+                : copy.take(
+                        primary + CONNECTION,
+                        percent -> progress = progress(ServerState.COPYING, COPY + ", " + percent + " %"));
+        final Kind kind = replaced.isPresent() ? Kind.OLD : Kind.EMPTY;
+        plan(Plan.copy(files.unused(kind, replaced.orElse(WalEnd.EMPTY)), folder));
+    }
+
+    /** Returns the folder. If the present files are a copy that has never streamed, the backup can be the reason. */
+    private Optional<String> fromBackup(String primary) throws IOException, InterruptedException {
+        if (copied || backupFailed) {
+            return Optional.empty();
+        }
+        final String folder = files.unused(Kind.NEW, WalEnd.EMPTY);
+        files.delete(Kind.NEW);
+        try {
+            return backups.fill(
+                            folder, primary + CONNECTION, state, text -> progress = progress(ServerState.COPYING, text))
+                    ? Optional.of(folder)
+                    : Optional.empty();
+        } catch (BackupSource.UnusableException e) {
+            LOG.warn("copying the primary, because the base backup cannot be used: {}", e.getMessage());
+            backupFailed = true;
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public OptionalLong lostCommits(long timeline, long from, long to) {
+        if (from >= to) {
+            return OptionalLong.of(0);
+        }
+        if (planned) {
+            return OptionalLong.of(Promotion.UNCOUNTABLE);
+        }
+        if (lost.isEmpty()) {
+            prepare(
+                    ServerState.REWINDING,
+                    "counting the commits that the primary does not have",
+                    "",
+                    () -> lost = OptionalLong.of(count(timeline, from, to)));
+        }
+        return lost;
+    }
+
+    private long count(long timeline, long from, long to) throws InterruptedException {
+        try {
+            return copy.commits(timeline, from, to);
+        } catch (IOException e) {
+            LOG.warn("could not count the commits that the primary does not have: {}", e.getMessage());
+            return Promotion.UNCOUNTABLE;
+        }
+    }
+
+    private void plan(Plan plan) throws IOException {
+        plan.write(files);
+        planned = true;
+        LOG.info("restarting the server to change its data directory");
+    }
+
+    @Override
+    public boolean cancel() {
+        if ((task.isDone() || deleting) && !planned && !copied) {
+            // Another attempt to delete files would mark the primary as a standby.
+            task.cancel(true);
+            return true;
+        }
+        if (!isRunning(CANCEL)) {
+            replaceTask(CANCEL, CANCEL, this::forget);
+        }
+        return false;
+    }
+
+    private void forget() throws IOException {
+        Plan.cancel(files);
+        planned = false;
+        files.forgetCopied();
+        copied = false;
+    }
+
+    @Override
+    public boolean copied() {
+        return copied;
+    }
+
+    @Override
+    public void following(FailoverState current) {
+        // An election can have been found to have lost no commits.
+        final boolean changed = !current.promotions().equals(state.promotions());
+        state = current;
+        if (!clean || (changed && task.isDone())) {
+            replaceTask(CLEAN, CLEAN, this::clean);
+            clean = true;
+        }
+    }
+
+    /** Files that were only changed in part can also have the only copy of a commit. */
+    private void deleteUnneeded() throws IOException {
+        files.delete(Kind.EMPTY);
+        for (Kind kind : new Kind[] {Kind.REWOUND, Kind.OLD}) {
+            files.delete(kind, end -> ReplacedFiles.mayDelete(state, end));
+        }
+    }
+
+    /** The server works, so an unfinished copy is not needed. */
+    private void clean() throws IOException {
+        Plan.cancel(files);
+        planned = false;
+        // First, because the deletion can fail or take minutes, and the server can be promoted meanwhile.
+        files.forgetCopied();
+        files.markStandby();
+        copied = false;
+        backupFailed = false;
+        deleting = true;
+        try {
+            files.delete(Kind.NEW);
+            deleteUnneeded();
+        } finally {
+            deleting = false;
+        }
+        if (!files.names(Kind.OLD).isEmpty()) {
+            LOG.warn(
+                    "the files that a copy has replaced may have commits that the primary lacks. To delete them: rm -r"
+                            + " {}/old-* {}/old-*",
+                    files.folders(),
+                    files.walFolders());
+        }
+    }
+
+    @Override
+    public Optional<Condition> progress() {
+        return progress;
+    }
+
+    /** Ends a copy in progress. */
+    @Override
+    public void close() {
+        thread.shutdownNow();
+    }
+}

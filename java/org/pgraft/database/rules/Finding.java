@@ -1,0 +1,59 @@
+package org.pgraft.database.rules;
+
+import java.util.Locale;
+
+/**
+ * What a member reports to the operator during a {@link Cutover}. Immutable.
+ *
+ * @param message a clause without a period
+ * @param hint full sentences; can be empty
+ */
+public record Finding(int node, Level level, String message, String hint, Code code) {
+
+    /** Follows the name of a restored database that refuses logins. If the operator accepts it, it is not verified. */
+    public static final String UNUSABLE = " cannot be used: ";
+
+    private static final int LENGTH_MAX = 800;
+
+    /** Before the commit, an error ends the cutover. */
+    public enum Level {
+        ERROR,
+        WARNING,
+        INFO
+    }
+
+    /** For programs, which must not read the message. */
+    public enum Code {
+        NONE,
+        /** The member is off. */
+        ABSENT,
+        /** A delayed standby keeps the old release for now. */
+        DELAYED,
+        /** The member has the new data, but fails to read its tables. */
+        UNVERIFIED;
+
+        /** Empty for {@link #NONE}. */
+        public String word() {
+            return this == NONE ? "" : name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public Finding(int node, Level level, String message, String hint) {
+        this(node, level, message, hint, Code.NONE);
+    }
+
+    /** Users choose the names in the texts, which appear in the terminal of an operator. */
+    public Finding {
+        message = printable(message);
+        hint = printable(hint);
+    }
+
+    private static String printable(String text) {
+        final String line = text.strip().replaceAll("\\s+", " ").replaceAll("\\p{C}", "?");
+        return line.length() <= LENGTH_MAX ? line : line.substring(0, LENGTH_MAX - 3) + "...";
+    }
+
+    public boolean isError() {
+        return level == Level.ERROR;
+    }
+}

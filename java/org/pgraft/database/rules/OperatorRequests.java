@@ -1,0 +1,401 @@
+package org.pgraft.database.rules;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.rules.Orders.Mode;
+import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.node.protocol.FailoverRequest.Order;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.settings.FailoverSettings;
+
+/**
+ * Decides whether the leader carries out what an operator orders, and chooses the server if the operator does not.
+ *
+ * <p>Immutable; any thread.
+ */
+public final class OperatorRequests {
+    /**
+     * A switchover waits until the target has replayed all WAL. With more than this, the gap for writers would be long.
+     */
+    private static final long LAG_BYTES_MAX = 32L << 20;
+
+    private static final String SEE_STATUS = "SELECT * FROM pgraft.failover_status shows the state of the servers.";
+
+    private final Rules rules;
+    private final IntFunction<String> names;
+    private final BiFunction<FailoverState, Cluster, Obstacle> noPrimary;
+
+    /**
+     * An accepted order.
+     *
+     * @param node the server that the order names or that was chosen, 0 for none
+     */
+    public record Accepted(Orders orders, int node) {}
+
+    /**
+     * @param names the names of the nodes
+     * @param noPrimary explains why there is no primary, for the detail of an error
+     */
+    public OperatorRequests(
+            Rules rules, IntFunction<String> names, BiFunction<FailoverState, Cluster, Obstacle> noPrimary) {
+        this.rules = rules;
+        this.names = names;
+        this.noPrimary = noPrimary;
+    }
+
+    /**
+     * Checks an order.
+     *
+     * @throws PgraftException if it is refused, with the reason
+     */
+    public Accepted check(Order order, FailoverState state, Cluster cluster, Set<Integer> voters)
+            throws PgraftException {
+        final Orders orders = state.orders();
+        if (orders.cutover().phase().isFrozen() || orders.cutover().phase() == Cutover.Phase.FLUSHING) {
+            throw refused(
+                    "the " + orders.cutover().kind().word() + " is in progress",
+                    "",
+                    "Retry when it has finished, or run SELECT pgraft_cutover_order('cancel').");
+        }
+        return switch (order.kind()) {
+            case PAUSE -> new Accepted(pause(orders), 0);
+            case RESUME -> new Accepted(resume(orders), 0);
+            case DISABLE ->
+                new Accepted(
+                        orders.withMode(Mode.DISABLED)
+                                .withSuccessor(0, false)
+                                .withRestart(orders.restart().canceled()),
+                        0);
+            case SWITCHOVER -> switchover(order.server(), state, cluster);
+            case FAILOVER -> failover(member(order.server(), cluster, names), order.acceptLoss(), state, cluster);
+            case COPY -> copy(member(order.server(), cluster, names), state, cluster);
+            case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
+            case RESTART_PENDING -> new Accepted(restart(true, state, cluster, voters), 0);
+            case CANCEL_RESTART ->
+                new Accepted(RestartDecision.end(state, orders.restart().canceled()), 0);
+        };
+    }
+
+    /* ---------- pause ---------- */
+
+    private static Orders pause(Orders orders) throws PgraftException {
+        return switch (orders.mode()) {
+            case ACTIVE ->
+                orders.withMode(Mode.PAUSED)
+                        .withSuccessor(0, false)
+                        .withRestart(orders.restart().canceled());
+            case PAUSED, DISABLED -> orders;
+            case RESUMING ->
+                throw refused(
+                        "failover is being resumed", "The primary has not responded yet.", "Retry in a few seconds.");
+        };
+    }
+
+    private static Orders resume(Orders orders) {
+        return orders.withMode(
+                orders.mode() == Mode.DISABLED || orders.mode() == Mode.RESUMING ? Mode.RESUMING : Mode.ACTIVE);
+    }
+
+    /* ---------- switchover ---------- */
+
+    private Accepted switchover(String target, FailoverState state, Cluster cluster) throws PgraftException {
+        final Orders orders = state.orders();
+        final int named = target.isEmpty() ? 0 : member(target, cluster, names);
+        requirePrimary(state, cluster, "Use pgraft_failover() if no server takes over.");
+        if (orders.paused()) {
+            throw refused("failover is paused", "", "Run SELECT pgraft_failover_resume() before a switchover.");
+        }
+        if (named == state.primary()) {
+            throw refused("server \"" + target + "\" is already the primary", "", "");
+        }
+        final int pending = orders.successor();
+        if (pending != 0 && named != 0 && named != pending) {
+            throw refused(
+                    "a switchover to server \"" + names.apply(pending) + "\" is in progress",
+                    "",
+                    "Retry when it has finished. It is canceled if it takes too long.");
+        }
+        if (pending != 0) {
+            return new Accepted(orders, pending);
+        }
+        if (named != 0) {
+            final Optional<String> obstacle = obstacle(named, state, cluster);
+            if (obstacle.isPresent()) {
+                throw refused("server \"" + target + "\" cannot take over", "It " + obstacle.get() + ".", SEE_STATUS);
+            }
+        }
+        final int successor = named != 0 ? named : successor(state, cluster);
+        return new Accepted(orders.withSuccessor(successor, false), successor);
+    }
+
+    /** Whether a position in the WAL is too far behind another one for a switchover. */
+    public static boolean isFarBehind(long position, long end) {
+        return end - position > LAG_BYTES_MAX;
+    }
+
+    /**
+     * The standby with the highest priority, or the most advanced one of them. The primary sends all WAL before it
+     * stops. A standby whose replay is far behind, or that lacks a locale or a library, is the last choice.
+     */
+    private int successor(FailoverState state, Cluster cluster) throws PgraftException {
+        final List<ServerReport> ready = new ArrayList<>();
+        final List<String> others = new ArrayList<>();
+        for (int node : cluster.members().stream()
+                .filter(member -> member != state.primary())
+                .sorted()
+                .toList()) {
+            obstacle(node, state, cluster)
+                    .ifPresentOrElse(
+                            reason -> others.add("Server \"" + names.apply(node) + "\" " + reason + "."),
+                            () -> ready.add(cluster.reports().get(node)));
+        }
+        final long end = cluster.reports().get(state.primary()).end().position();
+        return ready.stream()
+                .max(Comparator.comparing((ServerReport server) ->
+                                !isFarBehind(server.end().position(), end))
+                        .thenComparing(server -> server.serving().fault() == ServerReport.Fault.NONE)
+                        .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
+                        .thenComparing(server -> server.member().priority())
+                        .thenComparing(ServerReport::end)
+                        .thenComparing(server -> -server.node()))
+                .orElseThrow(() -> refused("no standby can take over", String.join(" ", others), SEE_STATUS))
+                .node();
+    }
+
+    /** Why a server cannot take over from the primary, as a predicate; empty if it can. */
+    private Optional<String> obstacle(int node, FailoverState state, Cluster cluster) {
+        final ServerReport server = cluster.reports().get(node);
+        final ServerReport primary = cluster.reports().get(state.primary());
+        if (server == null) {
+            return Optional.of("does not respond");
+        }
+        if (!rules.mayLead(server.member().priority())) {
+            return Optional.of(server.member().isWitness() ? "is a witness" : "has pgraft.failover_priority 0");
+        }
+        if (!server.promotable()
+                || server.outdated()
+                || !primary.serving().standbys().containsKey(node)) {
+            return Optional.of("does not stream from the primary");
+        }
+        if (state.lossMax() == FailoverSettings.NO_LOSS
+                && state.quorums().stream().noneMatch(quorum -> quorum.servers().contains(node))) {
+            return Optional.of("does not count for commits yet");
+        }
+        final List<String> lacking =
+                server.serving().lacks().beyond(primary.serving().lacks());
+        if (!lacking.isEmpty()) {
+            return Optional.of("lacks " + String.join(" and ", lacking) + ", which the databases need");
+        }
+        // Any role can block replay, so only the received WAL counts here. The primary continues until the successor
+        // has caught up.
+        final long lag = primary.end().position() - server.flushed().position();
+        return lag > LAG_BYTES_MAX ? Optional.of("is " + (lag >> 20) + " MB behind the primary") : Optional.empty();
+    }
+
+    /* ---------- failover ---------- */
+
+    private Accepted failover(int node, boolean acceptLoss, FailoverState state, Cluster cluster)
+            throws PgraftException {
+        final String name = names.apply(node);
+        final ServerReport target = cluster.reports().get(node);
+        if (state.epoch() == 0) {
+            throw refused(
+                    "there has not been a primary yet",
+                    sentence(noPrimary.apply(state, cluster).cause()),
+                    SEE_STATUS);
+        }
+        if (hasPrimary(state, cluster)) {
+            final String primary = "server \"" + names.apply(state.primary()) + "\"";
+            throw cluster.reports().containsKey(state.primary())
+                    ? refused(primary + " is the primary", "", "Use pgraft_switchover() to change the primary.")
+                    : refused(
+                            primary + " may still be the primary",
+                            "It does not respond, but its lease has not expired yet.",
+                            "Retry in a few seconds.");
+        }
+        if (target == null) {
+            throw refused(
+                    "server \"" + name + "\" does not respond",
+                    "",
+                    "Start it, or choose another server. " + SEE_STATUS);
+        }
+        if (target.role() != Role.STANDBY
+                || target.member().isWitness()
+                || !target.promotable()
+                || !state.isComparable(target)) {
+            throw refused(
+                    "server \"" + name + "\" cannot become the primary",
+                    "It has no complete copy of the data.",
+                    "Choose another server. " + SEE_STATUS);
+        }
+        if (!rules.mayLead(target.member().priority())) {
+            throw refused(
+                    "server \"" + name + "\" cannot become the primary",
+                    "It has pgraft.failover_priority 0.",
+                    "Set a higher value and restart the server, or choose another one.");
+        }
+        if (!acceptLoss) {
+            requireSafe(target, state, cluster);
+        }
+        return new Accepted(state.orders().withSuccessor(node, acceptLoss), node);
+    }
+
+    /** Without the acceptance of a loss, only a server with all acknowledged commits may become the primary. */
+    private void requireSafe(ServerReport target, FailoverState state, Cluster cluster) throws PgraftException {
+        final String name = names.apply(target.node());
+        final String accept =
+                "If the others are lost, run SELECT pgraft_failover('" + name + "', accept_data_loss => true).";
+        if (target.outdated()) {
+            throw refused(
+                    "server \"" + name + "\" may lack acknowledged commits",
+                    "Its files are older than the WAL that it had confirmed.",
+                    "Choose another server. " + accept);
+        }
+        final Map<Integer, ServerReport> counted = cluster.reports().entrySet().stream()
+                .filter(server -> state.quorums().stream()
+                        .anyMatch(quorum -> quorum.servers().contains(server.getKey())))
+                .filter(server -> state.isComparable(server.getValue())
+                        && !server.getValue().outdated())
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        if (!rules.mayGrant(state.quorums(), counted.keySet())) {
+            final String missing = state.quorums().stream()
+                    .flatMap(quorum -> quorum.servers().stream())
+                    .distinct()
+                    .filter(server -> !counted.containsKey(server))
+                    .sorted()
+                    .map(names::apply)
+                    .collect(Collectors.joining(", "));
+            throw refused(
+                    "server \"" + name + "\" may lack acknowledged commits",
+                    "These servers may have more, but do not respond"
+                            + (cluster.reports().values().stream().anyMatch(ServerReport::outdated)
+                                    ? ", or have older files than before: "
+                                    : ": ")
+                            + missing + ".",
+                    "Start enough of them. A primary is then elected automatically. " + accept);
+        }
+        final Optional<ServerReport> ahead = counted.values().stream()
+                .filter(server -> !rules.isAsAdvanced(target.end(), server.end()))
+                .findFirst();
+        if (ahead.isPresent() || !counted.containsKey(target.node())) {
+            throw refused(
+                    "server \"" + name + "\" may lack acknowledged commits",
+                    ahead.map(server -> "Server \"" + names.apply(server.node()) + "\" has more data.")
+                            .orElse("It did not confirm commits before the primary was lost."),
+                    "Choose a server with more data. " + accept);
+        }
+        if (state.orders().paused()) {
+            throw refused(
+                    "failover is paused",
+                    "",
+                    state.orders().mode() == Mode.PAUSED
+                            ? "Run SELECT pgraft_failover_resume(). A primary is then elected automatically."
+                            : "Failover was disabled, so the last primary may run without pgraft. Start it with"
+                                    + " pgraft. "
+                                    + accept);
+        }
+    }
+
+    /* ---------- copy ---------- */
+
+    private Accepted copy(int node, FailoverState state, Cluster cluster) throws PgraftException {
+        requirePrimary(state, cluster, "Retry when there is a primary from which the server can copy.");
+        if (node == state.primary()) {
+            throw refused(
+                    "server \"" + names.apply(node) + "\" is the primary",
+                    "Its data cannot be replaced by a copy of the primary.",
+                    "Use pgraft_switchover() first.");
+        }
+        final ServerReport server = cluster.reports().get(node);
+        if (server != null && server.member().isWitness()) {
+            throw refused("server \"" + names.apply(node) + "\" is a witness", "It has no copy of the data.", "");
+        }
+        new MemberRemoval(rules, state, cluster, names).checkRollback(node);
+        return new Accepted(state.orders().withCopy(node, true), node);
+    }
+
+    /* ---------- rolling restart ---------- */
+
+    /** A member that is down needs no restart. It gets the configuration when it starts. */
+    private Orders restart(boolean pendingOnly, FailoverState state, Cluster cluster, Set<Integer> voters)
+            throws PgraftException {
+        if (state.orders().restart().isActive()) {
+            return state.orders();
+        }
+        requirePrimary(state, cluster, "Retry when there is a primary.");
+        if (state.orders().paused()) {
+            throw refused("failover is paused", "", "Run SELECT pgraft_failover_resume() before a rolling restart.");
+        }
+        final Set<Integer> running = cluster.members().stream()
+                .filter(cluster.reports()::containsKey)
+                .collect(Collectors.toSet());
+        if (!RestartDecision.canSpare(state.primary(), voters, running::contains)) {
+            final String missing = voters.stream()
+                    .filter(node -> !running.contains(node))
+                    .sorted()
+                    .map(names::apply)
+                    .collect(Collectors.joining(", "));
+            throw refused(
+                    "a restart would cost the cluster its majority",
+                    missing.isEmpty()
+                            ? "Only two members have a vote."
+                            : "These members do not respond: " + missing + ".",
+                    missing.isEmpty() ? "Add a third member, which can be a witness." : "Start them first.");
+        }
+        return state.orders().withRestart(RollingRestart.begin(state.version() + 1, pendingOnly, running));
+    }
+
+    /* ---------- common checks ---------- */
+
+    private static boolean hasPrimary(FailoverState state, Cluster cluster) {
+        return state.primary() != 0 && !cluster.primaryExpired();
+    }
+
+    private void requirePrimary(FailoverState state, Cluster cluster, String hint) throws PgraftException {
+        if (!hasPrimary(state, cluster) || !cluster.reports().containsKey(state.primary())) {
+            throw refused(
+                    "there is no primary",
+                    sentence(noPrimary.apply(state, cluster).cause()),
+                    hint);
+        }
+    }
+
+    /** Returns the id of the member with a name or an id. */
+    public static int member(String name, Cluster cluster, IntFunction<String> names) throws PgraftException {
+        return cluster.members().stream()
+                .filter(node -> names.apply(node).equals(name))
+                .findFirst()
+                .or(() -> cluster.members().stream()
+                        .filter(node -> Integer.toString(node).equals(name))
+                        .findFirst())
+                .orElseThrow(() -> new PgraftException(
+                        SqlState.NO_SUCH_OBJECT,
+                        "server \"" + name + "\" is not a member of the cluster",
+                        "",
+                        "The members are "
+                                + cluster.members().stream()
+                                        .sorted()
+                                        .map(names::apply)
+                                        .collect(Collectors.joining(", "))
+                                + "."));
+    }
+
+    private static String sentence(String text) {
+        return text.isEmpty() ? "" : Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".";
+    }
+
+    private static PgraftException refused(String message, String detail, String hint) {
+        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
+    }
+}

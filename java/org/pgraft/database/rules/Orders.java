@@ -1,0 +1,67 @@
+package org.pgraft.database.rules;
+
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * What operators have requested. Immutable.
+ *
+ * @param mode whether another server may be promoted
+ * @param successor node id of the server that shall become the primary, 0 for none
+ * @param acceptLoss whether the successor may lack acknowledged commits
+ * @param copies node ids of the servers that shall replace their data by a copy of the primary
+ */
+public record Orders(
+        Mode mode, int successor, boolean acceptLoss, Set<Integer> copies, RollingRestart restart, Cutover cutover) {
+    /** Whether another server may be promoted if the primary fails. */
+    public enum Mode {
+        ACTIVE,
+        /** No other server is promoted. */
+        PAUSED,
+        /** As {@link #PAUSED}, and the servers may start without pgraft. */
+        DISABLED,
+        /**
+         * As {@link #PAUSED}, until the primary does not start without pgraft any more. Otherwise there could be two
+         * primaries.
+         */
+        RESUMING
+    }
+
+    /** No requests. */
+    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of(), RollingRestart.NONE, Cutover.NONE);
+
+    public Orders {
+        copies = Set.copyOf(copies);
+    }
+
+    /** Whether other servers may not be promoted. */
+    public boolean paused() {
+        return mode != Mode.ACTIVE;
+    }
+
+    public Orders withMode(Mode wanted) {
+        return new Orders(wanted, successor, acceptLoss, copies, restart, cutover);
+    }
+
+    public Orders withSuccessor(int node, boolean mayLose) {
+        return new Orders(mode, node, mayLose, copies, restart, cutover);
+    }
+
+    public Orders withRestart(RollingRestart wanted) {
+        return new Orders(mode, successor, acceptLoss, copies, wanted, cutover);
+    }
+
+    public Orders with(Cutover wanted) {
+        return new Orders(mode, successor, acceptLoss, copies, restart, wanted);
+    }
+
+    public Orders withCopy(int node, boolean wanted) {
+        final Set<Integer> changed = new HashSet<>(copies);
+        if (wanted) {
+            changed.add(node);
+        } else {
+            changed.remove(node);
+        }
+        return new Orders(mode, successor, acceptLoss, changed, restart, cutover);
+    }
+}

@@ -1,0 +1,142 @@
+package org.pgraft.database.service;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.node.runtime.EngineThreads;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the latest timeline in the WAL archive. A restored copy of the database can have archived it there. A new
+ * primary with the same timeline could not archive its WAL.
+ *
+ * <p>Like PostgreSQL at the end of a recovery, it asks {@code restore_command} for history files until one is missing.
+ * The command can fail or hang, so this happens regularly, and no election waits for it.
+ *
+ * <p>Threads: one thread at a time calls {@link #round} and {@link #report}, any thread the other methods. One thread
+ * runs the searches.
+ */
+public final class ArchivedTimelines implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ArchivedTimelines.class);
+    private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** A search that finds more ends, and the next one continues. A command can succeed for every name. */
+    private static final int FOUND_MAX = 100;
+
+    /** Relative to the data directory, in which the command runs. Base backups do not contain it. */
+    private static final String TARGET = "pgsql_tmp_pgraft/timeline.history";
+
+    /** The first line of a history file: timeline, position, reason. */
+    private static final Pattern HISTORY =
+            Pattern.compile("\\s*\\d+\\s+[0-9A-Fa-f]+/[0-9A-Fa-f]+\\s.*", Pattern.DOTALL);
+
+    private final Path data;
+    private final ExecutorService thread = EngineThreads.single("pgraft-archive");
+    private volatile String command;
+    private volatile long latest;
+
+    /** The archive has all timelines after this one up to the latest. */
+    private volatile long start;
+
+    private volatile boolean searched;
+    private volatile Future<?> search = CompletableFuture.completedFuture(null);
+    private volatile long dueNanos;
+    private long reported;
+
+    /**
+     * @param data the data directory of the server
+     * @param command {@code restore_command}; empty if there is none
+     */
+    public ArchivedTimelines(Path data, String command) {
+        this.data = data;
+        this.command = command;
+    }
+
+    /** Uses another {@code restore_command} from now on, and searches again. */
+    public void setCommand(String changed) {
+        command = changed;
+        dueNanos = 0;
+    }
+
+    /** The latest timeline that was found; 0 if there is none, or if it is not known. */
+    long latest() {
+        return latest;
+    }
+
+    /** As above; also 0 if the archive may lack one of the timelines after the given one. */
+    long latestAfter(long timeline) {
+        return timeline >= start ? latest : 0;
+    }
+
+    /** Whether a search has ended since the start, also without a result. True if there is no command. */
+    boolean hasSearched() {
+        return searched || command.isEmpty();
+    }
+
+    /**
+     * Logs a later timeline than those that the cluster has used.
+     *
+     * @param epoch the current epoch of the cluster; 0 before there is a primary
+     */
+    void report(long epoch) {
+        if (epoch > 0 && latest > epoch && latest > reported) {
+            reported = latest;
+            LOG.warn(
+                    "the WAL archive has timeline {}, which this cluster has not used; the next primary uses a later"
+                            + " one. Another server may archive its WAL there, for example a restored copy",
+                    latest);
+        }
+    }
+
+    /**
+     * Starts a search if it is time.
+     *
+     * @param known a timeline that is in use. Only later ones are searched
+     */
+    void round(long known, long nowNanos) {
+        if (command.isEmpty() || (dueNanos != 0 && nowNanos - dueNanos < 0)) {
+            return;
+        }
+        dueNanos = nowNanos + INTERVAL_NANOS;
+        // If the last search has not ended, its command hangs.
+        search.cancel(true);
+        search = thread.submit(() -> search(Math.max(known, latest)));
+    }
+
+    private void search(long known) {
+        if (known > latest) {
+            start = known;
+        }
+        try {
+            for (long next = known + 1; next <= known + FOUND_MAX && exists(next); next++) {
+                latest = next;
+            }
+        } catch (IOException e) {
+            LOG.warn("could not look for timelines in the WAL archive: {}", e.toString());
+        } catch (InterruptedException e) {
+            LOG.warn("stopped looking for timelines in the WAL archive, because restore_command did not end");
+        } finally {
+            searched = true;
+        }
+    }
+
+    private boolean exists(long timeline) throws IOException, InterruptedException {
+        return new ArchiveReader(data, command)
+                .history(timeline, Path.of(TARGET))
+                .filter(HISTORY.asMatchPredicate())
+                .isPresent();
+    }
+
+    /** Ends a search. */
+    @Override
+    public void close() {
+        search.cancel(true);
+        thread.shutdown();
+    }
+}

@@ -1,0 +1,154 @@
+package org.pgraft.database.service;
+
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.PostgresServer.Action;
+import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.settings.FailoverSettings;
+
+/**
+ * Decides when the primary of this node may hand over to another server. The engine stops with the server, so another
+ * node must lead the Raft group first. Otherwise writers would also wait for the election of a leader. A switchover
+ * waits for that leader until it is canceled. A shutdown cannot be refused, so it waits only briefly.
+ *
+ * <p>Not thread-safe; the thread of {@link FailoverService}.
+ */
+final class HandOver {
+    private static final int ANY_MEMBER = 0;
+
+    /** How long a switchover and a shutdown wait for members that are restarting. */
+    private static final long SWITCHOVER_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long SHUTDOWN_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /**
+     * How long a shutdown waits for another leader. In a switchover, the wait grows by this time with each transfer.
+     */
+    private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final boolean afterShutdown;
+    private final BooleanSupplier othersSuffice;
+    private final BooleanSupplier ledElsewhere;
+    private final IntPredicate isBehind;
+    private final IntConsumer transferLeadership;
+    private final BootClock clock;
+
+    private long epoch;
+    private int successor;
+    private long requestedNanos;
+    private long transferNanos;
+    private int transfers;
+    private boolean begun;
+
+    /**
+     * @param afterShutdown whether another server takes over after a shutdown
+     * @param othersSuffice whether the members that respond remain a majority without this node, or all of them respond
+     * @param ledElsewhere whether another node is the Raft leader and can act as such
+     * @param isBehind whether the server of a node has too much WAL left to replay
+     * @param transferLeadership transfers the Raft leadership to a node
+     */
+    HandOver(
+            boolean afterShutdown,
+            BooleanSupplier othersSuffice,
+            BooleanSupplier ledElsewhere,
+            IntPredicate isBehind,
+            IntConsumer transferLeadership,
+            BootClock clock) {
+        this.afterShutdown = afterShutdown;
+        this.othersSuffice = othersSuffice;
+        this.ledElsewhere = ledElsewhere;
+        this.isBehind = isBehind;
+        this.transferLeadership = transferLeadership;
+        this.clock = clock;
+    }
+
+    /** What the primary does after the order of a switchover. */
+    Action forSwitchover(FailoverState state) {
+        final int wanted = state.orders().successor();
+        if (!mayBegin(state, wanted, SWITCHOVER_PATIENCE_NANOS)) {
+            return Action.NONE;
+        }
+        if (ledElsewhere.getAsBoolean()) {
+            return Action.HAND_OVER;
+        }
+        final long now = clock.nanos();
+        if (now - transferNanos > TRANSFER_NANOS * transfers) {
+            // The last transfer may have failed because of the successor.
+            transfer(ANY_MEMBER, now);
+        }
+        return Action.NONE;
+    }
+
+    /**
+     * Whether the primary may stop for a cutover. The best leader is a member that does not restart during the pause.
+     */
+    boolean forCutover(FailoverState state, Set<Integer> responding) {
+        final Set<Integer> first = state.orders().cutover().roles().first();
+        final int best = responding.stream()
+                .filter(node -> node != state.primary() && !first.contains(node) && !isBehind.test(node))
+                .min(Integer::compare)
+                .orElse(ANY_MEMBER);
+        return (begun && epoch == state.epoch()) || mayBegin(state, best, 0);
+    }
+
+    private void transfer(int node, long now) {
+        transferNanos = now;
+        transfers++;
+        transferLeadership.accept(node);
+    }
+
+    /** What the primary does if somebody stops it. */
+    Action forShutdown(FailoverState state) {
+        if (!afterShutdown || state.orders().paused() || !othersCount(state)) {
+            return Action.STOP;
+        }
+        return mayBegin(state, ANY_MEMBER, SHUTDOWN_PATIENCE_NANOS) ? Action.HAND_OVER : Action.NONE;
+    }
+
+    /** Whether another server can be elected while this one is down. */
+    private static boolean othersCount(FailoverState state) {
+        return state.lossMax() != FailoverSettings.NO_LOSS
+                || state.quorums().stream().allMatch(quorum -> quorum.servers().size() > 1);
+    }
+
+    /** The server stays the primary. Another handover transfers the leadership again. */
+    void cancel() {
+        epoch = 0;
+        begun = false;
+    }
+
+    private boolean mayBegin(FailoverState state, int wanted, long patienceNanos) {
+        // A new leader does not know the other members at first. That must not interrupt the handover.
+        begun = (begun && epoch == state.epoch() && successor == wanted) || isReady(state, wanted, patienceNanos);
+        return begun;
+    }
+
+    private boolean isReady(FailoverState state, int wanted, long patienceNanos) {
+        final long now = clock.nanos();
+        if (epoch != state.epoch() || successor != wanted) {
+            epoch = state.epoch();
+            successor = wanted;
+            requestedNanos = now;
+            transfers = 0;
+        }
+        if (wanted != ANY_MEMBER && isBehind.test(wanted)) {
+            requestedNanos = now;
+            return false;
+        }
+        // Otherwise no server can take over before another member, or this one, has returned.
+        if (!(othersSuffice.getAsBoolean() && othersCount(state)) && now - requestedNanos < patienceNanos) {
+            return false;
+        }
+        if (ledElsewhere.getAsBoolean()) {
+            return true;
+        }
+        if (transfers == 0) {
+            transfer(wanted, now);
+        }
+        return now - transferNanos > TRANSFER_NANOS;
+    }
+}

@@ -1,0 +1,24 @@
+package org.pgraft.database.service;
+
+import org.pgraft.database.config.ServerConfig;
+import org.pgraft.database.connections.ConnectionWatch;
+import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.rules.PostgresServer;
+
+/**
+ * The PostgreSQL server of this node, and everything else that failover uses on its machine.
+ *
+ * @param rebuild replaces or rewinds the data of the server
+ * @param connections tests the connections to the other members
+ * @param archive finds the timelines in the WAL archive
+ * @param restores finds out whether the files of the server went back in time
+ */
+public record LocalServer(
+        PostgresServer postgres,
+        Rebuild rebuild,
+        ServerConfig config,
+        CutoverService cutovers,
+        ConnectionWatch connections,
+        ArchivedTimelines archive,
+        RestoreWatch restores) {}

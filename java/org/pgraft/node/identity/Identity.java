@@ -1,0 +1,78 @@
+package org.pgraft.node.identity;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The owner of a data directory. A member's votes and acknowledged entries are stored in exactly one directory. A copy,
+ * an old copy or an empty directory must not take its place. See {@link IdentityFiles} for storage and checks.
+ *
+ * @param clusterId name of the cluster, from {@code pgraft.cluster_id}
+ * @param nodeId the member's id
+ * @param directory random id, created with the directory
+ * @param predecessor the node's previous directory, if the node was removed and then added with this one; empty if
+ *     there is none
+ * @param run the number of the last run that took part with this directory, see {@code Incarnations}; 0 if there was
+ *     none. It is written before the other members receive it. A rejected start does not write it, so an old copy stays
+ *     recognizable
+ * @param member whether the node was ever a member of its cluster
+ * @param members the members of the last known configuration, id to host:port, to be contacted at the next start
+ * @param peerDirectories the directories that other nodes used in their last handshake, by id; see {@code Handshake}
+ */
+public record Identity(
+        String clusterId,
+        int nodeId,
+        UUID directory,
+        Optional<UUID> predecessor,
+        long run,
+        boolean member,
+        Map<Integer, String> members,
+        Map<Integer, KnownDirectory> peerDirectories) {
+    public Identity {
+        members = Map.copyOf(members);
+        peerDirectories = Map.copyOf(peerDirectories);
+    }
+
+    static Identity fresh(String clusterId, int nodeId) {
+        return new Identity(clusterId, nodeId, UUID.randomUUID(), Optional.empty(), 0, false, Map.of(), Map.of());
+    }
+
+    Identity inRun(long begun) {
+        return new Identity(clusterId, nodeId, directory, predecessor, begun, member, members, peerDirectories);
+    }
+
+    Identity asMember(Optional<UUID> removed) {
+        return new Identity(
+                clusterId, nodeId, directory, removed.or(() -> predecessor), run, true, members, peerDirectories);
+    }
+
+    Identity withMembers(Map<Integer, String> current) {
+        return new Identity(clusterId, nodeId, directory, predecessor, run, member, current, peerDirectories);
+    }
+
+    Identity withPeerDirectory(int node, KnownDirectory known) {
+        final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
+        all.put(node, known);
+        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, all);
+    }
+
+    /** The members as one line, in the order of their ids: {@code 1=host:port,2=host:port}. */
+    String membersLine() {
+        return new TreeMap<>(members)
+                .entrySet().stream()
+                        .map(member -> member.getKey() + "=" + member.getValue())
+                        .collect(Collectors.joining(","));
+    }
+
+    /** The directories of other nodes as one line: {@code 2=directory/run,3=directory/run}. */
+    String peerDirectoriesLine() {
+        return new TreeMap<>(peerDirectories)
+                .entrySet().stream()
+                        .map(peer -> peer.getKey() + "=" + peer.getValue().directory() + "/"
+                                + peer.getValue().run())
+                        .collect(Collectors.joining(","));
+    }
+}

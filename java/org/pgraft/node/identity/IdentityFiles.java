@@ -1,0 +1,355 @@
+package org.pgraft.node.identity;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.IntFunction;
+import java.util.zip.CRC32C;
+import org.pgraft.node.runtime.DataDirectory;
+import org.pgraft.node.runtime.DiskError;
+import org.pgraft.node.runtime.EngineException;
+import org.pgraft.node.runtime.Errors;
+import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.shared.os.DurableFile;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores the {@link Identity} in two files that must agree: {@code identity} in pgraft's directory, and the marker
+ * {@code pgraft.identity} in PGDATA. The marker reveals that pgraft's directory was lost.
+ *
+ * <p>The thread that starts the engine uses it first. Later, Ratis' apply thread records changes of the members, and
+ * gRPC's threads record handshakes. The monitor guards the identity, also while it is written.
+ */
+public final class IdentityFiles {
+    private static final Logger LOG = LoggerFactory.getLogger(IdentityFiles.class);
+    private static final String FILE = "identity";
+    private static final String CHECKSUM = "checksum";
+    private static final String MARKER = "pgraft.identity";
+
+    private final Path directory;
+    private final Path marker;
+    private final DirectorySync sync;
+    private Identity current;
+
+    private IdentityFiles(Path directory, Path marker, DirectorySync sync, Identity current) {
+        this.directory = directory;
+        this.marker = marker;
+        this.sync = sync;
+        this.current = current;
+    }
+
+    /**
+     * Checks that this node may use {@code directory}. {@code JoinVerifier} asks the other members.
+     *
+     * @throws EngineException if the directory is lost, belongs to another node or cluster, or cannot be read
+     */
+    public static IdentityFiles claim(Path directory, Path pgdata, String clusterId, int nodeId, DirectorySync sync)
+            throws EngineException {
+        final Path marker = pgdata.resolve(MARKER);
+        try {
+            final Optional<Identity> stored = read(directory.resolve(FILE));
+            final Optional<Identity> marked = read(marker);
+            final Identity identity;
+            if (stored.isPresent()
+                    && (isMember(marked, nodeId) || !mayChange(stored.get(), directory, clusterId, nodeId))) {
+                identity = checked(stored.get(), marked, directory, marker, clusterId, nodeId);
+            } else {
+                refuseLostDirectory(marked, directory, marker, nodeId);
+                identity = Identity.fresh(clusterId, nodeId);
+            }
+            final IdentityFiles files = new IdentityFiles(directory, marker, sync, identity);
+            if (!stored.equals(Optional.of(identity))) {
+                files.store(identity);
+            }
+            files.mark();
+            return files;
+        } catch (IOException e) {
+            throw DiskError.of(e, directory)
+                    .orElseGet(() -> new EngineException(
+                            "could not read or write the node's identity: " + e,
+                            "Check the permissions of \"" + directory + "\" and \"" + pgdata + "\".",
+                            e));
+        }
+    }
+
+    /**
+     * Whether the directory belongs to another node that was never a member and has no Raft group. Such a directory may
+     * be reused, for example after a wrong setting was corrected.
+     */
+    private static boolean mayChange(Identity stored, Path directory, String clusterId, int nodeId) throws IOException {
+        if (stored.member() || (stored.nodeId() == nodeId && stored.clusterId().equals(clusterId))) {
+            return false;
+        }
+        return DurableFile.list(new DataDirectory(directory).raft()).isEmpty();
+    }
+
+    private static Identity checked(
+            Identity stored, Optional<Identity> marked, Path directory, Path marker, String clusterId, int nodeId)
+            throws EngineException {
+        if (stored.nodeId() != nodeId) {
+            throw new EngineException(
+                    "directory \"" + directory + "\" belongs to node " + stored.nodeId() + ", but this server is node "
+                            + nodeId,
+                    "Set pgraft.data_dir to the directory of node " + nodeId
+                            + ", or correct pgraft.name or pgraft.node_id.");
+        }
+        if (!stored.clusterId().equals(clusterId)) {
+            throw new EngineException(
+                    "directory \"" + directory + "\" belongs to cluster \"" + stored.clusterId()
+                            + "\", but pgraft.cluster_id is \"" + clusterId + "\"",
+                    "Correct pgraft.cluster_id, or set pgraft.data_dir to a new directory to join another cluster.");
+        }
+        if (isMember(marked, nodeId) && !marked.get().directory().equals(stored.directory())) {
+            throw new EngineException(
+                    "directory \"" + directory + "\" is not the one that this server used before",
+                    "Restore the right directory. If this is the right one, delete \"" + marker + "\".");
+        }
+        return stored;
+    }
+
+    private static void refuseLostDirectory(Optional<Identity> marked, Path directory, Path marker, int nodeId)
+            throws EngineException {
+        // A marker of another node was copied with that node's PGDATA and does not apply to this node.
+        if (isMember(marked, nodeId)) {
+            throw new EngineException(
+                    "directory \"" + directory + "\" of node " + nodeId
+                            + " is lost: it has no identity file, but this server used it before",
+                    "Restore the directory. If this server was created as a copy of node " + nodeId
+                            + ", for example with pg_basebackup, delete \"" + marker
+                            + "\" on this server, and set its own pgraft.node_id,"
+                            + " pgraft.address and pgraft.port. "
+                            + Errors.replaceLostDirectory(nodeId));
+        }
+    }
+
+    private static boolean isMember(Optional<Identity> marked, int nodeId) {
+        return marked.isPresent()
+                && marked.get().nodeId() == nodeId
+                && marked.get().member();
+    }
+
+    public synchronized Identity identity() {
+        return current;
+    }
+
+    /** Records the current run durably, before this node participates. */
+    public synchronized void beginRun(long run) throws IOException {
+        if (current.run() != run) {
+            store(current.inRun(run));
+        }
+    }
+
+    /** Records durably that this node is a member. */
+    public void becomeMember() throws IOException {
+        becomeMember(Optional.empty());
+    }
+
+    /**
+     * Records durably that this node is a member.
+     *
+     * @param removed the directory of this node that was removed from the cluster; if empty, the recorded one stays
+     */
+    public synchronized void becomeMember(Optional<UUID> removed) throws IOException {
+        final Identity next = current.asMember(removed);
+        if (!next.equals(current)) {
+            store(next);
+        }
+        mark();
+    }
+
+    /**
+     * Records the current members, which the next start will contact. It also records their directories from the member
+     * table, because a new or replaced member performs its handshake with the leader only. Otherwise an empty directory
+     * in its place would not be detected while no member has opened its store.
+     *
+     * @param table returns a node's record in the replicated member table
+     */
+    public synchronized void rememberMembers(Map<Integer, String> members, IntFunction<Optional<KnownDirectory>> table)
+            throws IOException {
+        Identity next = current.withMembers(members);
+        for (int id : members.keySet()) {
+            final KnownDirectory recorded = current.peerDirectories().get(id);
+            final Optional<KnownDirectory> registered = table.apply(id).filter(known -> !known.removed());
+            if (id != current.nodeId()
+                    && registered.isPresent()
+                    && (recorded == null || !registered.get().directory().equals(recorded.directory()))) {
+                next = next.withPeerDirectory(id, registered.get());
+            }
+        }
+        if (!next.equals(current)) {
+            store(next);
+        }
+    }
+
+    /** The recorded directory of another node, if it forbids the one that the node presents now. */
+    public synchronized Optional<KnownDirectory> objection(int node, PresentedDirectory shown) {
+        return Optional.ofNullable(current.peerDirectories().get(node)).filter(before -> before.forbids(shown));
+    }
+
+    /**
+     * Records the directory with which another node is about to participate. It is written durably before the response.
+     * So this node detects a later start with another directory or an old copy.
+     *
+     * @param binding whether the existing record applies; false to replace it
+     * @return the existing record if it forbids the presented directory; otherwise empty
+     */
+    public synchronized Optional<KnownDirectory> recordPeer(int node, PresentedDirectory shown, boolean binding)
+            throws IOException {
+        final Optional<KnownDirectory> objection = objection(node, shown);
+        if (binding && objection.isPresent()) {
+            return objection;
+        }
+        if (!shown.known().equals(current.peerDirectories().get(node))) {
+            store(current.withPeerDirectory(node, shown.known()));
+        }
+        return Optional.empty();
+    }
+
+    /** If the write fails, the identity in memory stays unchanged, so that a repeated call tries again. */
+    private void store(Identity next) throws IOException {
+        write(directory.resolve(FILE), next);
+        current = next;
+    }
+
+    private void mark() throws IOException {
+        final Optional<Identity> marked;
+        try {
+            marked = read(marker);
+        } catch (EngineException e) {
+            throw new IOException(e.getMessage() + " " + e.hint(), e);
+        }
+        if (marked.isPresent()
+                && marked.get().directory().equals(current.directory())
+                && marked.get().member() == current.member()) {
+            return;
+        }
+        if (marked.isPresent() && marked.get().nodeId() != current.nodeId()) {
+            LOG.info(
+                    "replacing the marker of node {}, which was copied with its data directory",
+                    marked.get().nodeId());
+        }
+        write(marker, current);
+    }
+
+    private void write(Path file, Identity identity) throws IOException {
+        final Properties properties = new Properties();
+        properties.setProperty("cluster_id", identity.clusterId());
+        properties.setProperty("node_id", Integer.toString(identity.nodeId()));
+        properties.setProperty("directory_uuid", identity.directory().toString());
+        identity.predecessor().ifPresent(removed -> properties.setProperty("predecessor_uuid", removed.toString()));
+        properties.setProperty("run", Long.toString(identity.run()));
+        properties.setProperty("member", Boolean.toString(identity.member()));
+        properties.setProperty("members", identity.membersLine());
+        properties.setProperty("introduced", identity.peerDirectoriesLine());
+        properties.setProperty(CHECKSUM, checksum(properties));
+        // Properties.store adds the date, for which the JVM would load the names of all time zones.
+        final StringBuilder text =
+                new StringBuilder("#Identity of a pgraft node. Never edit, copy or restore this file.\n");
+        for (String key : new TreeSet<>(properties.stringPropertyNames())) {
+            text.append(key)
+                    .append('=')
+                    .append(escape(properties.getProperty(key)))
+                    .append('\n');
+        }
+        DurableFile.replace(file, text.toString().getBytes(StandardCharsets.UTF_8), sync);
+    }
+
+    /** Escapes a value for {@link Properties#load}. */
+    private static String escape(String value) {
+        return value.replaceAll("[\\\\=:]|^[ \t\f]", "\\\\$0")
+                .replace("\n", "\\n")
+                .replace("\r", "\\r");
+    }
+
+    private static Optional<Identity> read(Path file) throws IOException, EngineException {
+        final Properties properties = new Properties();
+        try {
+            properties.load(new StringReader(Files.readString(file)));
+        } catch (NoSuchFileException e) {
+            return Optional.empty();
+        } catch (IllegalArgumentException e) {
+            throw corrupted(file, e);
+        }
+        try {
+            if (!required(properties, CHECKSUM).equals(checksum(properties))) {
+                throw new IllegalArgumentException("invalid checksum");
+            }
+            return Optional.of(new Identity(
+                    required(properties, "cluster_id"),
+                    Integer.parseInt(required(properties, "node_id")),
+                    UUID.fromString(required(properties, "directory_uuid")),
+                    Optional.ofNullable(properties.getProperty("predecessor_uuid"))
+                            .map(UUID::fromString),
+                    Long.parseLong(required(properties, "run")),
+                    Boolean.parseBoolean(required(properties, "member")),
+                    members(properties.getProperty("members", "")),
+                    peerDirectories(properties.getProperty("introduced", ""))));
+        } catch (IllegalArgumentException e) {
+            throw corrupted(file, e);
+        }
+    }
+
+    /** CRC-32C of all other properties. */
+    private static String checksum(Properties properties) {
+        final CRC32C checksum = new CRC32C();
+        for (String name : new TreeSet<>(properties.stringPropertyNames())) {
+            if (!name.equals(CHECKSUM)) {
+                checksum.update((name + "=" + properties.getProperty(name) + "\n").getBytes(StandardCharsets.UTF_8));
+            }
+        }
+        return Long.toHexString(checksum.getValue());
+    }
+
+    private static String required(Properties properties, String name) {
+        final String value = properties.getProperty(name);
+        if (value == null) {
+            throw new IllegalArgumentException("\"" + name + "\" is missing");
+        }
+        return value;
+    }
+
+    private static Map<Integer, String> members(String line) {
+        final Map<Integer, String> members = new HashMap<>();
+        for (String member : line.split(",")) {
+            final int equals = member.indexOf('=');
+            if (equals > 0) {
+                members.put(Integer.parseInt(member.substring(0, equals)), member.substring(equals + 1));
+            }
+        }
+        return members;
+    }
+
+    private static Map<Integer, KnownDirectory> peerDirectories(String line) {
+        final Map<Integer, KnownDirectory> peerDirectories = new HashMap<>();
+        for (String one : line.split(",")) {
+            final int equals = one.indexOf('=');
+            final int slash = one.indexOf('/');
+            if (equals > 0 && slash > equals) {
+                peerDirectories.put(
+                        Integer.parseInt(one.substring(0, equals)),
+                        new KnownDirectory(
+                                UUID.fromString(one.substring(equals + 1, slash)),
+                                Long.parseLong(one.substring(slash + 1))));
+            }
+        }
+        return peerDirectories;
+    }
+
+    private static EngineException corrupted(Path file, Exception cause) {
+        return new EngineException(
+                "file \"" + file + "\" is corrupted: " + cause.getMessage(),
+                "Restore the file. If that is not possible, remove the node from the cluster on another member, and"
+                        + " add it again with an empty directory.",
+                cause);
+    }
+}

@@ -1,0 +1,84 @@
+package org.pgraft.node.protocol;
+
+/**
+ * Requests of administrators about the cluster, its members, and the log, store and backups of one node. Where no
+ * response is documented, it is 1 (1 byte). Immutable.
+ */
+public sealed interface AdminRequest extends Request {
+    /** Creates a cluster with this node as its first member. */
+    record Init() implements AdminRequest {}
+
+    /** Creates a cluster from a backup. Body: path. */
+    record Restore(String path) implements AdminRequest {}
+
+    /** Adds a member. Body: node (4), host, port (4). */
+    record AddNode(int node, String host, int port) implements AdminRequest {}
+
+    /** Adds a member without a vote. */
+    record AddLearner(int node, String host, int port) implements AdminRequest {}
+
+    /** Sends the shared credentials of this node to the other members. */
+    record SendCredentials() implements AdminRequest {}
+
+    /** Replaces a member. Body: old node (4), new node (4), host, port (4). */
+    record ReplaceNode(int old, int node, String host, int port) implements AdminRequest {}
+
+    /**
+     * Removes a member. Body: node (4), force (1).
+     *
+     * @param force also if it is the primary
+     */
+    record RemoveNode(int node, boolean force) implements AdminRequest {}
+
+    /** Transfers leadership. Body: node (4), 0 for any. */
+    record Transfer(int node) implements AdminRequest {}
+
+    /** Waits until a log index is committed or applied on this node. Body: 0 committed, 1 applied (1), index (8). */
+    record LogWait(boolean applied, long index) implements AdminRequest {}
+
+    /**
+     * Reads entries of this node's log. Body: first index (8, 0 for the oldest entry), limit (4). Response:
+     * {@link Row}s.
+     */
+    record LogList(long from, int limit) implements AdminRequest {}
+
+    /** Tests this node. Response: passed (1), report. */
+    record Test() implements AdminRequest {}
+
+    /** Turns debug messages on or off. Body: 1 or 0 (1). */
+    record SetDebug(boolean enabled) implements AdminRequest {}
+
+    /** Takes a snapshot of this node's store. Response: log index of the snapshot (8). */
+    record Snapshot() implements AdminRequest {}
+
+    /**
+     * Computes a checksum of this node's keys. Body: revision (8, 0 for the current one). Response: revision (8), hash
+     * (8).
+     */
+    record Hash(long revision) implements AdminRequest {}
+
+    /** Which state a backup contains; in the order of the wire codes. */
+    enum BackupSource {
+        /** This node's state, at least as new as the leader's when the request started. */
+        LINEARIZABLE,
+        /** This node's state. No other node is asked. */
+        LOCAL,
+        /** This node's state and all newer entries of its log, committed or not. Only if there is no leader. */
+        LOG_TAIL
+    }
+
+    /** Writes a backup to a file on the server. Body: source (1), path. Response: a {@link Row}. */
+    record Backup(BackupSource source, String path) implements AdminRequest {
+        static Backup read(WireReader in) throws PgraftException {
+            final int source = in.u8();
+            if (source >= BackupSource.values().length) {
+                throw new PgraftException(
+                        SqlState.NOT_SUPPORTED, "backup source " + source + " is not supported by this node");
+            }
+            return new Backup(BackupSource.values()[source], in.text());
+        }
+    }
+
+    /** Reads and verifies a backup. Body: path. Response: a {@link Row}. */
+    record BackupVerify(String path) implements AdminRequest {}
+}

@@ -1,0 +1,71 @@
+package org.pgraft.node.protocol;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Requests for the failover of the PostgreSQL primary, from the engine and from operators. Immutable. */
+public sealed interface FailoverRequest extends Request {
+
+    /** Lists the servers. Response: see {@code org.pgraft.database.status.ServerStatus}. */
+    record Status() implements FailoverRequest {
+        @Override
+        public ByteBuffer encode() {
+            return Requests.header(op()).done();
+        }
+    }
+
+    /** Lists the latest promotions. Response: see {@code org.pgraft.worker.engine.OperatorRequestHandler}. */
+    record History() implements FailoverRequest {}
+
+    /** What an operator orders; in the order of the wire codes. */
+    enum Kind {
+        /** Promote no other server from now on. */
+        PAUSE,
+        RESUME,
+        /** Another server becomes the primary, and no commit is lost. */
+        SWITCHOVER,
+        /** A server becomes the primary, because there is none. */
+        FAILOVER,
+        /** A server replaces its data by a copy of the primary. */
+        COPY,
+        /** Promote no other server, and let all servers start without pgraft. */
+        DISABLE,
+        /** The servers restart one after the other. */
+        RESTART,
+        /** The same for those that need a restart. */
+        RESTART_PENDING,
+        CANCEL_RESTART
+    }
+
+    /**
+     * Records the order of an operator. Body: kind (1), name of the server, 1 if it may lack acknowledged commits (1).
+     * Response: 1 if something was changed (1), name of the server.
+     *
+     * @param server empty for any
+     */
+    record Order(Kind kind, String server, boolean acceptLoss) implements FailoverRequest {
+        static Order read(WireReader in) throws PgraftException {
+            final int kind = in.u8();
+            if (kind >= Kind.values().length) {
+                throw new PgraftException(
+                        SqlState.NOT_SUPPORTED, "failover order " + kind + " is not supported by this node");
+            }
+            return new Order(Kind.values()[kind], in.text(), in.flag());
+        }
+    }
+
+    /** Describes the last cutover. Response: a {@link Row} for it, then one for each finding. */
+    record CutoverStatus() implements FailoverRequest {}
+
+    /**
+     * Records an order for a cutover. Body: action, number of options (2), options. Response: a {@link Row} with its
+     * id.
+     *
+     * @param options texts of the form name=value
+     */
+    record CutoverOrder(String action, List<String> options) implements FailoverRequest {
+        static CutoverOrder read(WireReader in) throws PgraftException {
+            return new CutoverOrder(in.text(), in.list(WireReader::text));
+        }
+    }
+}

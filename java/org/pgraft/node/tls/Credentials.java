@@ -1,0 +1,148 @@
+package org.pgraft.node.tls;
+
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
+import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
+import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.pgraft.node.settings.TlsMode;
+import org.pgraft.node.settings.TlsSettings;
+import org.pgraft.shared.os.ConfigException;
+
+/**
+ * The certificates for TLS between members: the certificate and key of this node, and the authorities that it trusts.
+ * Both sides of a connection present a certificate (mutual TLS). The client also checks that the server's certificate
+ * matches the address (RFC 2818).
+ *
+ * <p>{@link #reload} replaces the certificates for new connections; existing connections continue, unless their
+ * authority was removed. If one file is invalid, nothing is replaced.
+ *
+ * <p>Thread-safe. The monitor serializes reloads.
+ */
+public final class Credentials {
+    private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    /** A resumed session does not verify certificates again, so it must not outlive a reload. */
+    private static final int SESSION_SECONDS = 1;
+
+    private final TlsMode mode;
+    private final AcceptedConnections accepted = new AcceptedConnections();
+    private final AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
+    private final AdvancedTlsX509TrustManager trustManager;
+    private final SslContext clientContext;
+    private volatile List<String> allowedNames = List.of();
+    private volatile SslContext serverContext;
+    private volatile List<Expiry> expiries = List.of();
+
+    private Credentials(TlsSettings settings) throws ConfigException {
+        mode = settings.mode();
+        try {
+            trustManager = AdvancedTlsX509TrustManager.newBuilder()
+                    .setVerification(AdvancedTlsX509TrustManager.Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
+                    .setSslSocketAndEnginePeerVerifier(new AllowedNames(() -> allowedNames))
+                    .build();
+            clientContext = mode.connectsWithTls()
+                    ? GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keyManager), SslProvider.JDK)
+                            .trustManager(trustManager)
+                            .protocols(PROTOCOLS)
+                            .sessionTimeout(SESSION_SECONDS)
+                            .build()
+                    : null;
+        } catch (CertificateException | SSLException e) {
+            throw unusable(e);
+        }
+    }
+
+    /**
+     * Reads the certificates.
+     *
+     * @param host host at which the other members connect to this node
+     * @throws ConfigException if a file is missing or invalid, if others can read the key, or if the other members
+     *     would reject the certificate
+     */
+    public static Credentials load(TlsSettings settings, String host) throws ConfigException {
+        final Credentials credentials = new Credentials(settings);
+        credentials.reload(settings, host);
+        return credentials;
+    }
+
+    /**
+     * Reads the certificates again; the file names may have changed. The TLS mode stays the same.
+     *
+     * @throws ConfigException as {@link #load}; the previous certificates stay in use
+     */
+    public synchronized void reload(TlsSettings settings, String host) throws ConfigException {
+        if (!mode.acceptsTls()) {
+            return;
+        }
+        final KeyAndChain own = KeyAndChain.read(settings.certificate(), settings.key());
+        final X509Certificate[] authorities =
+                KeyAndChain.certificates(settings.ca()).toArray(X509Certificate[]::new);
+        new CertificateCheck(own, authorities, settings).check(host);
+        try {
+            keyManager.updateIdentityCredentials(own.chainArray(), own.key());
+            trustManager.updateTrustCredentials(authorities);
+            allowedNames = settings.allowedNames();
+            expiries = Stream.of(
+                            Expiry.ofChain("pgraft.tls_cert_file", settings.certificate(), own.chain()),
+                            Expiry.ofAuthorities(
+                                    "pgraft.tls_ca_file", settings.ca(), List.of(authorities), own.chain()))
+                    .flatMap(Optional::stream)
+                    .toList();
+            serverContext = GrpcSslContexts.configure(SslContextBuilder.forServer(keyManager), SslProvider.JDK)
+                    .trustManager(trustManager)
+                    .clientAuth(ClientAuth.REQUIRE)
+                    .protocols(PROTOCOLS)
+                    .sessionTimeout(SESSION_SECONDS)
+                    .build();
+            accepted.trust(List.of(authorities));
+        } catch (GeneralSecurityException | IOException e) {
+            throw unusable(e);
+        }
+    }
+
+    private static ConfigException unusable(Exception cause) {
+        return new ConfigException(
+                "could not use the certificates for TLS between members: " + cause.getMessage(),
+                "Check pgraft.tls_cert_file, pgraft.tls_key_file and pgraft.tls_ca_file.");
+    }
+
+    AcceptedConnections accepted() {
+        return accepted;
+    }
+
+    public TlsMode mode() {
+        return mode;
+    }
+
+    /** Context for connections to other members; empty if they do not use TLS. */
+    public Optional<SslContext> clientContext() {
+        return Optional.ofNullable(clientContext);
+    }
+
+    /** When the certificate of this node, or an intermediate certificate, expires; empty without TLS. */
+    public Optional<Instant> expiry() {
+        return expiries.stream().findFirst().map(Expiry::time);
+    }
+
+    /** When the certificate of this node and its authority expire, in this order; empty without TLS. */
+    public List<Expiry> expiries() {
+        return expiries;
+    }
+
+    /** Context for the next accepted connection; null if the mode does not accept TLS. */
+    SslContext serverContext() {
+        return serverContext;
+    }
+}

@@ -1,0 +1,150 @@
+package org.pgraft.shared.credentials;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.HexFormat;
+import java.util.List;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.X500NameBuilder;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.openssl.PEMParser;
+import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
+
+/**
+ * Creates keys (P-256) and certificates (RFC 5280) with Bouncy Castle, which is not in the class path of the worker.
+ */
+public final class Certificates {
+    /** The clocks of two machines can differ by hours. */
+    private static final Duration BACKDATING = Duration.ofDays(1);
+
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private Certificates() {}
+
+    /** Creates an authority with a unique name. */
+    public static CertifiedKey authority(Duration validity) throws IOException {
+        try {
+            final KeyPair key = newKey();
+            final X500Name name = name("pgraft authority " + HexFormat.of().toHexDigits(RANDOM.nextInt()));
+            return sign(
+                    builder(name, name, key.getPublic(), Date.from(Instant.now().minus(BACKDATING)), validity)
+                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                            .addExtension(
+                                    Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign)),
+                    key.getPrivate(),
+                    key);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("could not create an authority: " + e.getMessage(), e);
+        }
+    }
+
+    /** Creates a key, and a certificate for a TLS server and client with these IP addresses or host names. */
+    public static CertifiedKey member(CertifiedKey authority, String name, List<String> hosts, Duration validity)
+            throws IOException {
+        if (!(read(authority.certificate()) instanceof X509CertificateHolder issuer)
+                || !(read(authority.key()) instanceof PrivateKeyInfo signer)) {
+            throw new IOException("the authority has no certificate, or no key in the format PKCS #8");
+        }
+        final GeneralName[] names = hosts.stream()
+                .map(host ->
+                        new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
+                .toArray(GeneralName[]::new);
+        try {
+            final KeyPair key = newKey();
+            // It is valid since the creation of the authority, also if the clock of this machine is far ahead.
+            return sign(
+                    builder(issuer.getSubject(), name(name), key.getPublic(), issuer.getNotBefore(), validity)
+                            .addExtension(
+                                    Extension.authorityKeyIdentifier,
+                                    false,
+                                    new JcaX509ExtensionUtils()
+                                            .createAuthorityKeyIdentifier(issuer.getSubjectPublicKeyInfo()))
+                            .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
+                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+                            .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
+                                KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+                            })),
+                    new JcaPEMKeyConverter().getPrivateKey(signer),
+                    key);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("could not create a certificate: " + e.getMessage(), e);
+        }
+    }
+
+    private static KeyPair newKey() throws GeneralSecurityException {
+        final KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(256);
+        return generator.generateKeyPair();
+    }
+
+    private static X500Name name(String commonName) {
+        return new X500NameBuilder().addRDN(BCStyle.CN, commonName).build();
+    }
+
+    private static X509v3CertificateBuilder builder(
+            X500Name issuer, X500Name subject, PublicKey key, Date start, Duration validity)
+            throws IOException, GeneralSecurityException {
+
+        return new JcaX509v3CertificateBuilder(
+                        issuer,
+                        new BigInteger(127, RANDOM),
+                        start,
+                        Date.from(Instant.now().plus(validity)),
+                        subject,
+                        key)
+                .addExtension(
+                        Extension.subjectKeyIdentifier,
+                        false,
+                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(key));
+    }
+
+    private static CertifiedKey sign(X509v3CertificateBuilder certificate, PrivateKey signer, KeyPair subject)
+            throws IOException, OperatorCreationException {
+        return new CertifiedKey(
+                write(certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer))),
+                write(new JcaPKCS8Generator(subject.getPrivate(), null)));
+    }
+
+    private static Object read(String pem) throws IOException {
+        try (PEMParser parser = new PEMParser(new StringReader(pem))) {
+            return parser.readObject();
+        }
+    }
+
+    private static String write(Object object) throws IOException {
+        final StringWriter text = new StringWriter();
+        try (JcaPEMWriter writer = new JcaPEMWriter(text)) {
+            writer.writeObject(object);
+        }
+        return text.toString();
+    }
+}

@@ -1,0 +1,73 @@
+package org.pgraft.shared.credentials;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.HexFormat;
+import javax.crypto.Mac;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * Credentials that are created and replaced together.
+ *
+ * @param authority signs the certificates of the members
+ * @param role the role with which the members log in to each other's servers. A role has only one password, so each
+ *     generation has its own role
+ * @param statusToken the password of the status page and the metrics
+ */
+public record Generation(CertifiedKey authority, String role, String password, String statusToken) {
+    private static final Duration VALIDITY = Duration.ofDays(30 * 365);
+    private static final int SCRAM_ITERATIONS = 4096;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    public Generation {
+        // They become parts of connection strings and of a password file.
+        if (!role.matches("\\w+") || !password.matches("\\w+")) {
+            throw new IllegalArgumentException("invalid role or password");
+        }
+    }
+
+    /** Creates random credentials. Needs Bouncy Castle. */
+    public static Generation create() throws IOException {
+        return new Generation(Certificates.authority(VALIDITY), "pgraft_member_" + random(4), random(24), random(16));
+    }
+
+    /** Random bytes for secrets, as hexadecimal digits. */
+    public static String random(int count) {
+        final byte[] bytes = new byte[count];
+        RANDOM.nextBytes(bytes);
+        return HexFormat.of().formatHex(bytes);
+    }
+
+    /** The password as PostgreSQL stores it (RFC 5803). The salt is the role, so all members have the same result. */
+    public String scramSecret() {
+        final byte[] salt = role.getBytes(StandardCharsets.US_ASCII);
+        final Base64.Encoder base64 = Base64.getEncoder();
+        try {
+            final byte[] salted = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                    .generateSecret(new PBEKeySpec(password.toCharArray(), salt, SCRAM_ITERATIONS, 256))
+                    .getEncoded();
+            final Mac hmac = Mac.getInstance("HmacSHA256");
+            hmac.init(new SecretKeySpec(salted, hmac.getAlgorithm()));
+            final byte[] clientKey = hmac.doFinal("Client Key".getBytes(StandardCharsets.US_ASCII));
+            final byte[] serverKey = hmac.doFinal("Server Key".getBytes(StandardCharsets.US_ASCII));
+            return "SCRAM-SHA-256$" + SCRAM_ITERATIONS + ":" + base64.encodeToString(salt) + "$"
+                    + base64.encodeToString(MessageDigest.getInstance("SHA-256").digest(clientKey)) + ":"
+                    + base64.encodeToString(serverKey);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime cannot compute SCRAM secrets", e);
+        }
+    }
+
+    /** Omits the secrets. */
+    @Override
+    public String toString() {
+        return role;
+    }
+}

@@ -1,0 +1,71 @@
+package org.pgraft.worker.engine;
+
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.peer.PeerClients;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.config.ConfigMembers;
+import org.pgraft.node.protocol.FailoverRequest;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.Errors;
+
+/** Sends questions about the configuration through the peer port. Thread-safe. */
+record ConfigPeers(
+        int self, UUID cluster, RaftGroup raft, PeerClients clients, LocalFailover.Leader leader, ConfigKeeper keeper)
+        implements ConfigMembers {
+    private static final Failure SILENT = new Failure(SqlState.NOT_ACCEPTED, "does not respond", "", "");
+
+    @Override
+    public List<ConfigMembers.Member> all(long timeoutNanos) throws PgraftException {
+        return Row.decodeAll(Responses.require(
+                        leader.ask(new FailoverRequest.Status(), timeoutNanos).join()))
+                .stream()
+                .map(row -> new ConfigMembers.Member(
+                        Integer.parseInt(row.get("node_id")),
+                        row.get("name"),
+                        !ServerState.UNREACHABLE.word().equals(row.get("state"))))
+                .toList();
+    }
+
+    @Override
+    public CompletableFuture<ByteBuffer> ask(int node, ByteBuffer question, long timeoutNanos) {
+        if (node == self) {
+            try {
+                return keeper.answer(question)
+                        .completeOnTimeout(Responses.error(SILENT), timeoutNanos, TimeUnit.NANOSECONDS);
+            } catch (PgraftException e) {
+                return Responses.failed(e.failure());
+            }
+        }
+        final InetSocketAddress address = raft.members().get(node);
+        return address == null
+                ? Responses.failed(SILENT)
+                : clients.callWhenReachable(
+                                address,
+                                new PeerMessage(PeerMessage.Kind.CONFIG, cluster, self, question).encode(),
+                                timeoutNanos)
+                        .handle((bytes, failure) -> failure == null ? decode(bytes) : Responses.error(SILENT));
+    }
+
+    private static ByteBuffer decode(byte[] bytes) {
+        try {
+            final Answer answer = Answer.decode(bytes);
+            return answer.verdict() == Verdict.ANSWERED ? answer.body() : Responses.error(SILENT);
+        } catch (PeerMessage.MalformedException e) {
+            return Responses.error(Errors.wrongState(e.getMessage(), ""));
+        }
+    }
+}

@@ -1,0 +1,512 @@
+package org.pgraft.worker.engine;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.pgraft.consensus.backup.Backups;
+import org.pgraft.consensus.backup.ServerPath;
+import org.pgraft.consensus.bootstrap.Bootstrap;
+import org.pgraft.consensus.bootstrap.ExistingCluster;
+import org.pgraft.consensus.bootstrap.HandshakeClient;
+import org.pgraft.consensus.bootstrap.HandshakeOnlyServer;
+import org.pgraft.consensus.bootstrap.JoinVerifier;
+import org.pgraft.consensus.bootstrap.OpenPort;
+import org.pgraft.consensus.bootstrap.RemovedException;
+import org.pgraft.consensus.bootstrap.StartFailure;
+import org.pgraft.consensus.group.GroupStorage;
+import org.pgraft.consensus.group.Member;
+import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.membership.CredentialKeeper;
+import org.pgraft.consensus.peer.ConnectionLimiter;
+import org.pgraft.consensus.peer.PeerClients;
+import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.ratis.GroupFiles;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.rules.PostgresServer;
+import org.pgraft.database.status.FailoverOverview;
+import org.pgraft.database.status.ServerHealth;
+import org.pgraft.node.identity.IdentityFiles;
+import org.pgraft.node.protocol.Incarnations;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.runtime.DataDirectory;
+import org.pgraft.node.runtime.DiskError;
+import org.pgraft.node.runtime.EngineException;
+import org.pgraft.node.runtime.EngineStatus;
+import org.pgraft.node.runtime.EngineStatus.Phase;
+import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.runtime.EventKind;
+import org.pgraft.node.runtime.Latencies;
+import org.pgraft.node.settings.ClusterMember;
+import org.pgraft.node.settings.Settings;
+import org.pgraft.node.tls.Credentials;
+import org.pgraft.node.tls.TlsAcceptor;
+import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.store.Store;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The consensus engine of one node. It claims the data directory, asks the other members for permission to start
+ * ({@link Bootstrap}), and then runs one {@link Replica} until it stops or fails. It does not depend on PostgreSQL:
+ * requests and responses are bytes.
+ *
+ * <p>Threads: the worker's threads call {@link #start} and {@link #stop} once each; both block. Any thread may call
+ * {@link #submit}, {@link #status} and {@link #failure}; they never block. The engine has four threads: for timeouts,
+ * for the leader lease, for slow reads, and for backups. All other threads belong to Ratis and gRPC. All are daemon
+ * threads.
+ */
+public final class Engine {
+    private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
+
+    /** Store readers reserved for threads of the engine, in addition to those for sessions. */
+    private static final int ENGINE_READERS = 32;
+
+    private final Settings settings;
+    private final Host host;
+    private final DirectorySync sync;
+    private final int self;
+    private final UUID cluster;
+    private final DataDirectory files;
+
+    private final AtomicReference<EngineException> failure = new AtomicReference<>();
+    private final Latencies latencies = new Latencies();
+    private final Threads threads = new Threads();
+    private final Network network;
+    private final Backups backups;
+    private final OfflineNode offline;
+    private volatile Phase phase = Phase.STARTING;
+    private final CompletableFuture<Replica> ready = new CompletableFuture<>();
+
+    /** The newest settings. Only those that can change while the engine runs are read from here. */
+    private volatile Settings reloaded;
+
+    /** Null until this node has claimed its data directory. */
+    private volatile Run run;
+
+    private volatile Bootstrap bootstrap;
+
+    /** Null until this node has permission to start. */
+    private volatile Replica replica;
+
+    /**
+     * Creates an engine without starting it.
+     *
+     * @param settings this node's settings
+     * @param credentials the TLS credentials for connections between members
+     */
+    public Engine(Settings settings, Credentials credentials, Host host) {
+        this(settings, credentials, host, DirectorySync.FSYNC);
+    }
+
+    /** As above, with another way to make files durable, for tests. */
+    Engine(Settings settings, Credentials credentials, Host host, DirectorySync sync) {
+        this.settings = settings;
+        this.reloaded = settings;
+        this.host = host;
+        this.sync = sync;
+        this.self = settings.nodeId();
+        this.cluster = RaftGroup.idOf(settings.clusterId());
+        this.files = new DataDirectory(settings.dataDir());
+        this.network = new Network(
+                credentials,
+                new CredentialKeeper(settings, credentials),
+                new PeerServerLimits(new ConnectionLimiter(
+                        ConnectionLimiter.Limits.ofThisProcess(), host.clock(), new TlsAcceptor(credentials)::addTo)),
+                new PeerClients(
+                        Limits.MESSAGE_BYTES_MAX,
+                        credentials,
+                        address -> isOwn(address) ? settings.advertisedHost() : address.getHostString()),
+                new ExistingCluster(settings, host.clock()));
+        this.backups = new Backups(
+                settings.clusterId(),
+                self,
+                new ServerPath(List.of(settings.pgdata(), settings.dataDir())),
+                files.staging(),
+                System::currentTimeMillis,
+                () -> OpenPort.trustsConfiguration(settings),
+                threads.saving());
+        this.offline = new OfflineNode(
+                files,
+                () -> run.storage(),
+                storeLimits(),
+                backups,
+                host.clock(),
+                this,
+                this::isOffline,
+                () -> run.joinVerifier().hearsLeader());
+    }
+
+    /**
+     * Starts the engine. Returns when the peer port is open; there may be no leader yet, and the node may not be a
+     * member of a cluster.
+     *
+     * @throws EngineException if the port is in use, the data directory belongs to another node, or files are corrupted
+     */
+    public void start() throws EngineException {
+        files.create();
+        threads.routing().scheduleWithFixedDelay(network.keeper()::check, 1, 1, TimeUnit.HOURS);
+        final IdentityFiles identity =
+                IdentityFiles.claim(files.root(), settings.pgdata(), settings.clusterId(), self, sync);
+        final GroupStorage storage = new GroupFiles(files, cluster, identity, sync);
+        try {
+            storage.confirm();
+            OpenPort.check(settings, identity.identity().member());
+        } catch (IOException e) {
+            throw StartFailure.of(e, settings, files.root());
+        }
+        if (!identity.identity().member()) {
+            // An existing standby must not fall behind while this node waits for the others.
+            host.server().apply(PostgresServer.NO_CLUSTER, PostgresServer.Action.FOLLOW, "");
+        }
+        final long previous = identity.identity().run();
+        final long number = Incarnations.after(previous, new SecureRandom());
+        final JoinVerifier joinVerifier = new JoinVerifier(
+                self,
+                identity,
+                number,
+                settings.initialMembers().stream()
+                        .filter(member -> !network.keeper().hasFormedCluster())
+                        .collect(Collectors.toMap(ClusterMember::nodeId, ClusterMember::address)),
+                settings::nameOf,
+                new HandshakeClient(self, cluster, network.clients()),
+                network.existing());
+        run = new Run(identity, storage, joinVerifier, previous, number);
+        bootstrap = new Bootstrap(
+                joinVerifier,
+                new HandshakeOnlyServer(
+                        self,
+                        cluster,
+                        new InetSocketAddress(settings.listenHost(), settings.port()),
+                        network.port(),
+                        identity,
+                        joinVerifier,
+                        network.existing()),
+                threads.slow(),
+                this::startReplica,
+                this::fail);
+        try {
+            if (!bootstrap.start()) {
+                phase = Phase.WAITING;
+            }
+        } catch (RemovedException e) {
+            host.server().leave();
+            throw e;
+        } catch (IOException e) {
+            stop();
+            throw StartFailure.of(e, settings, files.root());
+        }
+        host.wakeWorker().run();
+    }
+
+    /** Opens the log and the store. From now on, this node votes and follows the leader. */
+    private synchronized void startReplica() throws EngineException {
+        if (phase == Phase.STOPPING || phase == Phase.STOPPED) {
+            return;
+        }
+        try {
+            // The run must also be recorded if there was no other member to ask.
+            run.identity().beginRun(run.number());
+            if (!run.isMember() && run.joinVerifier().granted()) {
+                run.storage()
+                        .create(settings.initialMembers().stream()
+                                .map(member -> new Member(member.nodeId(), member.address()))
+                                .toList());
+                run.storage().confirm();
+            }
+            if (run.isMember()) {
+                run.storage().requireVotes();
+            }
+            replica = new Replica(new Replica.Parts(
+                    settings,
+                    files,
+                    storeLimits(),
+                    host,
+                    threads,
+                    network,
+                    run,
+                    backups,
+                    latencies,
+                    sync,
+                    () -> phase == Phase.RUNNING,
+                    this::fail));
+            // The settings may have changed before the replica existed, or may change during this loop.
+            Settings current;
+            do {
+                current = reloaded;
+                replica.reload(current);
+            } while (current != reloaded);
+            replica.start();
+        } catch (IOException | RuntimeException e) {
+            stop();
+            throw StartFailure.of(e, settings, files.root());
+        }
+        final EngineException early = failure.get();
+        if (early != null) {
+            stop();
+            throw early;
+        }
+        phase = Phase.RUNNING;
+        ready.complete(replica);
+        replica.begin();
+        host.wakeWorker().run();
+    }
+
+    /** The LMDB map is larger than the quota, because pages may wait for readers. It costs address space only. */
+    private Store.Limits storeLimits() {
+        return new Store.Limits(
+                Store.Limits.mapBytesFor(settings.maxStoreBytes()), settings.maxProcesses() + ENGINE_READERS);
+    }
+
+    /**
+     * Whether this is a member that waits for permission to start; its log and store are closed. Requires the monitor.
+     */
+    private boolean isOffline() {
+        return phase == Phase.WAITING && replica == null && run.isMember();
+    }
+
+    /**
+     * Carries out a request.
+     *
+     * @param request the encoded request; must not change afterwards
+     * @param deadlineNanos when the sender stops waiting, on the engine's clock
+     * @return the encoded response; completes normally, soon after the deadline at the latest
+     */
+    public CompletableFuture<ByteBuffer> submit(ByteBuffer request, long deadlineNanos) {
+        final Replica current = replica;
+        return ready.isDone() && current != null
+                ? current.submit(request, deadlineNanos)
+                : offline.submit(request, deadlineNanos)
+                        .orElseGet(() -> ready.copy()
+                                .orTimeout(
+                                        Math.max(0, deadlineNanos - host.clock().nanos()), TimeUnit.NANOSECONDS)
+                                .handle((opened, late) -> late == null
+                                        ? opened.submit(request, deadlineNanos)
+                                        : CompletableFuture.completedFuture(Responses.error(Errors.notJoinedYet(
+                                                waitReason().orElse("is still starting"), waitHint()))))
+                                .thenCompose(Function.identity()));
+    }
+
+    /** The current status of this node. */
+    public EngineStatus status() {
+        final Replica current = replica;
+        if (current == null) {
+            return EngineStatus.starting(self, settings.clusterId(), phase);
+        }
+        if (phase == Phase.RUNNING) {
+            current.checkLeader();
+        }
+        final Phase shown = phase == Phase.RUNNING && !current.raft().isMember() ? Phase.WAITING : phase;
+        return current.reporter().report(shown);
+    }
+
+    /**
+     * A number that changes if the term, the leader, the log or the store does, with very rare exceptions. It can be
+     * called much more often than {@link #status}. 0 before the node participates.
+     */
+    public long progress() {
+        final Replica current = replica;
+        return current == null ? 0 : current.reporter().progress();
+    }
+
+    /** How long writes, applies and fsyncs take. */
+    public Latencies latencies() {
+        return latencies;
+    }
+
+    /** The number of this node's requests that wait to be sent to the leader. */
+    public int queuedRequests() {
+        final Replica current = replica;
+        return current == null ? 0 : current.access().queue().queued();
+    }
+
+    /** The number of snapshots taken since the engine started. */
+    public long snapshotsFinished() {
+        final Replica current = replica;
+        return current == null ? 0 : current.raft().snapshots().finishedCount();
+    }
+
+    /** The remaining time of this node's leader lease in nanoseconds; 0 if it has no lease. */
+    public long leaseRemainingNanos(long nowNanos) {
+        final Replica current = replica;
+        return current == null ? 0 : current.access().lease().remainingNanos(nowNanos);
+    }
+
+    /** The health of this node's PostgreSQL server; empty if failover is turned off. */
+    public Optional<ServerHealth> serverHealth() {
+        final Replica current = replica;
+        return current != null
+                ? current.serverHealth()
+                : settings.failover().enabled() ? Optional.of(ServerHealth.STARTING) : Optional.empty();
+    }
+
+    /** What keeps the configuration of the server; empty before the node participates. */
+    public Optional<ConfigKeeper> config() {
+        return Optional.ofNullable(replica).map(Replica::config);
+    }
+
+    /** The name of the primary that this node's server follows; empty if there is none. */
+    public String followedPrimary() {
+        final Replica current = replica;
+        return current == null ? "" : current.followedPrimary();
+    }
+
+    /**
+     * What this node knows about the primary, for people. Completes soon after the timeout, with less if no leader
+     * answers.
+     */
+    public CompletableFuture<FailoverOverview> failoverOverview(long timeoutNanos) {
+        final Replica current = replica;
+        final Obstacle waits = new Obstacle(
+                waitReason().map(reason -> "this member " + reason).orElse("this member is starting"), waitHint());
+        return current == null
+                ? CompletableFuture.completedFuture(new FailoverOverview(Optional.empty(), waits, List.of()))
+                : current.failoverOverview(timeoutNanos);
+    }
+
+    /**
+     * Why this node does not participate in a cluster yet, or any more; empty if it does or if there is no reason to
+     * report.
+     */
+    public Optional<String> waitReason() {
+        final Run current = run;
+        if (phase == Phase.WAITING) {
+            return current == null
+                    ? Optional.empty()
+                    : current.joinVerifier().status().or(network.existing()::describe);
+        }
+        if (phase != Phase.RUNNING
+                || replica.raft().isMember()
+                || replica.raft().isOpen()) {
+            return Optional.empty();
+        }
+        return run.isMember()
+                ? Optional.of("is no longer a member of the cluster, or its engine is about to restart")
+                : network.existing().describe();
+    }
+
+    /** What an operator can do about {@link #waitReason}; empty if that says it. */
+    public String waitHint() {
+        final Run current = run;
+        if (phase != Phase.WAITING || current == null) {
+            return "";
+        }
+        return current.joinVerifier().waitReason().isPresent()
+                ? current.joinVerifier().waitHint()
+                : current.isMember()
+                        ? "Wait. This can take minutes on a slow disk."
+                        : network.existing().hint();
+    }
+
+    /** Why the engine failed. A failed engine has stopped participating. Empty if it has not failed. */
+    public Optional<EngineException> failure() {
+        return Optional.ofNullable(failure.get());
+    }
+
+    /**
+     * The health checks that have failed for longer than {@code pgraft.hang_timeout}; empty if there are none. Must be
+     * called repeatedly by one thread, the worker's main thread.
+     */
+    public Optional<String> overdue() {
+        return phase == Phase.RUNNING ? replica.overdue() : Optional.empty();
+    }
+
+    private void fail(Throwable cause) {
+        if (cause instanceof RemovedException) {
+            host.server().leave();
+        }
+        final EngineException known = cause instanceof EngineException exception
+                ? exception
+                : DiskError.of(cause, files.root())
+                        .orElseGet(() -> new EngineException(
+                                "the pgraft engine failed: " + cause,
+                                "Check the server log for the reason. The node restarts automatically.",
+                                cause));
+        if (failure.compareAndSet(null, known)) {
+            LOG.error("the engine failed: {}", known.getMessage(), cause);
+            final Replica current = replica;
+            if (current != null) {
+                current.access().lease().lost("the engine failed: " + known.getMessage());
+            }
+            threads.slow().execute(this::stop);
+            host.wakeWorker().run();
+        }
+    }
+
+    private boolean isOwn(InetSocketAddress address) {
+        return address.getPort() == settings.port() && address.getHostString().equals(settings.ownHost());
+    }
+
+    /**
+     * Applies the settings that can change while the engine runs.
+     *
+     * @throws ConfigException if the certificates cannot be used; the previous ones stay in use, and all other settings
+     *     apply
+     */
+    public void reload(Settings changed) throws ConfigException {
+        reloaded = changed;
+        final Replica current = replica;
+        if (current != null) {
+            current.reload(changed);
+        }
+        network.keeper().reload(changed);
+        reloadCredentials(changed);
+    }
+
+    private void reloadCredentials(Settings changed) throws ConfigException {
+        try {
+            network.credentials().reload(changed.tls(), settings.advertisedHost());
+        } catch (ConfigException e) {
+            host.eventSink().report(EventKind.CERTIFICATES_REFUSED, e.getMessage());
+            throw e;
+        }
+        network.credentials()
+                .expiry()
+                .ifPresent(expiry -> host.eventSink()
+                        .report(EventKind.CERTIFICATES_RELOADED, "this node's is valid until " + expiry));
+    }
+
+    /**
+     * Transfers leadership to another member if this node is the leader, then closes everything. Blocks for up to 4 s.
+     */
+    public synchronized void stop() {
+        if (phase == Phase.STOPPED) {
+            return;
+        }
+        phase = Phase.STOPPING;
+        ready.cancel(false);
+        try {
+            final Replica current = replica;
+            if (current != null) {
+                current.close(failure.get() == null);
+            }
+            if (bootstrap != null) {
+                bootstrap.close();
+            }
+        } finally {
+            network.clients().close();
+            threads.shutdown();
+            phase = Phase.STOPPED;
+            host.wakeWorker().run();
+        }
+    }
+
+    /** Prepares for the exit of the process without {@link #stop}: transfers leadership if this node is the leader. */
+    public synchronized void prepareExit() {
+        final Replica current = replica;
+        if (current != null && failure.get() == null) {
+            current.transferLeadership();
+        }
+    }
+}

@@ -1,0 +1,249 @@
+package org.pgraft.worker.engine;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.lease.LeaderLease;
+import org.pgraft.consensus.membership.CredentialKeeper;
+import org.pgraft.consensus.peer.ConnectionFailure;
+import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.SlowDisks;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.connections.ConnectionWatch;
+import org.pgraft.database.connections.NewConnections;
+import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.cutover.TaskRunner;
+import org.pgraft.database.cutover.restore.StandbyBackup;
+import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.rules.Rules;
+import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.service.ArchivedTimelines;
+import org.pgraft.database.service.ClusterAccess;
+import org.pgraft.database.service.FailoverService;
+import org.pgraft.database.service.FlushedWalFile;
+import org.pgraft.database.service.LocalServer;
+import org.pgraft.database.service.NodeNames;
+import org.pgraft.database.service.RestoreWatch;
+import org.pgraft.node.protocol.FailoverRequest;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.node.settings.Settings;
+import org.pgraft.shared.os.HostPort;
+import org.pgraft.store.Store;
+import org.pgraft.store.VersionedRecord;
+
+/**
+ * The failover of this node's PostgreSQL server, and the copies and archives that it uses.
+ *
+ * @param names the names of the nodes
+ * @param rebuild copies the data of the primary
+ */
+record LocalFailover(
+        FailoverService service,
+        NodeNames names,
+        ServerRebuild rebuild,
+        ConnectionWatch connections,
+        ArchivedTimelines archive,
+        FlushedWalFile flushed,
+        TaskRunner tasks,
+        ClusterAccess group)
+        implements AutoCloseable {
+    /** Sends a request that the leader answers, which may be this node. */
+    @FunctionalInterface
+    interface Leader {
+        CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos);
+    }
+
+    static LocalFailover create(
+            Replica.Parts parts,
+            RaftGroup raft,
+            Supplier<Optional<Store>> store,
+            LeaderAccess access,
+            KnownPeers knownPeers,
+            SlowDisks slowDisks,
+            MemberView members,
+            ConfigKeeper config,
+            CatalogPeers catalogs,
+            Leader leader,
+            IntConsumer transferLeadership)
+            throws IOException {
+        final Settings settings = parts.settings();
+        final FailoverSettings failover = settings.failover();
+        final ServerRebuild rebuild = new ServerRebuild(
+                settings.pgdata(),
+                Path.of(failover.programs()),
+                failover.tablespaceMapping(),
+                new StandbyBackup(config));
+        final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
+        final FlushedWalFile flushed = new FlushedWalFile(settings.dataDir());
+        final RestoreWatch restores = new RestoreWatch(settings.pgdata(), flushed.read(), flushed::write);
+        final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
+        final Group group = new Group(
+                raft,
+                access,
+                knownPeers,
+                slowDisks,
+                members,
+                leader,
+                parts.network().keeper(),
+                store,
+                names,
+                transferLeadership);
+        final Rules rules = new Rules();
+        final TaskRunner tasks = new TaskRunner(config::settings, catalogs, group::replicationRole);
+        final CutoverService cutovers = new CutoverService(rules, tasks, rebuild::cancel, raft::expectRestarts);
+        final ConnectionWatch connections = watchConnections(parts, raft, group);
+        final ServerReport.Member self = new ServerReport.Member(
+                settings.nodeId(),
+                HostPort.format(settings.advertisedHost(), failover.serverPort()),
+                failover.priority());
+        final FailoverService service = new FailoverService(
+                new FailoverService.Options(
+                        self, failover, settings.leaseMillis(), settings.electionTimeoutMillis(), rules),
+                new LocalServer(parts.host().server(), rebuild, config, cutovers, connections, archive, restores),
+                group,
+                parts.host().clock(),
+                System::currentTimeMillis,
+                parts.host().eventSink());
+        return new LocalFailover(service, names, rebuild, connections, archive, flushed, tasks, group);
+    }
+
+    private static ConnectionWatch watchConnections(Replica.Parts parts, RaftGroup raft, ClusterAccess group) {
+        final Settings settings = parts.settings();
+        return new ConnectionWatch(
+                settings.nodeId(),
+                () -> group.ask(new FailoverRequest.Status(), TimeUnit.SECONDS.toNanos(2)),
+                group::isLearner,
+                new NewConnections(
+                        settings.failover(),
+                        raft::members,
+                        parts.network().clients()::unconnected,
+                        () -> KnownPeers.request(RaftGroup.idOf(settings.clusterId()), settings.nodeId()),
+                        group::replicationRole));
+    }
+
+    private record Group(
+            RaftGroup raft,
+            LeaderAccess access,
+            KnownPeers knownPeers,
+            SlowDisks disks,
+            MemberView memberView,
+            Leader leaderNode,
+            CredentialKeeper keeper,
+            Supplier<Optional<Store>> store,
+            NodeNames names,
+            IntConsumer transfer)
+            implements ClusterAccess {
+        @Override
+        public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
+            final CompletableFuture<ByteBuffer> response = ask(memberView.report(server), timeoutNanos);
+            final CompletableFuture<ByteBuffer> servers = response.thenApply(memberView::answered);
+            // A report that is canceled must not be repeated.
+            servers.whenComplete((answer, failure) -> response.cancel(false));
+            return servers;
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos) {
+            return leaderNode.ask(request, timeoutNanos);
+        }
+
+        @Override
+        public CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
+            return access.propose(request, timeoutNanos);
+        }
+
+        @Override
+        public Optional<VersionedRecord> stored() {
+            return store.get().map(Store::failover);
+        }
+
+        @Override
+        public LeaderLease lease() {
+            return access.lease();
+        }
+
+        @Override
+        public void transferLeadership(int node) {
+            transfer.accept(node);
+        }
+
+        @Override
+        public Set<Integer> members() {
+            return raft.members().keySet();
+        }
+
+        @Override
+        public Set<Integer> voters() {
+            return raft.learners().isEmpty()
+                    ? members()
+                    : members().stream().filter(node -> !isLearner(node)).collect(Collectors.toSet());
+        }
+
+        @Override
+        public boolean isLearner(int node) {
+            return raft.learners().contains(node);
+        }
+
+        @Override
+        public String replicationRole() {
+            return keeper.role();
+        }
+
+        @Override
+        public boolean isRemoved() {
+            return raft.isRemoved();
+        }
+
+        @Override
+        public int leader() {
+            return raft.leader();
+        }
+
+        @Override
+        public long heardNanos(long nowNanos) {
+            return access.lease().isHeld() ? nowNanos : access.voter().logMessageNanos();
+        }
+
+        @Override
+        public Set<Integer> silent() {
+            return knownPeers.silent();
+        }
+
+        @Override
+        public Set<Integer> slowDisks() {
+            return disks.nodes();
+        }
+
+        @Override
+        public boolean refusesConnections(int node) {
+            return knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
+        }
+
+        @Override
+        public Obstacle silence(int node) {
+            return knownPeers
+                    .failure(node)
+                    .map(failure -> new Obstacle(failure.reason(), failure.hint()))
+                    .orElse(Obstacle.NONE);
+        }
+    }
+
+    @Override
+    public void close() {
+        rebuild.close();
+        connections.close();
+        archive.close();
+        flushed.close();
+        tasks.close();
+    }
+}

@@ -1,0 +1,133 @@
+package org.pgraft.worker.engine;
+
+import java.io.IOException;
+import java.nio.file.attribute.FileTime;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.pgraft.consensus.group.RaftHealth;
+import org.pgraft.consensus.membership.MemberRegistration;
+import org.pgraft.consensus.peer.SlowDisks;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.runtime.BootClock;
+import org.pgraft.store.Store;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tasks that a running engine repeats. They compact the store, detect a copied data directory, compare the term on disk
+ * with the one in memory, clear stale readers, remove incomplete snapshot transfers, and show a rebuilt store to
+ * sessions. They also report a slow disk.
+ *
+ * <p>Runs on the engine's thread for slow work.
+ */
+final class PeriodicTasks {
+    private static final Logger LOG = LoggerFactory.getLogger(PeriodicTasks.class);
+    private static final long INTERVAL_MILLIS = 1000;
+    private static final long READERS_MILLIS = 60_000;
+    private static final long TRANSFERS_MILLIS = 30_000;
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final int self;
+    private final CurrentStore store;
+    private final AutoCompactor autoCompactor;
+    private final MemberRegistration memberRegistration;
+    private final RaftHealth health;
+    private final SlowDisks slowDisks;
+    private final ReadBarrier barrier;
+    private final BootClock clock;
+    private final ScheduledExecutorService slow;
+    private final BooleanSupplier running;
+    private final Consumer<Throwable> failed;
+
+    /**
+     * @param running whether the engine still runs
+     * @param failed receives errors that must stop the engine
+     */
+    PeriodicTasks(
+            int self,
+            CurrentStore store,
+            AutoCompactor autoCompactor,
+            MemberRegistration memberRegistration,
+            RaftHealth health,
+            SlowDisks slowDisks,
+            ReadBarrier barrier,
+            BootClock clock,
+            ScheduledExecutorService slow,
+            BooleanSupplier running,
+            Consumer<Throwable> failed) {
+        this.self = self;
+        this.store = store;
+        this.autoCompactor = autoCompactor;
+        this.memberRegistration = memberRegistration;
+        this.health = health;
+        this.slowDisks = slowDisks;
+        this.barrier = barrier;
+        this.clock = clock;
+        this.slow = slow;
+        this.running = running;
+        this.failed = failed;
+    }
+
+    void begin() {
+        showStore();
+        // One task, because each wake-up of the thread costs more than the checks.
+        each(INTERVAL_MILLIS, this::check);
+        each(READERS_MILLIS, this::clearStaleReaders);
+        each(TRANSFERS_MILLIS, this::removeAbortedTransfers);
+    }
+
+    private void each(long millis, Runnable task) {
+        slow.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void check() {
+        checkStore();
+        health.termFailure().filter(found -> running.getAsBoolean()).ifPresent(failed);
+        slowDisks.check();
+    }
+
+    private void checkStore() {
+        final Optional<Store> open = store.get();
+        // Reads and copies can also find a corrupted store. Without this check, a leader without writes would keep
+        // running.
+        open.flatMap(Store::failure).filter(found -> running.getAsBoolean()).ifPresent(failed);
+        open.ifPresent(autoCompactor::consider);
+        open.ifPresent(found -> autoCompactor.compactByAge(found, clock.nanos()));
+        open.flatMap(found -> found.member(self)).ifPresent(memberRegistration::refuseCopies);
+    }
+
+    /** A killed session that was reading the store prevents LMDB from reusing the pages it saw. */
+    private void clearStaleReaders() {
+        final int cleared = store.get().map(Store::clearStaleReaders).orElse(0);
+        if (cleared > 0) {
+            LOG.info("cleared {} stale readers of the store", cleared);
+        }
+    }
+
+    /** Repeated incomplete snapshot transfers must not fill the disk. */
+    private void removeAbortedTransfers() {
+        try {
+            health.removeAbortedTransfers(FileTime.fromMillis(System.currentTimeMillis() - TRANSFERS_MILLIS));
+        } catch (IOException e) {
+            LOG.warn("could not remove an incomplete snapshot transfer: {}", e.toString());
+        }
+    }
+
+    /**
+     * Passes a read barrier, which shows a rebuilt store once it has caught up with the leader. Repeats until that
+     * succeeds.
+     */
+    private void showStore() {
+        if (!store.isHidden() || !running.getAsBoolean()) {
+            return;
+        }
+        barrier.pass(clock.nanos() + CATCH_UP_NANOS).thenAccept(response -> {
+            if (!Responses.isOk(response) && running.getAsBoolean()) {
+                slow.schedule(this::showStore, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        });
+    }
+}

@@ -1,0 +1,195 @@
+package org.pgraft.worker.engine;
+
+import java.nio.ByteBuffer;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.pgraft.consensus.backup.ClusterInit;
+import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.membership.CredentialExchange;
+import org.pgraft.consensus.membership.MemberRegistration;
+import org.pgraft.consensus.proposal.LeaderClient;
+import org.pgraft.consensus.proposal.PendingProposal;
+import org.pgraft.consensus.proposal.ProposalQueue;
+import org.pgraft.database.config.ConfigRequests;
+import org.pgraft.node.protocol.AdminRequest;
+import org.pgraft.node.protocol.ConfigRequest;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Requests;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.runtime.AppliedIndex;
+import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.runtime.RequestCounters;
+
+/**
+ * Passes each request of a session to the component that carries it out: the proposal queue, the leader, or a handler
+ * on this node. {@link Op} shows which operation goes where.
+ *
+ * <p>Thread-safe, stateless, does not block. Every response completes normally.
+ */
+final class RequestRouter {
+    /** The operations of a node that is not a member of a cluster. */
+    private static final Set<Op> WITHOUT_CLUSTER = Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.BACKUP_VERIFY);
+
+    private final RaftGroup raft;
+    private final ProposalQueue proposals;
+    private final LeaderClient leader;
+    private final OperatorRequestHandler operators;
+    private final ReadBarrier barrier;
+    private final InitRequestHandler init;
+    private final BackupRequestHandler backups;
+    private final LocalReads reads;
+    private final SelfTest selfTest;
+    private final CredentialExchange credentials;
+    private final ConfigRequests config;
+    private final RequestCounters counters;
+
+    /** Creates the handlers of the requests that this node carries out itself. */
+    static RequestRouter create(
+            Replica.Parts parts,
+            RaftGroup raft,
+            CurrentStore store,
+            AppliedIndex applied,
+            LeaderAccess access,
+            LeaderClient leader,
+            OperatorRequestHandler operators,
+            MemberRegistration memberRegistration,
+            CredentialExchange credentials,
+            ConfigRequests config,
+            ConditionWaiter waiter,
+            ReadBarrier barrier) {
+        final Executor slow = parts.threads().slow();
+        final ClusterInit clusterInit = new ClusterInit(
+                parts.settings(),
+                raft,
+                parts.run().identity(),
+                parts.run().storage(),
+                memberRegistration,
+                parts.backups());
+        return new RequestRouter(
+                raft,
+                access.queue(),
+                leader,
+                operators,
+                barrier,
+                new InitRequestHandler(
+                        raft, clusterInit, parts.network().existing(), access.lease()::isHeld, waiter, slow),
+                new BackupRequestHandler(
+                        parts.backups(), raft, store, barrier, parts.host().clock(), clusterInit::notMember),
+                new LocalReads(raft, applied, store, waiter, slow, clusterInit::notMember),
+                new SelfTest(parts.settings().dataDir(), store::get, leader, slow),
+                credentials,
+                config,
+                access.requestCounters());
+    }
+
+    private RequestRouter(
+            RaftGroup raft,
+            ProposalQueue proposals,
+            LeaderClient leader,
+            OperatorRequestHandler operators,
+            ReadBarrier barrier,
+            InitRequestHandler init,
+            BackupRequestHandler backups,
+            LocalReads reads,
+            SelfTest selfTest,
+            CredentialExchange credentials,
+            ConfigRequests config,
+            RequestCounters counters) {
+        this.raft = raft;
+        this.proposals = proposals;
+        this.leader = leader;
+        this.operators = operators;
+        this.barrier = barrier;
+        this.init = init;
+        this.backups = backups;
+        this.reads = reads;
+        this.selfTest = selfTest;
+        this.credentials = credentials;
+        this.config = config;
+        this.counters = counters;
+    }
+
+    CompletableFuture<ByteBuffer> submit(ByteBuffer bytes, long deadlineNanos) {
+        final Request request;
+        try {
+            request = Requests.decode(bytes);
+        } catch (PgraftException e) {
+            return Responses.failed(e.failure());
+        }
+        final Op op = request.op();
+        if (!raft.isOpen() && !WITHOUT_CLUSTER.contains(op)) {
+            return Responses.failed(init.notMember());
+        }
+        if (op.access() == Op.Access.ENGINE) {
+            return Responses.failed(Errors.badArgument("sessions cannot send " + op.type() + " requests", ""));
+        }
+        if (op instanceof Op.Log) {
+            // The queue counts its requests itself.
+            return propose(op, bytes, deadlineNanos);
+        }
+        final CompletableFuture<ByteBuffer> response;
+        if (op instanceof Op.Local local) {
+            response = handle(local, request, deadlineNanos);
+        } else if (op instanceof Op.Membership) {
+            response = leader.execute(bytes, deadlineNanos, policy(request));
+        } else {
+            response = ask((Op.Leader) op, bytes, deadlineNanos);
+        }
+        return WITHOUT_CLUSTER.contains(op) ? response : response.thenApply(this::counted);
+    }
+
+    private ByteBuffer counted(ByteBuffer response) {
+        counters.answered(response);
+        return response;
+    }
+
+    private CompletableFuture<ByteBuffer> propose(Op op, ByteBuffer bytes, long deadlineNanos) {
+        final CompletableFuture<ByteBuffer> response = new CompletableFuture<>();
+        proposals.submit(new PendingProposal(bytes, op == Op.Log.LOG_APPEND, deadlineNanos, response));
+        return response;
+    }
+
+    private CompletableFuture<ByteBuffer> ask(Op.Leader op, ByteBuffer bytes, long deadlineNanos) {
+        return switch (op) {
+            case RANGE -> leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read());
+            case LEASE_KEEP_ALIVE, LEASE_LIST, LEASE_KEYS ->
+                leader.execute(bytes, deadlineNanos, LeaderClient.Policy.ttlLease());
+            case FAILOVER_STATUS, FAILOVER_HISTORY, CUTOVER_STATUS ->
+                leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read()).thenApply(operators::explained);
+            case BARRIER -> barrier.pass(deadlineNanos);
+            case STATUS_REPORT -> throw new IllegalArgumentException(op + " is not a request of sessions");
+        };
+    }
+
+    /** How to send a change of the membership or of the leader, or an order about failover. */
+    static LeaderClient.Policy policy(Request request) {
+        return switch ((Op.Membership) request.op()) {
+            case ADD_NODE, ADD_LEARNER, REMOVE_NODE, REPLACE_NODE -> LeaderClient.Policy.change(true);
+            // If a transfer to any member were repeated, the leader could change twice.
+            case TRANSFER -> LeaderClient.Policy.change(((AdminRequest.Transfer) request).node() != 0);
+            case FAILOVER_ORDER, CUTOVER_ORDER -> LeaderClient.Policy.failoverOrder();
+        };
+    }
+
+    private CompletableFuture<ByteBuffer> handle(Op.Local op, Request request, long deadlineNanos) {
+        return switch (op) {
+            case INIT -> init.init(deadlineNanos);
+            case RESTORE -> init.restore(((AdminRequest.Restore) request).path(), deadlineNanos);
+            case LOG_WAIT -> reads.await((AdminRequest.LogWait) request, deadlineNanos);
+            case LOG_LIST -> reads.entries((AdminRequest.LogList) request);
+            case HASH -> reads.hash((AdminRequest.Hash) request);
+            case SNAPSHOT -> backups.snapshot();
+            case BACKUP -> backups.backup((AdminRequest.Backup) request, deadlineNanos);
+            case BACKUP_VERIFY -> backups.verify((AdminRequest.BackupVerify) request, deadlineNanos);
+            case SEND_CREDENTIALS -> credentials.send();
+            case CONFIG_CHANGE, CONFIG_STATUS, CONFIG_HISTORY -> config.submit((ConfigRequest) request, deadlineNanos);
+            case TEST -> selfTest.run(deadlineNanos);
+            // The worker carries it out: only the worker knows the server log.
+            case SET_DEBUG ->
+                Responses.failed(Errors.badArgument("the engine does not support set_debug requests", ""));
+        };
+    }
+}

@@ -1,0 +1,145 @@
+package org.pgraft.worker.engine;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.pgraft.node.runtime.BootClock;
+
+/**
+ * Detects an engine that hangs without an error, for example because a thread is blocked or died in a library. The
+ * worker then restarts the engine.
+ *
+ * <p>A health check passes if there is nothing to do, or if there was progress since the last call. A check that does
+ * not pass for longer than the limit is overdue. A gap between two calls counts as one second at most, so a process
+ * that was suspended is not mistaken for one that hangs.
+ *
+ * <p>Called by one thread, the worker's main thread, several times a second. The checks run about once a second.
+ */
+final class Watchdog {
+    private static final long STEP_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Calls within this interval return the last result. */
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
+
+    private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final BootClock clock;
+    private final List<Check> checks = new ArrayList<>();
+    private volatile long limitNanos;
+    private long calledNanos;
+    private long watchedNanos;
+    private Optional<String> lastResult = Optional.empty();
+
+    /** A health check, and when it last passed, in watched time. */
+    private static final class Check {
+        private final String message;
+        private final BooleanSupplier passes;
+        private long passedAt;
+
+        Check(String message, BooleanSupplier passes) {
+            this.message = message;
+            this.passes = passes;
+        }
+    }
+
+    /**
+     * @param clock measures the time
+     * @param limitMillis how long a check may fail
+     */
+    Watchdog(BootClock clock, long limitMillis) {
+        this.clock = clock;
+        setLimit(limitMillis);
+        calledNanos = clock.nanos();
+    }
+
+    /** Changes how long a check may fail, in milliseconds. Any thread. */
+    void setLimit(long limitMillis) {
+        limitNanos = TimeUnit.MILLISECONDS.toNanos(limitMillis);
+    }
+
+    /**
+     * Adds a health check.
+     *
+     * @param message what is wrong if the check fails
+     * @param passes whether there is nothing to do, or there was progress since the last call
+     */
+    void add(String message, BooleanSupplier passes) {
+        checks.add(new Check(message, passes));
+    }
+
+    /** Adds a check that an executor runs tasks. */
+    void addTasks(String message, Executor executor) {
+        add(message, new Probe(executor));
+    }
+
+    /** Adds a check that a counter advances until it reaches another one. */
+    void addProgress(String message, LongSupplier done, LongSupplier due) {
+        add(message, new Progress(done, due));
+    }
+
+    /** The messages of the overdue checks; empty if there are none. */
+    Optional<String> overdue() {
+        final long now = clock.nanos();
+        if (now - calledNanos < CHECK_NANOS) {
+            return lastResult;
+        }
+        watchedNanos += Math.min(now - calledNanos, STEP_MAX_NANOS);
+        calledNanos = now;
+        final List<String> overdue = new ArrayList<>();
+        for (Check check : checks) {
+            if (check.passes.getAsBoolean()) {
+                check.passedAt = watchedNanos;
+            } else if (watchedNanos - check.passedAt > limitNanos) {
+                overdue.add(check.message);
+            }
+        }
+        lastResult = overdue.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", overdue));
+        return lastResult;
+    }
+
+    /** Submits an empty task to an executor. The next one follows once it has run. */
+    private final class Probe implements BooleanSupplier {
+        private final Executor executor;
+        private volatile boolean open;
+        private long nextAt;
+
+        Probe(Executor executor) {
+            this.executor = executor;
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            if (open) {
+                return false;
+            }
+            if (watchedNanos >= nextAt) {
+                nextAt = watchedNanos + PROBE_NANOS;
+                open = true;
+                executor.execute(() -> open = false);
+            }
+            return true;
+        }
+    }
+
+    private static final class Progress implements BooleanSupplier {
+        private final LongSupplier done;
+        private final LongSupplier due;
+        private long seen = Long.MIN_VALUE;
+
+        Progress(LongSupplier done, LongSupplier due) {
+            this.done = done;
+            this.due = due;
+        }
+
+        @Override
+        public boolean getAsBoolean() {
+            final long before = seen;
+            seen = done.getAsLong();
+            return seen != before || seen >= due.getAsLong();
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package org.pgraft.worker.http;
+
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.status.FailoverOverview;
+import org.pgraft.database.status.FailoverOverview.Election;
+import org.pgraft.database.status.FailoverOverview.Now;
+import org.pgraft.node.runtime.EngineStatus;
+import org.pgraft.node.runtime.EngineStatus.MemberStatus;
+import org.pgraft.worker.engine.Engine;
+import org.pgraft.worker.shmem.DoctorPage;
+import org.pgraft.worker.shmem.PoolerPage;
+import org.pgraft.worker.shmem.PoolerPage.Pooler;
+
+/**
+ * The data of the status page, computed when it is read. {@code docs/reference/metrics.md} describes it. Unknown values
+ * are null.
+ *
+ * <p>Threads: those of the metrics server.
+ */
+record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
+    /** How long a reader waits for the leader. */
+    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int ELECTIONS_MAX = 10;
+
+    /** A member has these fields also if nothing is known about its server. */
+    private static final List<String> SERVER_FIELDS = List.of(
+            "role",
+            "state",
+            "since",
+            "timeline",
+            "lsn",
+            "lag_bytes",
+            "synchronous",
+            "priority",
+            "detail",
+            "hint",
+            "restart");
+
+    String json() {
+        final EngineStatus status = engine.status();
+        final boolean enabled = engine.serverHealth().isPresent();
+        final FailoverOverview failover = enabled ? overview() : FailoverOverview.UNKNOWN;
+        final Optional<Now> now = failover.now();
+        final Map<String, Object> page = new LinkedHashMap<>();
+        page.put("cluster", status.clusterId());
+        page.put("member", name(status, status.nodeId()));
+        page.put("time", time(System.currentTimeMillis()));
+        page.put("leader", status.leaderId() == 0 ? null : name(status, status.leaderId()));
+        page.put("failover", enabled);
+        page.put("known", now.isPresent());
+        page.put("primary", now.flatMap(StatusData::primary).orElse(null));
+        page.put("serving", now.map(Now::serving).orElse(null));
+        final Optional<Obstacle> obstacle =
+                Optional.of(now.map(Now::obstacle).orElse(failover.unknown())).filter(found -> !found.isNone());
+        page.put("obstacle", obstacle.map(Obstacle::cause).orElse(null));
+        page.put("hint", obstacle.map(Obstacle::hint).orElse(null));
+        page.put(
+                "timeline",
+                now.map(Now::timeline).filter(timeline -> timeline > 0).orElse(null));
+        page.put("copies", now.map(Now::copies).filter(copies -> copies > 0).orElse(null));
+        page.put("paused", now.map(Now::paused).orElse(null));
+        page.put("members", members(status, now));
+        page.put("elections", latest(failover.elections()));
+        page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
+        final Optional<DoctorPage.Result> check = doctor.poll(System.currentTimeMillis());
+        page.put("checked_at", check.map(result -> time(result.checkedMillis())).orElse(null));
+        page.put(
+                "findings",
+                check.map(result ->
+                                result.rows().stream().map(StatusData::finding).toList())
+                        .orElse(null));
+        return Json.encode(page) + "\n";
+    }
+
+    /** A stopping engine may not answer. */
+    private FailoverOverview overview() {
+        return engine.failoverOverview(ANSWER_NANOS)
+                .completeOnTimeout(FailoverOverview.UNKNOWN, 2 * ANSWER_NANOS, TimeUnit.NANOSECONDS)
+                .join();
+    }
+
+    private static Optional<String> primary(Now now) {
+        return now.servers().stream()
+                .filter(server -> "primary".equals(server.get("role")))
+                .map(server -> server.get("name"))
+                .findFirst();
+    }
+
+    private static String name(EngineStatus status, int node) {
+        return status.members().stream()
+                .filter(member -> member.nodeId() == node)
+                .findFirst()
+                .map(StatusData::name)
+                .orElse(Integer.toString(node));
+    }
+
+    private static String name(MemberStatus member) {
+        return member.name().isEmpty() ? Integer.toString(member.nodeId()) : member.name();
+    }
+
+    private static List<Map<String, Object>> members(EngineStatus status, Optional<Now> now) {
+        return status.members().stream()
+                .sorted(Comparator.comparingInt(MemberStatus::nodeId))
+                .map(member -> member(member, now.map(Now::servers).orElse(List.of())))
+                .toList();
+    }
+
+    /** The health of a member, and the columns of {@code pgraft.failover_status}, also those that servers add. */
+    private static Map<String, Object> member(MemberStatus member, List<Map<String, String>> servers) {
+        final Map<String, String> server = servers.stream()
+                .filter(each -> Integer.toString(member.nodeId()).equals(each.get("node_id")))
+                .findFirst()
+                .orElse(Map.of());
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", name(member));
+        fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
+        Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
+                .filter(column -> !List.of(
+                                "name",
+                                "node_id",
+                                "address",
+                                "host",
+                                "port",
+                                "last_restart",
+                                "pause",
+                                "cutover",
+                                "start_id",
+                                "reload_id",
+                                "release",
+                                "connections",
+                                "lacks",
+                                "replay_held")
+                        .contains(column))
+                .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
+        fields.computeIfPresent(
+                "since",
+                (column, since) -> time(Instant.parse(server.get(column)).toEpochMilli()));
+        return fields;
+    }
+
+    /** The leader sends all values as text. */
+    private static Object typed(String value) {
+        if (value.equals("true") || value.equals("false")) {
+            return value.equals("true");
+        }
+        return value.matches("-?[0-9]{1,18}") ? Long.valueOf(value) : value;
+    }
+
+    /** The latest elections first, with the columns of {@code pgraft.failover_history}. */
+    private static List<Map<String, Object>> latest(List<Election> elections) {
+        final List<Map<String, Object>> latest = new ArrayList<>();
+        for (Election election : elections.subList(Math.max(0, elections.size() - ELECTIONS_MAX), elections.size())) {
+            final Map<String, Object> fields =
+                    new LinkedHashMap<>(election.row().columns());
+            fields.put("happened_at", time(election.promotion().atMillis()));
+            latest.add(0, fields);
+        }
+        return latest;
+    }
+
+    /** The columns of {@code pgraft.poolers}, and whether the pooler is up. */
+    private static Map<String, Object> pooler(Pooler pooler) {
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("name", pooler.name());
+        fields.put("address", pooler.address());
+        fields.put("version", pooler.version().isEmpty() ? null : pooler.version());
+        fields.put("paused", pooler.paused() < 0 ? null : pooler.paused() == 1);
+        fields.put("waiting_clients", pooler.waitingClients() < 0 ? null : pooler.waitingClients());
+        fields.put("reported_at", time(pooler.reportedMillis()));
+        fields.put("pid", pooler.pid());
+        fields.put("up", pooler.isUp(System.currentTimeMillis()));
+        return fields;
+    }
+
+    private static Map<String, Object> finding(List<String> row) {
+        final Map<String, Object> fields = new LinkedHashMap<>();
+        for (String column : List.of("member", "severity", "problem", "hint")) {
+            final String value = row.get(fields.size());
+            fields.put(column, value.isEmpty() ? null : value);
+        }
+        return fields;
+    }
+
+    private static String time(long millis) {
+        return Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+}

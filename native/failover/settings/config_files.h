@@ -1,0 +1,10 @@
+/* The configuration files as PostgreSQL will read them at the next reload or start; see config_files.c. */
+#ifndef PGRAFT_CONFIG_FILES_H
+#define PGRAFT_CONFIG_FILES_H
+
+#include "utils/guc.h"
+
+extern bool pgraft_config_read(ConfigVariable **settings);
+extern const char *pgraft_config_restore_command(void);
+
+#endif /* PGRAFT_CONFIG_FILES_H */

@@ -1,0 +1,27 @@
+package org.pgraft.chaos.database;
+
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.pgraft.chaos.Options;
+import org.pgraft.harness.LogsOnFailure;
+
+/** About two minutes of {@link DatabaseChaosTest}, with the same faults in each run. */
+@Tag("cluster")
+@Tag("long")
+@Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@ExtendWith(LogsOnFailure.class)
+final class BriefDatabaseChaosTest {
+    @Test
+    void when_a_cluster_of_init_and_join_has_faults_then_no_commit_is_lost() throws Exception {
+        DatabaseChaosRun.run(Options.brief(
+                1,
+                "database_power_cut_primary",
+                "database_isolate_primary",
+                "database_pause_primary",
+                "database_replace",
+                "database_rotate"));
+    }
+}

@@ -1,0 +1,215 @@
+package org.pgraft.consensus.ratis.storage;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.shared.os.CorruptFileException;
+import org.pgraft.shared.os.DirectorySync;
+
+/** A vote is only sent when it is durable. */
+class DurableVotesTest {
+    private final List<String> events = new ArrayList<>();
+    private final List<String> failures = new ArrayList<>();
+    private boolean diskFails;
+    private final DurableVotes votes = new DurableVotes(
+            directory -> {
+                if (diskFails) {
+                    throw new IOException("fsync failed");
+                }
+                events.add("fsync " + directory);
+            },
+            nanos -> {},
+            failure -> failures.add(failure.getMessage()));
+
+    @BeforeEach
+    void watchDirectory() throws IOException {
+        votes.watch(Path.of("/current"));
+    }
+
+    @Test
+    void when_a_vote_is_sent_then_the_directory_is_synced_first() {
+        requestVote(DurableVotes.REQUEST_VOTE);
+        assertEquals(List.of("fsync /current", "response", "close OK"), events);
+    }
+
+    @Test
+    void when_the_candidate_asks_for_a_pre_vote_then_nothing_is_synced() {
+        answer(RequestVoteRequestProto.newBuilder().setPreVote(true).build());
+        assertEquals(List.of("response"), events);
+
+        answer(RequestVoteRequestProto.getDefaultInstance());
+        assertEquals(List.of("response", "fsync /current", "response"), events);
+    }
+
+    @SuppressWarnings("unchecked")
+    private void answer(RequestVoteRequestProto request) {
+        final ServerCall<Object, String> recorded =
+                (ServerCall<Object, String>) (ServerCall<?, String>) new RecordedCall(DurableVotes.REQUEST_VOTE);
+        votes.interceptCall(recorded, new Metadata(), (call, headers) -> new ServerCall.Listener<Object>() {
+                    @Override
+                    public void onMessage(Object message) {
+                        call.sendMessage("granted");
+                    }
+                })
+                .onMessage(request);
+    }
+
+    @Test
+    void when_the_directory_cannot_be_synced_then_no_vote_is_sent() {
+        diskFails = true;
+        requestVote(DurableVotes.REQUEST_VOTE);
+        assertEquals(List.of("close INTERNAL"), events);
+        assertEquals(List.of("fsync failed"), failures, "the node must stop participating");
+    }
+
+    @Test
+    void when_the_call_is_not_a_vote_request_then_nothing_is_synced() {
+        requestVote("ratis.grpc.RaftServerProtocolService/appendEntries");
+        assertEquals(List.of("response", "close OK"), events);
+    }
+
+    @Test
+    void when_a_candidate_wins_then_its_vote_for_itself_is_synced() throws IOException {
+        votes.beforeActingAsLeader();
+        assertEquals(List.of("fsync /current"), events);
+    }
+
+    @Test
+    void when_the_file_is_empty_before_the_first_vote_then_its_initial_content_is_restored(@TempDir Path directory)
+            throws IOException {
+        final Path file = VoteFile.in(directory);
+        Files.writeString(file, "term=0\nvotedFor=\n");
+        votes.watch(directory);
+        Files.write(file, new byte[0]);
+
+        LastGoodCopy.restoreIfEmpty(file, DirectorySync.FSYNC);
+        assertEquals(new VoteFile(file, 0, ""), VoteFile.read(directory));
+    }
+
+    @Test
+    void when_the_file_is_empty_then_no_vote_is_sent_and_the_last_one_is_restored(@TempDir Path directory)
+            throws IOException {
+        final Path file = VoteFile.in(directory);
+        votes.watch(directory);
+        Files.writeString(file, "term=3\nvotedFor=2\n");
+        requestVote(DurableVotes.REQUEST_VOTE);
+        assertEquals("response", events.get(events.size() - 2));
+
+        Files.write(file, new byte[0]);
+        events.clear();
+        requestVote(DurableVotes.REQUEST_VOTE);
+        assertEquals(List.of("close INTERNAL"), events);
+
+        LastGoodCopy.restoreIfEmpty(file, DirectorySync.FSYNC);
+        assertEquals(new VoteFile(file, 3, "2"), VoteFile.read(directory));
+    }
+
+    @Test
+    void when_the_file_is_replaced_then_the_stored_term_is_read_again(@TempDir Path directory) throws IOException {
+        votes.watch(directory);
+        final Path file = VoteFile.in(directory);
+        for (int term = 1; term < 3; term++) {
+            replace(file, "term=" + term + "\nvotedFor=\n");
+            assertEquals(term, votes.storedTerm());
+        }
+        replace(file, "");
+        assertThrows(CorruptFileException.class, votes::storedTerm);
+    }
+
+    /** Here the content changes and the time does not, which never happens with Ratis. */
+    @Test
+    void when_the_file_is_not_replaced_then_it_is_read_once(@TempDir Path directory) throws IOException {
+        votes.watch(directory);
+        for (int term = 1; term < 3; term++) {
+            final Path file = Files.writeString(VoteFile.in(directory), "term=" + term + "\nvotedFor=\n");
+            Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+            assertEquals(1, votes.storedTerm());
+        }
+    }
+
+    /** Like Ratis. */
+    private static void replace(Path file, String content) throws IOException {
+        final Path next = Files.writeString(file.resolveSibling("next"), content);
+        Files.move(next, file, StandardCopyOption.REPLACE_EXISTING);
+    }
+
+    private void requestVote(String method) {
+        votes.interceptCall(new RecordedCall(method), new Metadata(), (call, headers) -> {
+            call.sendMessage("granted");
+            call.close(Status.OK, new Metadata());
+            return new ServerCall.Listener<>() {};
+        });
+    }
+
+    private final class RecordedCall extends ServerCall<String, String> {
+        private final MethodDescriptor<String, String> method;
+
+        RecordedCall(String name) {
+            method = MethodDescriptor.<String, String>newBuilder()
+                    .setType(MethodDescriptor.MethodType.UNARY)
+                    .setFullMethodName(name)
+                    .setRequestMarshaller(new Text())
+                    .setResponseMarshaller(new Text())
+                    .build();
+        }
+
+        @Override
+        public void request(int numMessages) {
+            events.add("request");
+        }
+
+        @Override
+        public void sendHeaders(Metadata headers) {
+            events.add("headers");
+        }
+
+        @Override
+        public void sendMessage(String message) {
+            events.add("response");
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            events.add("close " + status.getCode());
+        }
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+
+        @Override
+        public MethodDescriptor<String, String> getMethodDescriptor() {
+            return method;
+        }
+    }
+
+    private static final class Text implements MethodDescriptor.Marshaller<String> {
+        @Override
+        public InputStream stream(String value) {
+            return new ByteArrayInputStream(value.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+        }
+
+        @Override
+        public String parse(InputStream stream) {
+            throw new UnsupportedOperationException("not used");
+        }
+    }
+}

@@ -1,0 +1,150 @@
+package org.pgraft.consensus.ratis.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.consensus.ratis.RatisPeers;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.Ports;
+import org.pgraft.node.settings.TlsMode;
+import org.pgraft.node.tls.Credentials;
+import org.pgraft.node.tls.TestAuthority;
+
+/** Ratis servers that replicate texts. The members connect to each other through relays. */
+@Tag("slow")
+final class NettyLogAppenderTest {
+    private static final int ENTRIES = 1000;
+    private static final int ENTRIES_PER_CONNECTION = 20;
+
+    @TempDir
+    private Path directory;
+
+    private final List<Relay> relays = new ArrayList<>();
+    private final List<RaftMember> members = new ArrayList<>();
+    private final List<Integer> ports = new ArrayList<>();
+    private RaftGroup group;
+
+    @AfterEach
+    void close() throws Exception {
+        for (RaftMember member : members) {
+            member.close();
+        }
+        for (Relay relay : relays) {
+            relay.close();
+        }
+    }
+
+    private void start(int size, Credentials credentials) throws Exception {
+        final List<RaftPeer> peers = new ArrayList<>();
+        for (int node = 1; node <= size; node++) {
+            ports.add(Ports.take());
+            relays.add(new Relay(ports.get(node - 1)));
+            peers.add(RatisPeers.peer(node, "127.0.0.1:" + relays.get(node - 1).port()));
+        }
+        group = RaftGroup.valueOf(RaftGroupId.randomId(), peers);
+        // Node 1 starts the first election, so the others are there before.
+        for (int node = size; node >= 1; node--) {
+            members.add(0, member(node, credentials));
+        }
+    }
+
+    private RaftMember member(int node, Credentials credentials) throws IOException {
+        return new RaftMember(node, group, directory.resolve("n" + node), ports.get(node - 1), credentials);
+    }
+
+    private RaftMember leader() throws Exception {
+        return Await.value(
+                "a leader",
+                () -> {
+                    for (RaftMember member : members) {
+                        if (member.isLeader()) {
+                            return member;
+                        }
+                    }
+                    return null;
+                },
+                member -> member != null);
+    }
+
+    private void append(String text) throws Exception {
+        assertTrue(leader().append(text).join().isSuccess());
+    }
+
+    private void awaitEverywhere(List<String> texts) throws Exception {
+        for (RaftMember member : members) {
+            Await.until("all entries", () -> member.applied().containsAll(texts));
+        }
+    }
+
+    private int appendsByGrpc() {
+        return members.stream().mapToInt(RaftMember::appendsByGrpc).sum();
+    }
+
+    @Test
+    void when_the_leader_appends_entries_then_the_followers_receive_them_without_g_rpc() throws Exception {
+        start(3, TestAuthority.none());
+        append("first");
+        append("second");
+        awaitEverywhere(List.of("first", "second"));
+        assertEquals(0, appendsByGrpc());
+    }
+
+    @Test
+    void when_the_members_use_tls_then_the_log_is_encrypted_too() throws Exception {
+        final TestAuthority authority = new TestAuthority(directory.resolve("ca"));
+        start(2, Credentials.load(authority.settings(TlsMode.ON, authority.sign("n", "IP:127.0.0.1")), "127.0.0.1"));
+        append("secret");
+        awaitEverywhere(List.of("secret"));
+        assertEquals(0, appendsByGrpc());
+    }
+
+    @Test
+    void when_connections_fail_while_entries_are_in_flight_then_all_members_get_all_entries_in_order()
+            throws Exception {
+        start(2, TestAuthority.none());
+        final RaftMember leader = leader();
+        final List<String> texts =
+                IntStream.range(0, ENTRIES).mapToObj(i -> "entry " + i).toList();
+        for (int i = 0; i < ENTRIES; i++) {
+            final CompletableFuture<RaftClientReply> reply = leader.append(texts.get(i));
+            if (i % ENTRIES_PER_CONNECTION == ENTRIES_PER_CONNECTION - 1) {
+                for (Relay relay : relays) {
+                    relay.cut();
+                }
+                Await.until(
+                        texts.get(i) + " is committed", () -> reply.getNow(null).isSuccess());
+            }
+        }
+        awaitEverywhere(texts);
+        members.forEach(member -> assertEquals(texts, member.applied()));
+    }
+
+    /** The follower would close connections on which it receives nothing. */
+    @Test
+    void when_there_is_nothing_to_send_then_all_connections_are_used_nevertheless() throws Exception {
+        start(2, TestAuthority.none());
+        append("last");
+        awaitEverywhere(List.of("last"));
+        final int follower = members.get(0) == leader() ? 1 : 0;
+        final int used = members.get(follower).connections();
+        final int accepted = relays.get(follower).accepted();
+        relays.get(follower).cut();
+        Await.until(
+                "messages on two new connections", () -> members.get(follower).connections() >= used + 2);
+        assertEquals(accepted + 2, relays.get(follower).accepted());
+    }
+}

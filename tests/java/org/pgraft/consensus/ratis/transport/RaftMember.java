@@ -1,0 +1,187 @@
+package org.pgraft.consensus.ratis.transport;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.TransactionContext;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.util.TimeDuration;
+import org.pgraft.consensus.peer.ConnectionLimiter;
+import org.pgraft.consensus.peer.MessageCheck;
+import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.ratis.CommitNotifier;
+import org.pgraft.consensus.ratis.PgraftRpcType;
+import org.pgraft.consensus.ratis.RatisPeers;
+import org.pgraft.consensus.ratis.RatisProperties;
+import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.node.tls.Credentials;
+import org.pgraft.node.tls.TlsAcceptor;
+
+/** A Ratis server with the transport of pgraft. Its state machine keeps the texts that were appended. */
+final class RaftMember implements AutoCloseable {
+    /** On a busy machine, the leader stays the same. */
+    private static final long ELECTION_TIMEOUT_MILLIS = 10_000;
+
+    /** The first node is the first leader. */
+    private static final long FIRST_ELECTION_MILLIS = 500;
+
+    private final ClientId client = ClientId.randomId();
+    private final List<String> applied = new CopyOnWriteArrayList<>();
+    private final AtomicInteger appendsByGrpc = new AtomicInteger();
+    private final Set<SocketAddress> identified = ConcurrentHashMap.newKeySet();
+    private final AtomicLong callIds = new AtomicLong();
+    private final ScheduledExecutorService scheduler = EngineThreads.single("test");
+    private final LogTransport transport;
+    private final RaftServer server;
+    private final RaftGroup group;
+
+    /** @param port port to listen on. The address in the group may be another one, which forwards connections. */
+    RaftMember(int node, RaftGroup group, Path directory, int port, Credentials credentials) throws IOException {
+        this.group = group;
+        this.transport = new LogTransport(
+                credentials.clientContext(),
+                Limits.MESSAGE_BYTES_MAX,
+                System::nanoTime,
+                (peer, term, connected, sent) -> {});
+        final RaftProperties properties =
+                RatisProperties.of(directory, "127.0.0.1", port, ELECTION_TIMEOUT_MILLIS, 1000);
+        if (node == 1) {
+            final TimeDuration timeout = TimeDuration.valueOf(FIRST_ELECTION_MILLIS, TimeUnit.MILLISECONDS);
+            RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, timeout);
+            RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, timeout);
+        }
+        final ConnectionLimiter connectionLimiter = new ConnectionLimiter(
+                ConnectionLimiter.Limits.ofThisProcess(), System::nanoTime, new TlsAcceptor(credentials)::addTo);
+        final PeerServerLimits limits = new PeerServerLimits(connectionLimiter);
+        final MessageCheck messages =
+                new MessageCheck(group.getGroupId().getUuid(), message -> Optional.empty(), address -> {
+                    identified.add(address);
+                    connectionLimiter.identified(address);
+                });
+        final Parameters parameters = new Parameters();
+        PgraftRpcType.setCommitNotifier(parameters, new CommitNotifier(scheduler));
+        PgraftRpcType.setLogTransport(parameters, transport);
+        credentials.clientContext().ifPresent(tls -> PgraftRpcType.setClientTls(parameters, tls));
+        GrpcConfigKeys.Server.setServicesCustomizer(
+                parameters,
+                (builder, types) -> limits.guard(
+                                builder, accepted -> transport.accept(accepted, messages::accepts, this::currentTerm))
+                        .intercept(messages)
+                        .intercept(new AppendCounter()));
+        server = RaftServer.newBuilder()
+                .setServerId(RatisPeers.id(node))
+                .setGroup(group)
+                .setStateMachine(new Texts())
+                .setOption(RaftStorage.StartupOption.RECOVER)
+                .setProperties(properties)
+                .setParameters(parameters)
+                .build();
+        server.start();
+    }
+
+    private long currentTerm(long receivedNanos) {
+        try {
+            return server.getDivision(group.getGroupId()).getInfo().getCurrentTerm();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    boolean isLeader() throws IOException {
+        return server.getDivision(group.getGroupId()).getInfo().isLeaderReady();
+    }
+
+    /**
+     * Appends an entry, if this server is the leader. Unlike the server, its group keeps the order of several requests.
+     */
+    CompletableFuture<RaftClientReply> append(String text) throws IOException {
+        return ((RaftClientAsynchronousProtocol) server.getDivision(group.getGroupId()))
+                .submitClientRequestAsync(RaftClientRequest.newBuilder()
+                        .setClientId(client)
+                        .setServerId(server.getId())
+                        .setGroupId(group.getGroupId())
+                        .setCallId(callIds.incrementAndGet())
+                        .setMessage(Message.valueOf(text))
+                        .setType(RaftClientRequest.writeRequestType())
+                        .build());
+    }
+
+    List<String> applied() {
+        return List.copyOf(applied);
+    }
+
+    /** The number of messages with log entries, and heartbeats, that arrived by gRPC. */
+    int appendsByGrpc() {
+        return appendsByGrpc.get();
+    }
+
+    /** The number of connections on which messages of other members have arrived. */
+    int connections() {
+        return identified.size();
+    }
+
+    @Override
+    public void close() throws IOException {
+        server.close();
+        transport.close();
+        scheduler.shutdownNow();
+    }
+
+    private final class Texts extends BaseStateMachine {
+        @Override
+        public CompletableFuture<Message> applyTransaction(TransactionContext entry) {
+            updateLastAppliedTermIndex(
+                    entry.getLogEntry().getTerm(), entry.getLogEntry().getIndex());
+            applied.add(
+                    entry.getLogEntry().getStateMachineLogEntry().getLogData().toString(StandardCharsets.UTF_8));
+            return CompletableFuture.completedFuture(Message.EMPTY);
+        }
+    }
+
+    private final class AppendCounter implements ServerInterceptor {
+        @Override
+        public <Q, R> ServerCall.Listener<Q> interceptCall(
+                ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
+                @Override
+                public void onMessage(Q message) {
+                    if (message instanceof AppendEntriesRequestProto) {
+                        appendsByGrpc.incrementAndGet();
+                    }
+                    super.onMessage(message);
+                }
+            };
+        }
+    }
+}

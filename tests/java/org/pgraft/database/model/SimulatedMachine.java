@@ -1,0 +1,214 @@
+package org.pgraft.database.model;
+
+import static org.pgraft.consensus.lease.LeaseSimulation.MS;
+
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.pgraft.consensus.lease.SimulatedMember;
+import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.config.ServerConfig;
+import org.pgraft.database.connections.ConnectionProbe;
+import org.pgraft.database.connections.ConnectionWatch;
+import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.cutover.CutoverWork;
+import org.pgraft.database.cutover.Task;
+import org.pgraft.database.cutover.work.Result;
+import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.FlushedWal;
+import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.service.ArchivedTimelines;
+import org.pgraft.database.service.LocalServer;
+import org.pgraft.database.service.RestoreWatch;
+import org.pgraft.shared.postgres.WalEnd;
+
+/** A machine of a {@link FailoverSimulation}: its server, its engine, and the work on its files. */
+final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
+    private static final Path NO_FILES = Path.of("/nonexistent");
+    private static final int LINK_ATTEMPTS = 5;
+
+    final FailoverSimulation cluster;
+    final SimulatedMember member;
+    final SimulatedDisk disk;
+    SimulatedPostgres postgres;
+    SimulatedEngine engine;
+
+    private FlushedWal flushed = FlushedWal.NONE;
+
+    /** The last copy of the primary. It replaces the data only while it is the plan of the disk. */
+    private SimulatedDisk.Plan copy;
+
+    private boolean copied;
+
+    SimulatedMachine(FailoverSimulation cluster, SimulatedMember member, SimulatedDisk disk) {
+        this.cluster = cluster;
+        this.member = member;
+        this.disk = disk;
+        postgres = new SimulatedPostgres(this);
+        member.onStart(this::startEngine);
+    }
+
+    private SimulatedEngine startEngine() {
+        // Without an answer about the other members, no connection is tested.
+        final ConnectionWatch connections = new ConnectionWatch(
+                member.id(),
+                CompletableFuture::new,
+                node -> false,
+                (other, logIn) -> new ConnectionProbe.Result(Obstacle.NONE, false));
+        disk.server.off = false;
+        engine = new SimulatedEngine(
+                cluster,
+                member,
+                new LocalServer(
+                        postgres,
+                        this,
+                        this,
+                        new CutoverService(cluster.rules, this, this::cancel, restarts -> {}),
+                        connections,
+                        new ArchivedTimelines(NO_FILES, ""),
+                        new RestoreWatch(NO_FILES, flushed, known -> flushed = known)));
+        return engine;
+    }
+
+    void tick() {
+        if (!disk.server.off) {
+            postgres.tick();
+        }
+    }
+
+    /** The engine restarts with the server. */
+    void restart() {
+        final boolean replaced = isCopyPlanned();
+        disk.server.restart();
+        disk.server.off = true;
+        if (replaced) {
+            copied = true;
+            disk.server.ownWal = 0;
+        }
+        postgres = new SimulatedPostgres(this);
+        member.restartAfter(MS + cluster.random.nextLong(1000 * MS));
+    }
+
+    /* ---------- copies ---------- */
+
+    private boolean isCopyPlanned() {
+        return copy != null && copy.equals(disk.plan);
+    }
+
+    @Override
+    public boolean copy(String primary, Optional<WalEnd> end, FailoverState current) {
+        final SimulatedDisk source = cluster.machine(current.primary()).disk;
+        final boolean available = source.server.role == Role.PRIMARY
+                && source.release == disk.release
+                && cluster.world.connects(member.id(), current.primary());
+        if (!isCopyPlanned() && available && cluster.world.happens(0.2)) {
+            copy = new SimulatedDisk.Plan(source.data(), end);
+            disk.plan = copy;
+        }
+        return isCopyPlanned();
+    }
+
+    @Override
+    public boolean rewind(String primary, WalEnd end, FailoverState current) {
+        return copy(primary, Optional.empty(), current);
+    }
+
+    @Override
+    public OptionalLong lostCommits(long timeline, long from, long to) {
+        return OptionalLong.of(Math.max(0, to - from));
+    }
+
+    @Override
+    public boolean cancel() {
+        if (isCopyPlanned()) {
+            disk.plan = null;
+        }
+        copied = false;
+        return true;
+    }
+
+    @Override
+    public boolean copied() {
+        return copied;
+    }
+
+    @Override
+    public void following(FailoverState current) {
+        cancel();
+    }
+
+    @Override
+    public Optional<Condition> progress() {
+        return Optional.empty();
+    }
+
+    /* ---------- cutovers ---------- */
+
+    @Override
+    public CompletableFuture<Result> begin(Task task, FailoverState state, ServerReport own) {
+        final SimulatedDisk.Attempt attempt = new SimulatedDisk.Attempt(task, state, own);
+        final CompletableFuture<Result> result = new CompletableFuture<>();
+        disk.attempt = attempt;
+        member.later(cluster.random.nextLong(300 * MS), () -> {
+            if (attempt.equals(disk.attempt)) {
+                result.complete(cluster.tasks.run(disk, cluster.world.mayFail() && cluster.world.happens(0.1)));
+            }
+        });
+        return result;
+    }
+
+    @Override
+    public int release() {
+        return disk.release;
+    }
+
+    @Override
+    public boolean cannotLink() {
+        return disk.failedLinks >= LINK_ATTEMPTS;
+    }
+
+    @Override
+    public void watchBackups(ServerReport own, FailoverState state, long nowNanos) {}
+
+    @Override
+    public void inspectInstallation() {}
+
+    @Override
+    public boolean isMisnamed() {
+        return false;
+    }
+
+    @Override
+    public Condition explain(Condition condition, boolean standbyKept) {
+        return condition;
+    }
+
+    /* ---------- The cluster has no configuration. ---------- */
+
+    @Override
+    public Optional<Outcome> follow(ServerReport own, long restart, boolean first) {
+        return Optional.of(new Outcome(0, restart, "", false));
+    }
+
+    @Override
+    public void onChange(Runnable requestRound) {}
+
+    @Override
+    public boolean exists() {
+        return false;
+    }
+
+    @Override
+    public boolean hasFailed() {
+        return false;
+    }
+
+    @Override
+    public boolean isDelayed() {
+        return false;
+    }
+}

@@ -1,0 +1,118 @@
+package org.pgraft.database.rules;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.database.rules.ReportBuilder.standby;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.rules.LeaderView.LastingState;
+import org.pgraft.database.rules.Promotion.Reason;
+import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.rules.ServerReport.UserData;
+import org.pgraft.node.proto.FailoverProtos.FailoverReportProto;
+import org.pgraft.node.proto.FailoverProtos.FailoverStateProto;
+import org.pgraft.node.proto.FailoverProtos.OrdersProto;
+import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
+import org.pgraft.node.proto.FailoverProtos.ServingProto;
+import org.pgraft.node.protocol.Fields;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.shared.postgres.WalEnd;
+
+/**
+ * During an upgrade, members of a later version can send reasons and states that this one does not know. It shows them
+ * as unknown.
+ */
+final class LaterVersionTest {
+    private static final String ADDRESS = "10.0.0.1:5432";
+    private static final ServerReport SERVER =
+            standby(1).promised(1).end(1, 100).build();
+
+    /** Replaces a word by another one with the same length. */
+    private static ByteBuffer replace(ByteBuffer encoded, String word, String other) {
+        final byte[] bytes = new byte[encoded.remaining()];
+        encoded.duplicate().get(bytes);
+        final String text = new String(bytes, StandardCharsets.ISO_8859_1);
+        assertEquals(word.length(), other.length());
+        return ByteBuffer.wrap(text.replace(word, other).getBytes(StandardCharsets.ISO_8859_1));
+    }
+
+    @Test
+    void when_an_election_has_another_reason_then_it_is_unknown() throws PgraftException {
+        final FailoverState created = FailoverState.INITIAL.create(SERVER, 2, 0);
+        final FailoverState electing = created.openElection(Reason.SWITCHOVER, 0);
+        final FailoverState elected = electing.grant(SERVER, 0);
+        assertEquals(elected, FailoverState.decode(elected.encode()));
+        assertEquals(electing, FailoverState.decode(electing.encode()));
+
+        final FailoverState later = FailoverState.decode(replace(elected.encode(), "switchover", "relocation"));
+        assertEquals(Reason.CREATED, later.promotions().get(0).reason());
+        assertEquals(Reason.UNKNOWN, later.promotions().get(1).reason());
+        assertEquals(
+                Reason.UNKNOWN,
+                FailoverState.decode(replace(electing.encode(), "switchover", "relocation"))
+                        .electing()
+                        .orElseThrow());
+    }
+
+    @Test
+    void when_a_server_reports_something_else_then_it_is_unknown() throws PgraftException {
+        final Fields server = new Fields()
+                .number(ServerReportProto.NODE_FIELD_NUMBER, 1)
+                .message(
+                        ServerReportProto.END_FIELD_NUMBER,
+                        new Fields().number(1, 1).number(2, 100).unknown())
+                .number(ServerReportProto.USER_DATA_FIELD_NUMBER, 100)
+                .number(ServerReportProto.ROLE_FIELD_NUMBER, 100)
+                .text(ServerReportProto.STATE_FIELD_NUMBER, "listening")
+                .message(
+                        ServerReportProto.SERVING_FIELD_NUMBER,
+                        new Fields().number(ServingProto.FAULT_FIELD_NUMBER, 100))
+                .unknown();
+        final Fields report = new Fields().message(FailoverReportProto.SERVER_FIELD_NUMBER, server);
+
+        final ServerReport decoded = FailoverReport.decode(report.encode()).server();
+        assertEquals(new WalEnd(1, 100), decoded.end());
+        assertEquals(ServerState.UNKNOWN, decoded.condition().state());
+        assertEquals(UserData.UNKNOWN, decoded.userData());
+        assertEquals(Role.FAILED, decoded.role());
+        assertEquals(Fault.UNKNOWN, decoded.serving().fault());
+    }
+
+    @Test
+    void when_an_operator_has_ordered_another_mode_then_failover_is_paused() throws PgraftException {
+        final Fields state = new Fields()
+                .number(FailoverStateProto.VERSION_FIELD_NUMBER, 1)
+                .number(FailoverStateProto.EPOCH_FIELD_NUMBER, 2)
+                .message(
+                        FailoverStateProto.ORDERS_FIELD_NUMBER,
+                        new Fields().number(OrdersProto.MODE_FIELD_NUMBER, 100));
+
+        assertEquals(
+                Orders.Mode.PAUSED,
+                FailoverState.decode(state.encode()).orders().mode());
+    }
+
+    @Test
+    void when_the_leader_knows_another_state_then_it_is_unknown() throws PgraftException {
+        final LeaderView view = new LeaderView(
+                0,
+                5,
+                true,
+                0,
+                0,
+                Obstacle.NONE,
+                false,
+                Map.of(),
+                Map.of(1, new LastingState(ServerState.COPYING, 1000, ServerState.STREAMING)),
+                FlushedWal.NONE);
+        assertEquals(view, LeaderView.decode(view.encode()));
+        assertEquals(
+                Map.of(1, new LastingState(ServerState.UNKNOWN, 1000, ServerState.STREAMING)),
+                LeaderView.decode(replace(view.encode(), "copying", "cloning")).states());
+    }
+}

@@ -1,0 +1,76 @@
+package org.pgraft.database.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.harness.Await;
+
+/** The latest timeline in an archive, which here is a directory. */
+final class ArchivedTimelinesTest {
+    private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
+
+    @TempDir
+    private Path root;
+
+    private Path data;
+
+    @BeforeEach
+    void createArchive() throws Exception {
+        data = Files.createDirectory(root.resolve("data"));
+        for (String file : new String[] {"0000000A", "0000000B", "0000000D"}) {
+            Files.writeString(root.resolve(file + ".history"), "9\t0/3000000\tno recovery target specified\n");
+        }
+    }
+
+    private String copy() {
+        return "test %% = '%%' && cp " + root + "/%f " + data + "/%p";
+    }
+
+    @Test
+    void when_the_archive_has_later_timelines_then_the_last_one_before_a_gap_is_found() throws Exception {
+        try (ArchivedTimelines archive = new ArchivedTimelines(data, copy())) {
+            assertFalse(archive.hasSearched());
+            archive.round(9, 1);
+            Await.until("the search has ended", archive::hasSearched);
+            assertEquals(11, archive.latest());
+            assertEquals(11, archive.latestAfter(9));
+            assertEquals(0, archive.latestAfter(8), "timeline 9 may be missing");
+
+            Files.copy(root.resolve("0000000B.history"), root.resolve("0000000C.history"));
+            archive.round(9, 1 + MINUTE);
+            Await.value("the latest timeline", archive::latest, found -> found == 13);
+        }
+    }
+
+    @Test
+    void when_the_command_hangs_then_the_next_search_replaces_it() throws Exception {
+        try (ArchivedTimelines archive = new ArchivedTimelines(data, "sleep 1000; true")) {
+            archive.round(9, 1);
+            archive.setCommand(copy());
+            archive.round(9, 2);
+            Await.value("the latest timeline", archive::latest, found -> found == 11);
+        }
+    }
+
+    @Test
+    void when_the_command_succeeds_without_a_history_file_then_nothing_is_found() throws Exception {
+        Path called = root.resolve("called");
+        try (ArchivedTimelines archive =
+                new ArchivedTimelines(data, "echo error >" + data + "/%p; echo %f >>" + called)) {
+            archive.round(9, 1);
+            Await.until("the command has ended", () -> Files.exists(called) && Files.size(called) > 0);
+            archive.round(9, 1 + MINUTE);
+            Await.until(
+                    "the command has ended again",
+                    () -> Files.readAllLines(called).size() == 2);
+            assertEquals("0000000A.history", Files.readAllLines(called).get(1));
+            assertEquals(0, archive.latest());
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package org.pgraft.database.service;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.pgraft.database.rules.CommitQuorum;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Orders;
+import org.pgraft.database.rules.Orders.Mode;
+import org.pgraft.database.rules.Origin;
+import org.pgraft.database.rules.PostgresServer.Action;
+import org.pgraft.node.settings.FailoverSettings;
+
+/** A primary hands over when another node leads the Raft group. */
+final class HandOverTest {
+    private static final CommitQuorum ALL = new CommitQuorum(Set.of(1, 2, 3), 1);
+
+    private final List<Integer> transfers = new ArrayList<>();
+    private boolean othersSuffice = true;
+    private boolean ledElsewhere;
+    private int behind;
+    private long now = 1;
+
+    private HandOver handOver(boolean afterShutdown) {
+        return new HandOver(
+                afterShutdown,
+                () -> othersSuffice,
+                () -> ledElsewhere,
+                node -> node == behind,
+                transfers::add,
+                () -> now);
+    }
+
+    private static FailoverState state(CommitQuorum quorum, Orders orders) {
+        return new FailoverState(
+                7,
+                2,
+                Optional.empty(),
+                "",
+                Set.of(quorum),
+                List.of(),
+                5,
+                0,
+                false,
+                orders,
+                FailoverSettings.NO_LOSS,
+                Origin.NONE);
+    }
+
+    @Test
+    void when_this_node_leads_then_the_leadership_is_transferred_first() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        assertEquals(List.of(3), transfers);
+        ledElsewhere = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_the_replay_of_the_successor_is_far_behind_then_the_primary_continues_until_it_has_caught_up() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        ledElsewhere = true;
+        behind = 3;
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        now += TimeUnit.SECONDS.toNanos(60);
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        behind = 2;
+        othersSuffice = false;
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered), "the successor has failed");
+        othersSuffice = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+        behind = 3;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered), "the handover has begun");
+    }
+
+    @Test
+    void when_another_member_restarts_then_the_primary_waits_for_it() {
+        final HandOver handOver = handOver(true);
+        ledElsewhere = true;
+        othersSuffice = false;
+        assertEquals(Action.NONE, handOver.forShutdown(state(ALL, Orders.NONE)));
+        othersSuffice = true;
+        assertEquals(Action.HAND_OVER, handOver.forShutdown(state(ALL, Orders.NONE)));
+        othersSuffice = false;
+        assertEquals(
+                Action.HAND_OVER,
+                handOver.forShutdown(state(ALL, Orders.NONE)),
+                "a new leader does not know the members yet");
+
+        handOver.cancel();
+        assertEquals(Action.NONE, handOver.forShutdown(state(ALL, Orders.NONE)));
+        now += TimeUnit.SECONDS.toNanos(4);
+        assertEquals(Action.HAND_OVER, handOver.forShutdown(state(ALL, Orders.NONE)), "the member does not return");
+    }
+
+    @Test
+    void when_elections_still_need_this_server_then_a_switchover_waits() {
+        final HandOver handOver = handOver(true);
+        ledElsewhere = true;
+        final Orders orders = Orders.NONE.withSuccessor(3, false);
+        assertEquals(Action.NONE, handOver.forSwitchover(state(new CommitQuorum(Set.of(1), 0), orders)));
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(state(ALL, orders)));
+    }
+
+    @Test
+    void when_the_transfer_takes_too_long_then_the_server_does_not_wait() {
+        final HandOver handOver = handOver(true);
+        assertEquals(Action.NONE, handOver.forShutdown(state(ALL, Orders.NONE)));
+        now += TimeUnit.SECONDS.toNanos(3);
+        assertEquals(Action.HAND_OVER, handOver.forShutdown(state(ALL, Orders.NONE)));
+    }
+
+    @Test
+    void when_the_transfer_fails_then_a_switchover_repeats_it_and_the_primary_continues() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+
+        for (int second = 0; second < 10; second++) {
+            assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+            now += TimeUnit.SECONDS.toNanos(1);
+        }
+        assertEquals(List.of(3, 0, 0), transfers);
+
+        ledElsewhere = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_the_new_leader_fails_during_the_checkpoint_then_a_switchover_waits_for_another_one() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        ledElsewhere = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+
+        ledElsewhere = false;
+
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_no_other_server_can_take_over_then_a_shutdown_is_not_delayed() {
+        final FailoverState alone = state(new CommitQuorum(Set.of(1), 0), Orders.NONE);
+        assertEquals(Action.STOP, handOver(true).forShutdown(alone));
+        assertEquals(Action.STOP, handOver(true).forShutdown(state(ALL, Orders.NONE.withMode(Mode.PAUSED))));
+        assertEquals(Action.STOP, handOver(false).forShutdown(state(ALL, Orders.NONE)));
+        assertEquals(List.of(), transfers);
+    }
+}

@@ -1,0 +1,175 @@
+package org.pgraft.scenarios.operations;
+
+import com.github.dockerjava.api.model.Bind;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeAll;
+import org.pgraft.harness.Command;
+import org.pgraft.harness.ContainerBackend;
+import org.pgraft.harness.Output;
+import org.pgraft.harness.Owner;
+import org.testcontainers.DockerClientFactory;
+import org.testcontainers.containers.Container.ExecResult;
+import org.testcontainers.containers.ExecConfig;
+import org.testcontainers.containers.GenericContainer;
+import org.testcontainers.containers.Network;
+import org.testcontainers.containers.wait.strategy.Wait;
+import org.testcontainers.utility.DockerImageName;
+
+/** Builds the Debian packages and the container image, and starts containers that are removed after each test. */
+abstract class PackageFixture {
+    private static final long BUILD_SECONDS = 540;
+    static final String ANY_PRIMARY = "host=n1,n2,n3 user=postgres dbname=postgres target_session_attrs=read-write";
+
+    static String bare;
+    static String image;
+
+    final List<AutoCloseable> opened = new ArrayList<>();
+
+    @BeforeAll
+    static void build() {
+        Assumptions.assumeTrue(
+                "containers".equals(System.getProperty("pgraft.test.backend")),
+                "the package is built and installed in containers");
+        ContainerBackend.removeAbandoned(DockerClientFactory.instance().client());
+        String output = Command.run(
+                        List.of(Path.of("tests/container/package")
+                                .toAbsolutePath()
+                                .toString()),
+                        BUILD_SECONDS)
+                .orFail("tests/container/package")
+                .text()
+                .strip();
+        // The last two lines name the images. Progress messages come before them.
+        List<String> lines = output.lines().toList();
+        bare = lines.get(lines.size() - 2);
+        image = lines.get(lines.size() - 1);
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (int i = opened.size() - 1; i >= 0; i--) {
+            opened.get(i).close();
+        }
+    }
+
+    /** Starts a machine with a new server. */
+    GenericContainer<?> machine(Network network, String name) throws Exception {
+        GenericContainer<?> machine = container(image)
+                .withNetwork(network)
+                .withNetworkAliases(name)
+                .withCreateContainerCmdModifier(command -> command.withHostName(name))
+                .withCommand("sleep", "infinity")
+                .waitingFor(Wait.forSuccessfulCommand("true"));
+        machine.start();
+        // Debian's package creates this server, except in the image.
+        root(machine, "pg_createcluster 17 main --start");
+        return machine;
+    }
+
+    Network network() {
+        Network network = Network.builder()
+                .createNetworkCmdModifier(command -> command.withLabels(Map.of(ContainerBackend.OWNER, Owner.self())))
+                .build();
+        opened.add(network);
+        return network;
+    }
+
+    /** Starts three members, as in the documentation. */
+    List<GenericContainer<?>> members(Network network, String failover) {
+        List<GenericContainer<?>> members = new ArrayList<>();
+        String certificates = "pgraft-certificates-" + network.getId();
+        opened.add(() ->
+                Command.run(List.of("docker", "volume", "rm", certificates)).orFail("docker volume rm"));
+        for (int i = 1; i <= 3; i++) {
+            GenericContainer<?> member = container(image)
+                    .withNetwork(network)
+                    .withNetworkAliases("n" + i)
+                    .withEnv("POSTGRES_PASSWORD", "sec:ret")
+                    .withCreateContainerCmdModifier(command -> command.getHostConfig()
+                            .withBinds(Bind.parse(certificates + ":/var/lib/pgraft-certificates")))
+                    .withCommand(
+                            "-c",
+                            "pgraft.failover=" + failover,
+                            "-c",
+                            "pgraft.cluster_id=image",
+                            "-c",
+                            "pgraft.name=n" + i,
+                            "-c",
+                            "pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001",
+                            "-c",
+                            "pgraft.listen_address=*")
+                    .waitingFor(Wait.forSuccessfulCommand("test -S /var/run/postgresql/.s.PGSQL.5432"));
+            members.add(member);
+        }
+        members.parallelStream().forEach(GenericContainer::start);
+        return members;
+    }
+
+    static String startOf(GenericContainer<?> container) {
+        return container
+                .getDockerClient()
+                .inspectContainerCmd(container.getContainerId())
+                .exec()
+                .getState()
+                .getStartedAt();
+    }
+
+    /** Runs a statement on the primary, with the password that the entrypoint has stored in the given container. */
+    static String onPrimary(GenericContainer<?> container, String sql) throws Exception {
+        return execute(container, "postgres", "psql", ANY_PRIMARY, "-XAtqc", sql);
+    }
+
+    static String address(GenericContainer<?> container, Network network) {
+        return container
+                .getDockerClient()
+                .inspectContainerCmd(container.getContainerId())
+                .exec()
+                .getNetworkSettings()
+                .getNetworks()
+                .values()
+                .stream()
+                .filter(joined -> network.getId().equals(joined.getNetworkID()))
+                .findFirst()
+                .orElseThrow()
+                .getIpAddress();
+    }
+
+    static Path debianPackage(String name) throws Exception {
+        try (Stream<Path> files = Files.list(Path.of("target/deb/container"))) {
+            return files.filter(file -> file.getFileName().toString().startsWith(name + "_"))
+                    .findFirst()
+                    .orElseThrow()
+                    .toAbsolutePath();
+        }
+    }
+
+    GenericContainer<?> container(String name) {
+        GenericContainer<?> container =
+                new GenericContainer<>(DockerImageName.parse(name)).withLabel(ContainerBackend.OWNER, Owner.self());
+        opened.add(container);
+        return container;
+    }
+
+    static String root(GenericContainer<?> container, String line) throws Exception {
+        return execute(container, "root", "sh", "-c", line);
+    }
+
+    static String sql(GenericContainer<?> container, String sql) throws Exception {
+        return execute(container, "postgres", "psql", "-XAtqc", sql);
+    }
+
+    /** Runs a command and returns its standard output. Throws an error with both outputs if it fails. */
+    static String execute(GenericContainer<?> container, String user, String... command) throws Exception {
+        ExecResult result = container.execInContainer(
+                ExecConfig.builder().user(user).workDir("/").command(command).build());
+        new Output(result.getExitCode(), result.getStdout() + result.getStderr()).orFail(String.join(" ", command));
+        return result.getStdout().strip();
+    }
+}

@@ -1,0 +1,239 @@
+package org.pgraft.scenarios.worker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.Browser;
+import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.FailoverCluster.Data;
+import org.pgraft.harness.Prometheus;
+import org.pgraft.harness.Session;
+import org.pgraft.harness.TestNode;
+import org.pgraft.scenarios.ClusterTest;
+
+/** The status page of the metrics port and its data, during failovers. */
+final class LiveStatusTest extends ClusterTest {
+    private static final String TOKEN = "secret";
+
+    private final HttpClient client = HttpClient.newHttpClient();
+
+    @TempDir
+    private Path directory;
+
+    /** The address of the metrics port of each server. */
+    private Map<TestNode, String> addresses;
+
+    private FailoverCluster started() throws Exception {
+        FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
+        closeAfterTest(cluster.cluster());
+        addresses = Prometheus.enableMetrics(cluster.nodes());
+        for (TestNode node : cluster.nodes()) {
+            String token = node.host().directory() + "/metrics.token";
+            node.write(token, TOKEN);
+            node.host().run("chmod", "600", token).orFail("chmod");
+            node.set("pgraft.metrics_token_file", token);
+        }
+        cluster.form();
+        return cluster;
+    }
+
+    @Test
+    void when_servers_fail_then_the_data_matches_the_views_and_the_rest_is_unknown() throws Exception {
+        FailoverCluster cluster = started();
+        for (TestNode node : cluster.nodes()) {
+            awaitSameAsViews(node);
+            Await.until(node + " shows that each commit is on two servers", () -> {
+                JsonObject data = read(node);
+                return data.get("copies").getAsInt() == 2
+                        && data.get("serving").getAsBoolean()
+                        && data.get("primary")
+                                .getAsString()
+                                .equals(cluster.primary().name());
+            });
+        }
+        assertPoolersAreShown(cluster.primary());
+        assertFindingsAreShown(cluster.standbys().get(0));
+
+        TestNode lost = cluster.primary();
+        cluster.kill(lost);
+        TestNode next = Await.value("another server takes over", cluster::primary, found -> !found.equals(lost));
+        TestNode last = cluster.cluster().others(next).stream()
+                .filter(node -> !node.equals(lost))
+                .findFirst()
+                .orElseThrow();
+        Await.until("the last election is shown", () -> {
+            JsonObject election = read(last).getAsJsonArray("elections").get(0).getAsJsonObject();
+            return election.get("new_primary").getAsString().equals(next.name())
+                    && election.get("reason").getAsString().equals("lost")
+                    && election.get("outage_seconds").getAsDouble() > 0;
+        });
+        awaitSameAsViews(last);
+
+        int elections = read(last).getAsJsonArray("elections").size();
+        cluster.kill(next);
+        JsonObject alone = Await.value(
+                "without a majority there is no leader, and the page says why",
+                () -> read(last),
+                data -> data.get("leader").isJsonNull()
+                        && data.get("obstacle").getAsString().contains("no response from")
+                        && data.get("hint").getAsString().startsWith("Start PostgreSQL on "));
+        assertEquals(last.name(), alone.get("member").getAsString());
+        for (String unknown : new String[] {"primary", "serving", "timeline", "copies", "paused"}) {
+            assertTrue(alone.get(unknown).isJsonNull(), () -> unknown + " in " + alone);
+        }
+        for (JsonElement member : alone.getAsJsonArray("members")) {
+            assertTrue(member.getAsJsonObject().get("role").isJsonNull(), alone::toString);
+        }
+        assertEquals(elections, alone.getAsJsonArray("elections").size());
+    }
+
+    private void assertFindingsAreShown(TestNode node) throws Exception {
+        node.set("shared_buffers", "33MB");
+        Await.until("the page shows the same findings as SQL", () -> {
+            node.reload();
+            JsonElement shown = read(node).get("findings");
+            return shown.toString().contains("no effect yet: shared_buffers")
+                    && shown.equals(view(
+                            node,
+                            "SELECT json_agg(d ORDER BY severity DESC) FROM"
+                                    + " (SELECT member, severity, problem, hint FROM pgraft_doctor()) d"));
+        });
+        Await.until(
+                "the metric counts them",
+                () -> get(node, "/metrics").lines().anyMatch(line -> line.matches("pgraft_doctor_problems [1-9].*")));
+    }
+
+    private void assertPoolersAreShown(TestNode node) throws Exception {
+        assertEquals(new JsonArray(), read(node).getAsJsonArray("poolers"));
+        try (Session first = node.connect();
+                Session second = node.connect()) {
+            first.run("SELECT pgraft_pooler_poll(?)", "a\"b\\c\nd");
+            second.run("SELECT pgraft_pooler_poll('web', version => 'PgBouncer 1.24.1', paused => true, waiting_clients"
+                    + " => 7)");
+            assertEquals(view(node, """
+                SELECT json_agg(to_jsonb(p) || jsonb_build_object('reported_at',
+                  to_char(reported_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')) ORDER BY name)
+                FROM pgraft.poolers p\
+                """), without("up", read(node).getAsJsonArray("poolers")));
+        }
+    }
+
+    private JsonObject read(TestNode node) throws Exception {
+        return JsonParser.parseString(get(node, "/status.json")).getAsJsonObject();
+    }
+
+    private String get(TestNode node, String path) throws Exception {
+        URI data = URI.create("http://" + addresses.get(node) + path);
+        HttpResponse<String> response = client.send(
+                HttpRequest.newBuilder(data)
+                        .header("Authorization", "Bearer " + TOKEN)
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
+        assertEquals(200, response.statusCode());
+        return response.body();
+    }
+
+    private void awaitSameAsViews(TestNode node) throws InterruptedException {
+        Await.until(
+                node + " shows the same servers as SQL",
+                () -> without("health", read(node).getAsJsonArray("members")).equals(view(node, """
+                    SELECT json_agg(to_jsonb(s) || jsonb_build_object('since',
+                      to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))
+                      ORDER BY name) FROM pgraft.failover_status s\
+                    """)));
+        Await.until(
+                node + " shows the same elections as SQL",
+                () -> without("happened_at", read(node).getAsJsonArray("elections"))
+                        .equals(view(node, """
+                            SELECT json_agg(h ORDER BY epoch DESC) FROM (
+                              SELECT epoch, old_primary, new_primary, reason, timeline, fork_lsn,
+                                outage_seconds, lost_commits
+                              FROM pgraft.failover_history) h\
+                            """)));
+    }
+
+    /** PostgreSQL 19 writes LSNs with leading zeros. */
+    private static JsonElement view(TestNode node, String query) throws Exception {
+        return JsonParser.parseString(node.text(query).replaceAll("/0+(?=[0-9A-F])", "/"));
+    }
+
+    private static JsonArray without(String field, JsonArray rows) {
+        rows.forEach(row -> row.getAsJsonObject().remove(field));
+        return rows;
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_primary_fails_then_an_open_page_shows_the_next_one() throws Exception {
+        Assumptions.assumeTrue(Browser.installed(), "Chromium is not installed");
+        FailoverCluster cluster = started();
+        TestNode lost = cluster.primary();
+        TestNode shown = cluster.standbys().get(0);
+        try (Browser browser = Browser.start(directory)) {
+            browser.open("http://anybody:" + TOKEN + "@" + addresses.get(shown) + "/status");
+            awaitText(browser, lost.name() + " is the primary.");
+            assertEquals(
+                    "heading " + lost.name() + ": primary",
+                    browser.accessible("#members > li:nth-child(" + lost.number() + ") h3"));
+            assertTrue(browser.accessible("#summary").startsWith("status"), "screen readers announce changes");
+            assertFalse(browser.text().contains("Poolers"));
+            try (Session agent = shown.connect()) {
+                Await.until("the page shows a pooler, and its name as text", () -> {
+                    agent.run("SELECT pgraft_pooler_poll('<b>web</b>', version => 'PgBouncer 1.24.1', paused => true,"
+                            + " waiting_clients => 7)");
+                    return browser.text().contains("<b>web</b>\tpaused\t7");
+                });
+                awaitText(browser, "<b>web</b>\tno report since");
+                assertReadable(browser, 1280, 800);
+                assertReadable(browser, 360, 740);
+            }
+
+            cluster.kill(lost);
+            TestNode next = Await.value("another server takes over", cluster::primary, found -> !found.equals(lost));
+            awaitText(browser, next.name() + " is the primary.");
+            awaitText(
+                    browser,
+                    next.name() + " became the primary after " + lost.name()
+                            + ". Reason: the primary did not respond.");
+            awaitText(browser, "unreachable");
+
+            cluster.kill(shown);
+            awaitText(browser, "No answer since");
+        }
+    }
+
+    private static void awaitText(Browser browser, String text) throws InterruptedException {
+        Await.value("the page shows: " + text, browser::text, page -> page.contains(text));
+    }
+
+    /** The page needs no horizontal scrolling, and has the colors that the user prefers. */
+    private static void assertReadable(Browser browser, int width, int height) throws Exception {
+        for (boolean dark : new boolean[] {false, true}) {
+            browser.emulate(width, height, dark);
+            assertEquals(width, browser.value("innerWidth").getAsInt());
+            assertTrue(
+                    browser.value("document.documentElement.scrollWidth <= innerWidth")
+                            .getAsBoolean(),
+                    "too wide for " + width);
+            assertEquals(
+                    dark ? "rgb(255, 255, 255)" : "rgb(0, 0, 0)",
+                    browser.value("getComputedStyle(document.body).color").getAsString());
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package org.pgraft.shared.credentials;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.harness.Command;
+
+/** The files of a new member. */
+final class CredentialsDirectoryTest {
+    private CredentialsDirectory credentials;
+
+    @BeforeEach
+    void install(@TempDir Path directory) throws Exception {
+        credentials = new CredentialsDirectory(directory);
+        credentials.install(SharedCredentials.of("orders", Generation.create()), "n1", "10.0.0.1");
+    }
+
+    @Test
+    void when_a_file_has_a_key_then_only_its_owner_can_read_it() throws Exception {
+        for (Path file : List.of(credentials.shared(), credentials.certificate())) {
+            assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
+        }
+    }
+
+    @Test
+    void when_the_clock_of_another_machine_is_hours_behind_then_it_accepts_the_certificates() {
+        long there = Instant.now().minus(Duration.ofHours(12)).getEpochSecond();
+        Command.run(List.of(
+                        "openssl",
+                        "verify",
+                        "-attime",
+                        Long.toString(there),
+                        "-CAfile",
+                        credentials.authorities().toString(),
+                        credentials.certificate().toString()))
+                .orFail("openssl verify");
+    }
+}
