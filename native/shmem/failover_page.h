@@ -254,8 +254,8 @@ typedef struct PgraftFailover
 	int64 roles_changed_ns;
 	int64 roles_checked_ns;
 
-	/* Written by the worker: the highest max_parallel_workers that has an effect; see reserved_worker.c. */
-	int64 parallel_limit;
+	/* Written by the worker: the background workers that serve no parallel query; see reserved_worker.c. */
+	int64 other_workers;
 
 	/* Written by the worker: the process that delays an election or a promotion; empty: none. */
 	char delayed_by[64];

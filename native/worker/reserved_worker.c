@@ -36,7 +36,9 @@ assign_wanted(int value, void *extra)
 static void
 update_limit(XactEvent event, void *argument)
 {
-	limit = (int) PGRAFT_READ(pgraft_failover()->parallel_limit);
+	int others = (int) PGRAFT_READ(pgraft_failover()->other_workers);
+
+	limit = Max(0, max_worker_processes - others - 1);
 	assign_wanted(wanted, NULL);
 }
 
@@ -71,5 +73,5 @@ pgraft_reserved_worker_round(void)
 		if (type != NULL && strcmp(type, "parallel worker") != 0)
 			others++;
 	}
-	pgraft_failover()->parallel_limit = Max(0, max_worker_processes - others - 1);
+	pgraft_failover()->other_workers = others;
 }
