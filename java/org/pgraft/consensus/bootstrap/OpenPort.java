@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.store.Store;
 
 /**
  * Remembers that all users could write to the log of this node. They can store a configuration or a restore there. That
@@ -42,10 +43,25 @@ public final class OpenPort {
         } else if (settings.allowsInsecure() || (!member && !settings.admitsStrangers())) {
             Files.delete(marker);
         } else if (settings.failover().enabled()) {
-            throw new EngineException(
-                    "failover cannot use a cluster that has run without TLS",
-                    "Other users of this machine could have stored commands in it. If you trust them, delete the"
-                            + " file " + marker + ", and restart the server. Otherwise create a new cluster.");
+            throw distrusted(settings);
         }
+    }
+
+    /** Whether this node can have members that have always used TLS, and so would trust what it has stored. */
+    public static boolean canMisleadOthers(Settings settings) {
+        return settings.tls().mode().acceptsTls() && Files.exists(marker(settings));
+    }
+
+    /** Whether a store has records that make a member with failover run programs. */
+    public static boolean hasCommands(Store store) {
+        return store.configuration().version() != 0 || store.failover().version() != 0;
+    }
+
+    /** The error that stops this node until the operator has decided. */
+    public static EngineException distrusted(Settings settings) {
+        return new EngineException(
+                "failover cannot use a cluster that has run without TLS",
+                "Other users of this machine could have stored commands in it. If you trust them, delete the" + " file "
+                        + marker(settings) + ", and restart the server. Otherwise create a new cluster.");
     }
 }

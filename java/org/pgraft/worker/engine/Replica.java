@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.pgraft.consensus.backup.Backups;
 import org.pgraft.consensus.bootstrap.DirectoryProbe;
+import org.pgraft.consensus.bootstrap.OpenPort;
 import org.pgraft.consensus.bootstrap.PeerMessageDecoder;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderEvents;
@@ -346,6 +347,9 @@ final class Replica {
                 .routing()
                 .scheduleWithFixedDelay(
                         this::contactWithoutLeader, contactMillis, contactMillis, TimeUnit.MILLISECONDS);
+        if (OpenPort.canMisleadOthers(settings)) {
+            parts.threads().routing().scheduleWithFixedDelay(this::refuseCommands, 0, 1, TimeUnit.SECONDS);
+        }
         failover.service().begin(parts.threads().leasing());
         new PeriodicTasks(
                         self,
@@ -360,6 +364,13 @@ final class Replica {
                         parts.running(),
                         parts.failed())
                 .begin();
+    }
+
+    /** Repeated, because the log is applied only when there is a leader. */
+    private void refuseCommands() {
+        if (store.get().filter(OpenPort::hasCommands).isPresent()) {
+            parts.failed().accept(OpenPort.distrusted(settings));
+        }
     }
 
     /** A leader without its lease may be isolated, so it contacts the others, too. */

@@ -12,9 +12,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.ratis.GroupFiles;
+import org.pgraft.harness.Await;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.runtime.EngineStatus.Phase;
+import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.LogPosition;
@@ -91,8 +93,7 @@ final class RestoreTest extends EngineFixture {
         assertEquals(1, first.engine().status().members().size());
     }
 
-    @Test
-    void when_a_node_without_failover_has_a_configuration_then_its_backup_omits_it() throws Exception {
+    private TestEngine withPlantedConfiguration() throws Exception {
         final Path planted = Files.createDirectory(temp.resolve("planted"));
         Backups.unpack(file, planted, () -> false);
         DetachedStore.prepareNewCluster(planted);
@@ -107,6 +108,35 @@ final class RestoreTest extends EngineFixture {
         BackupFile.write(file, facts, DetachedStore.file(planted), () -> false);
         final TestEngine node = fresh(1);
         restore(node, file);
+        return node;
+    }
+
+    @Test
+    void when_a_node_with_a_planted_configuration_gets_tls_then_it_stops_instead_of_passing_it_on() throws Exception {
+        withPlantedConfiguration().stop();
+        final TestAuthority authority = new TestAuthority(temp.resolve("authority"));
+        final TestAuthority.Member own = authority.sign("n1", "IP:127.0.0.1");
+
+        final TestEngine node = new TestEngine(
+                temp,
+                1,
+                "node_id=1",
+                "port=" + ports[0],
+                "cluster_id=new",
+                "tls_enabled=on",
+                "tls_cert_file=" + own.certificate(),
+                "tls_key_file=" + own.key(),
+                "tls_ca_file=" + authority.certificate());
+        engines.add(node.start());
+
+        Await.until(
+                "it stops",
+                () -> node.engine().failure().orElseThrow().getMessage().contains("without TLS"));
+    }
+
+    @Test
+    void when_a_node_without_failover_has_a_configuration_then_its_backup_omits_it() throws Exception {
+        final TestEngine node = withPlantedConfiguration();
         Files.delete(file);
 
         node.call(TestEngine.request(BACKUP).u8(LOCAL).text(file.toString()));
