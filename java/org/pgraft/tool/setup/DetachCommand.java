@@ -55,6 +55,11 @@ public final class DetachCommand implements Action {
         final List<String> changes = new ArrayList<>(List.of("add to " + file + ":"));
         lines.forEach(line -> changes.add("  " + line));
         obsolete.forEach(each -> changes.add("delete " + each));
+        final String libraries = RecoverySettings.otherLibraries(copy);
+        if (!libraries.isEmpty()) {
+            changes.add("warning: the copy still loads " + libraries + "; before you start it, remove those that"
+                    + " contact other systems from shared_preload_libraries in " + file);
+        }
         if (!confirmation.approve(out, changes, "Detach this copy?")) {
             return;
         }

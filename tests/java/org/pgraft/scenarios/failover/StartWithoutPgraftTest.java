@@ -266,8 +266,10 @@ final class StartWithoutPgraftTest extends ClusterTest {
         node.host().run("cp", "-a", node.data(), copy).orFail("cp");
         cluster.resume(node);
         node.rows("SELECT pg_drop_replication_slot('user_' || i) FROM generate_series(1, 12) i");
+        node.write(copy + "/postgresql.auto.conf", "shared_preload_libraries = 'pgraft, pg_prewarm'\n");
 
-        detach(node, copy).orFail("detach");
+        String changes = detach(node, copy).orFail("detach").text();
+        assertTrue(changes.contains("warning: the copy still loads pg_prewarm"), changes);
         node.host().run("sh", "-ec", """
             "$1/pg_ctl" -D "$2" -o "-k $2" -l "$2/log" -s -w start || { cat "$2/log"; exit 1; }
             "$1/pg_ctl" -D "$2" -s -m immediate stop
