@@ -47,6 +47,12 @@ public final class RecoverCommand implements Action {
            ELSE pg_current_wal_lsn() END) l(lsn)
     """;
 
+    /** A standby keeps the exclusive locks of its lost primary until it is promoted, also those on the catalog. */
+    private static final String WITHOUT_SESSION =
+            "Repeat the command. If it fails again, the lost primary may have left a lock on the catalog. To keep the"
+                    + " database without the key-value store, switch the other members off for good, and run pgraft"
+                    + " leave --force. Then start the server, and run pg_ctl promote and pgraft init.";
+
     @Option(
             names = "--without-keys",
             description = "Begin with an empty key-value store, for example because that of this member is corrupted.")
@@ -157,6 +163,8 @@ public final class RecoverCommand implements Action {
                     address.getPort(),
                     false,
                     false);
+        } catch (ToolException e) {
+            throw e.isTemporary() ? e.withHint(WITHOUT_SESSION) : e;
         }
     }
 

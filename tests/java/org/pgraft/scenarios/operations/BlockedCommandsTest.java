@@ -105,6 +105,30 @@ final class BlockedCommandsTest extends MachinesFixture {
     }
 
     @Test
+    void when_the_lost_primary_has_left_a_lock_on_the_catalog_then_the_hint_of_recover_works() throws Exception {
+        TestNode n2 = joined(token);
+        try (Session holder = n1.connect();
+                Session observer = n2.connect()) {
+            holder.run("BEGIN; LOCK pg_extension; SELECT pg_switch_wal()");
+            Await.until(
+                    "the lock is replayed",
+                    () -> observer.truth("SELECT bool_or(mode = 'AccessExclusiveLock') FROM pg_locks"));
+            n1.kill();
+        }
+        Machines.assertRefused("run pgraft leave --force", n2, "recover", "--yes");
+
+        pgraft(n2, "leave", "--force", "--yes");
+        n2.startServer();
+        n2.host()
+                .run(n2.host().binaries() + "/pg_ctl", "promote", "-D", n2.data())
+                .orFail("pg_ctl");
+        pgraft(n2, "init", "--yes");
+
+        awaitWrite(n2);
+        assertEquals(5000, n2.number("SELECT count(*) FROM item"));
+    }
+
+    @Test
     void when_a_query_wants_all_background_workers_then_the_repair_and_the_checks_run() throws Exception {
         try (Session app = n1.connect("app")) {
             app.run("ALTER TABLE item SET (parallel_workers = 100)");
