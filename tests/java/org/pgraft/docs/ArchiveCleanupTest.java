@@ -25,9 +25,7 @@ final class ArchiveCleanupTest {
     void when_positions_have_gone_back_in_a_restore_then_the_wal_of_the_newest_backup_stays() throws IOException {
         backUp("monday", "000000020000000000000020");
         backUp("tuesday", "00000004000000000000000A");
-        final String command = Files.readString(Path.of("docs/how-to/back-up-the-database.md"))
-                .replaceFirst("(?s).*```sh\n([^`]*pg_archivecleanup[^`]*)```.*", "$1")
-                .replace("/mnt/archive", archive.toString());
+        final String command = ArchiveCleanup.script(archive + "/base", archive + "/wal");
 
         final String firstKept = Command.run(List.of("sh", "-ec", "pg_archivecleanup() { echo $2; }\n" + command))
                 .orFail(command)

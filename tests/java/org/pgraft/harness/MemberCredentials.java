@@ -57,9 +57,7 @@ record MemberCredentials(SharedCredentials shared) {
         try {
             // The node can be in a container.
             CredentialsDirectory draft = new CredentialsDirectory(Files.createTempDirectory("pgraft-credentials"));
-            draft.write(shared);
-            draft.derive(shared);
-            draft.certify(node.name(), host);
+            draft.install(shared, node.name(), host);
             for (Path file : DurableFile.list(draft.path())) {
                 command.addAll(List.of(file.getFileName().toString(), Files.readString(file)));
                 Files.delete(file);

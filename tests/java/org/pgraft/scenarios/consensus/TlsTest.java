@@ -71,6 +71,24 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
+    void when_failover_lacks_tls_then_the_servers_form_their_cluster_only_after_it_is_on() throws Exception {
+        FailoverCluster cluster =
+                FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.allow_insecure", "off"));
+        closeAfterTest(cluster.cluster());
+        for (TestNode node : cluster.nodes()) {
+            node.startServer();
+            Await.until(node + " names the remedy", () -> node.log().contains("Set pgraft.tls_enabled to on"));
+            node.stop("fast");
+            Certificates.enableTls(node, authority, "on");
+        }
+
+        cluster.form();
+
+        cluster.assertSameData();
+    }
+
+    @Test
     @Tag("long") // PeerTlsTest rejects the same connections
     void when_tls_is_on_then_nodes_without_a_valid_certificate_are_rejected() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.command_timeout", "30s")));

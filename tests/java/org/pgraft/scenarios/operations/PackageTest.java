@@ -343,6 +343,12 @@ final class PackageTest extends PackageFixture {
         root(added, join + " --replace " + lost);
         awaitStandbys(first);
         assertEquals("tent", sql(added, "TABLE orders"));
+
+        String remove = "apt-get remove -qq -y " + PACKAGE;
+        String refusal = root(added, "! " + remove + " 2>&1");
+        assertTrue(refusal.contains("First run \"pgraft leave\""), refusal);
+        root(added, "pgraft leave --yes && " + remove);
+        sql(first, "INSERT INTO orders VALUES ('boat')");
     }
 
     @Test

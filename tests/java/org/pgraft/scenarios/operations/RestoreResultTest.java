@@ -8,6 +8,7 @@ import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.docs.ArchiveCleanup;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.Session;
@@ -204,5 +205,25 @@ final class RestoreResultTest extends BackupFixture {
 
         assertEquals("boat tent", second.text("SELECT string_agg(item, ' ' ORDER BY item) FROM orders"));
         assertEquals(1, filled());
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_archive_is_cleaned_after_a_restore_then_the_newest_backup_can_be_restored() throws Exception {
+        backUp("monday");
+        final String time = order("boat");
+        for (int i = 0; i < 8; i++) {
+            archiveOrder("mistake");
+        }
+        backUp("tuesday");
+        restore(time);
+        backUp("wednesday");
+        archiveOrder("stove");
+
+        shell("rm -r " + backups + "/monday; PATH=" + cluster.primary().host().binaries() + ":$PATH\n"
+                + ArchiveCleanup.script(backups, archive));
+
+        restore("--latest");
+        assertOrders("boat stove tent");
     }
 }
