@@ -32,13 +32,15 @@ $$),
 -- With failover and a leader, the check of the servers reports what pgraft.problem contains.
 ('the worker', true, 5, $$
     WITH status AS (
-        SELECT *, worker_state = 'RUNNING' AS running, coalesce(leader_id, 0) = 0 AS alone FROM pgraft_node_status()
+        SELECT *, worker_state = 'RUNNING' AS running, coalesce(leader_id, 0) = 0 AS alone,
+               (pgraft_certificate_expiry() < clock_timestamp() + interval '720 hours') IS TRUE AS expiring
+          FROM pgraft_node_status()
     ), known AS (
         SELECT lines[i] AS problem, nullif(lines[i + 1], '') AS hint
           FROM status, string_to_array(current_setting('pgraft.problem'), E'\n') lines,
                generate_series(1, cardinality(lines), 2) i
-         WHERE lines[i] <> '' AND (NOT running OR CASE current_setting('pgraft.failover')
-                   WHEN 'on' THEN alone ELSE lines[1] LIKE 'the certificate %' END)
+         WHERE lines[i] <> ''
+           AND (NOT running OR CASE current_setting('pgraft.failover') WHEN 'on' THEN alone ELSE expiring END)
     )
     SELECT $1, $1 || ': ' || problem, coalesce(hint, 'See the server log.') FROM (
         TABLE known
@@ -49,7 +51,7 @@ $$),
         UNION ALL
         SELECT 'there is no leader', 'A majority of the members must be running and connected.'
           FROM status
-         WHERE running AND alone AND NOT EXISTS (SELECT FROM known WHERE problem NOT LIKE 'the certificate %')
+         WHERE running AND alone AND (SELECT count(*) FROM known) <= expiring::integer
         UNION ALL
         SELECT message, 'The old values stay in use. Correct the problem, and reload with SELECT pg_reload_conf().'
           FROM status WHERE running AND message <> ''
@@ -119,7 +121,7 @@ $$),
                 ELSE 'Restart PostgreSQL on ' || $1 || '.' END
       FROM pg_settings
      WHERE pending_restart AND source <> 'override'
-    HAVING count(*) > 0 AND current_setting('pgraft.problem') NOT LIKE '%would not start again%'
+    HAVING count(*) > 0 AND NOT pgraft_start_would_fail()
 $restart$),
 
 ('the installed programs', failover AND has_leader, 5, $$
@@ -181,7 +183,7 @@ $$),
 ('the replication connections', failover AND has_leader, 10, $$
     SELECT other, format('%s does not accept replication connections from %s: %s', other, $1,
                          regexp_replace(regexp_replace(error, '\s+', ' ', 'g'), '^(.+) \1$', '\1')),
-           CASE WHEN error LIKE 'could not connect to port %' THEN
+           CASE WHEN NOT reachable THEN
            format('Open this port of %s for %s, and check its address and its listen_addresses.', other, $1) ELSE
            format('If pg_hba.conf on %s lacks a line, add it, or repeat pgraft init or pgraft join there. For a wrong'
                   ' password, correct pgraft.replication_options or its password file on %s.', other, $1) END

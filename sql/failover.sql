@@ -88,11 +88,17 @@ AS 'MODULE_PATHNAME', 'pgraft_check_port'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_check_port(text, integer) IS 'why this server cannot connect to a TCP port; null if it can';
 
-CREATE FUNCTION pgraft_check_replication() RETURNS TABLE (member text, error text)
+CREATE FUNCTION pgraft_check_replication() RETURNS TABLE (member text, error text, reachable boolean)
 AS 'MODULE_PATHNAME', 'pgraft_check_replication'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_check_replication() IS
     'connect from this server to the others as standbys do; error is null if that works';
+
+CREATE FUNCTION pgraft_start_would_fail() RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_start_would_fail'
+LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION pgraft_start_would_fail() IS
+    'whether failover has found an error in the configuration with which this server would not start again';
 
 CREATE FUNCTION pgraft_check_databases(standbys boolean DEFAULT true) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_check_databases'
@@ -141,6 +147,7 @@ REVOKE ALL ON FUNCTION
     pgraft_failover_history(),
     pgraft_check_port(text, integer),
     pgraft_check_replication(),
+    pgraft_start_would_fail(),
     pgraft_check_databases(boolean),
     pgraft_overridden_settings(),
     pgraft_free_disk_space()

@@ -46,6 +46,7 @@ PG_FUNCTION_INFO_V1(pgraft_failover_history);
 PG_FUNCTION_INFO_V1(pgraft_check_replication);
 PG_FUNCTION_INFO_V1(pgraft_free_disk_space);
 PG_FUNCTION_INFO_V1(pgraft_archiving_failed);
+PG_FUNCTION_INFO_V1(pgraft_start_would_fail);
 
 /* ---------- orders ---------- */
 
@@ -304,6 +305,13 @@ pgraft_archiving_failed(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(pgraft_failover_enabled && pgraft_failover()->archiving_failed != 0);
 }
 
+Datum
+pgraft_start_would_fail(PG_FUNCTION_ARGS)
+{
+	pgraft_require_preload();
+	PG_RETURN_BOOL(PGRAFT_PREVENTS_START(pgraft_failover()->problem));
+}
+
 /* ---------- what a new copy of the primary needs ---------- */
 
 Datum
@@ -402,12 +410,14 @@ pgraft_check_replication(PG_FUNCTION_ARGS)
 	{
 		PgraftOtherServer *server = lfirst(cell);
 		char *error;
+		bool reachable;
 
 		if (server->conninfo == NULL)
 			continue;
 		/* The login would wait for minutes if a firewall drops the packets. */
 		error = pgraft_port_error(server->host, server->port);
-		if (error != NULL)
+		reachable = error == NULL;
+		if (!reachable)
 			error = psprintf("could not connect to port %s of %s: %s", server->port, server->host, error);
 		else
 			error = try_connection(server, false);
@@ -415,6 +425,7 @@ pgraft_check_replication(PG_FUNCTION_ARGS)
 			error = try_connection(server, true);
 		pgraft_row_add_text(&row, server->name, true);
 		pgraft_row_add_text(&row, error == NULL ? "" : error, error != NULL);
+		pgraft_row_add(&row, BoolGetDatum(reachable), true);
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;

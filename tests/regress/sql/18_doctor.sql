@@ -78,8 +78,8 @@ UPDATE servers SET role = 'standby', state = 'waiting', detail = 'no primary: wa
 SELECT * FROM run('the servers');
 
 -- the standbys have an old password
-CREATE FUNCTION pgraft_check_replication(OUT member text, OUT error text) LANGUAGE sql
-AS $$ SELECT 'n3', E'FATAL:  password authentication failed\nFATAL:  password authentication failed' $$;
+CREATE FUNCTION pgraft_check_replication(OUT member text, OUT error text, OUT reachable boolean) LANGUAGE sql
+AS $$ SELECT 'n3', E'FATAL:  password authentication failed\nFATAL:  password authentication failed', true $$;
 SELECT * FROM run('the replication connections');
 
 -- archiving can stop after a failover
