@@ -83,7 +83,7 @@ public record Handshake(
     public void check(int nodeId, PresentedDirectory mine, boolean notMember) throws EngineException {
         if (node == nodeId) {
             throw new EngineException(
-                    "another server already runs as node " + nodeId + " of this cluster",
+                    "another server of this cluster has the same node id, " + nodeId,
                     "Set a unique pgraft.name or pgraft.node_id, and a separate pgraft.data_dir, for each server.");
         }
         if (record.isEmpty() || !record.get().forbids(mine)) {
@@ -99,7 +99,7 @@ public record Handshake(
                 return;
             }
             throw new EngineException(
-                    "this server's directory is not the one that node " + nodeId + " of the cluster uses",
+                    "this server's directory is not the one that the cluster has recorded for it",
                     "Restore the node's own directory. " + replace);
         }
         throw new EngineException(

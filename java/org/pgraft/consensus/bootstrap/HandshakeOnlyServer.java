@@ -88,7 +88,7 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver, A
     @Override
     public CompletionStage<Answer> join(int asNode, String clusterId, Optional<UUID> removed) {
         return CompletableFuture.completedFuture(
-                Answer.refused("node " + self + " " + joinVerifier.waitReason().orElse("is still starting")));
+                Answer.refused("the server " + joinVerifier.waitReason().orElse("is still starting")));
     }
 
     @Override

@@ -126,8 +126,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             return answered(Answer.refused("the node that listens there is node " + self + ", not node " + asNode));
         }
         if (!clusterId.equals(this.clusterId)) {
-            return answered(Answer.refused("node " + self + " is configured for cluster \"" + this.clusterId
-                    + "\", not \"" + clusterId + "\""));
+            return answered(Answer.refused(
+                    "the server is configured for cluster \"" + this.clusterId + "\", not \"" + clusterId + "\""));
         }
         if (!joining.isDone()) {
             return joining;
@@ -136,21 +136,21 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             // An earlier join request was accepted, but the configuration change failed. Wait for the next one.
             return !raft.isMember()
                     ? answered(becomeMember(removed))
-                    : answered(Answer.refused("node " + self
-                            + " is already a member of a cluster; if that cluster was created by mistake with"
-                            + " pgraft_init(), stop the server, delete its pgraft directory and the file"
-                            + " pgraft.identity in its data directory, start it, and repeat the call"));
+                    : answered(Answer.refused(
+                            "the server is already a member of a cluster; if that cluster was created by mistake with"
+                                    + " pgraft_init(), stop the server, delete its pgraft directory and the file"
+                                    + " pgraft.identity in its data directory, start it, and repeat the call"));
         }
         if (identity.identity().member()) {
-            return answered(Answer.refused("node " + self + " was removed from the cluster and has its old directory; "
-                    + Errors.ADD_REMOVED_NODE));
+            return answered(Answer.refused(
+                    "the server was removed from the cluster and has its old directory; " + Errors.ADD_REMOVED_NODE));
         }
         joining = raft.create(List.of()).handle((nothing, failure) -> {
             if (failure == null) {
                 return becomeMember(removed);
             }
             LOG.error("could not join the cluster", failure);
-            return Answer.refused("node " + self + " could not start its Raft group: " + failure);
+            return Answer.refused("the server could not start its Raft group: " + failure);
         });
         return joining;
     }
@@ -161,7 +161,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             identity.becomeMember(removed);
             return new Answer(Verdict.ANSWERED, memberRegistration.entry().encode());
         } catch (IOException e) {
-            return Answer.refused("node " + self + " could not write its identity: " + e);
+            return Answer.refused("the server could not write its identity: " + e);
         }
     }
 

@@ -174,7 +174,7 @@ public record CatalogFile(Folders folders) {
                     Files.move(draft, path(), StandardCopyOption.REPLACE_EXISTING);
                     return;
                 }
-                errors.add("the copy of node " + node + " is corrupted");
+                errors.add("the copy of " + peers.labels().of(node) + " is corrupted");
             } catch (IOException e) {
                 errors.add(e.getMessage());
             }
