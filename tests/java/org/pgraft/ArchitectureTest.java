@@ -1,5 +1,7 @@
 package org.pgraft;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -119,6 +121,19 @@ final class ArchitectureTest {
                     .resideInAnyPackage(above)
                     .check(PRODUCT);
         }
+    }
+
+    /** Its jar contains neither the other parts nor their libraries. */
+    @Test
+    void when_the_tool_uses_another_part_then_that_is_shared_or_the_pooler() {
+        String[] tool = {"org.pgraft.shared..", "org.pgraft.pooler..", "org.pgraft.tool.."};
+        noClasses()
+                .that()
+                .resideInAnyPackage(tool)
+                .should()
+                .dependOnClassesThat(resideInAnyPackage("org.pgraft..", "org.apache.ratis..", "org.lmdbjava..", "org.slf4j..")
+                        .and(resideOutsideOfPackages(tool)))
+                .check(PRODUCT);
     }
 
     /** The libraries that Ratis contains under its own name, such as gRPC and Netty, are no part of Ratis. */
