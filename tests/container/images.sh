@@ -108,3 +108,29 @@ builder() {
 	rm -rf "$copy"
 	echo "$container"
 }
+
+# find_debs: sets debs to a directory with the Debian packages for PostgreSQL 17, and builds them if the sources have
+# changed. Call find_packages first.
+find_debs() {
+	local hash
+	hash=$(hash_of "${package_sources[@]}" tests/container/Dockerfile)
+	debs=$REPO/target/deb/container
+	[ "$(cat "$debs/sources" 2>/dev/null)" != "$hash" ] || return 0
+	say "building the Debian packages for PostgreSQL 17"
+	rm -rf "$debs"
+	mkdir -p "$debs"
+	(
+		container=$(builder "$packages" \
+			'DPKG_DEB_COMPRESSOR_TYPE=none make deb PG_CONFIG=/usr/lib/postgresql/17/bin/pg_config' \
+			"${package_sources[@]}")
+		trap 'docker rm --force --volumes "$container" >/dev/null 2>&1 || true' EXIT
+		docker start --attach "$container" >"$debs/log" 2>&1 || {
+			tail -n 40 "$debs/log" >&2
+			die "could not build the packages for PostgreSQL 17 on Debian 13"
+		}
+		docker cp "$container:/src/target/deb/17" "$debs/built" >/dev/null
+	)
+	mv "$debs"/built/{postgresql-17-pgraft,pgraft-pooler}_*.deb "$debs/"
+	rm -rf "$debs/built"
+	echo "$hash" >"$debs/sources"
+}
