@@ -100,6 +100,8 @@ static const char *const defaults[] = {
 	"-XX:MaxMetaspaceSize=96m", "-XX:StringTableSize=16384",
 	/* By default, JNA runs ldconfig.  It calls only functions of this process. */
 	"-Djna.platform.library.path=",
+	/* By default, Netty and gRPC load the authorities of the system, which the engine does not trust. */
+	"-Djavax.net.ssl.trustStore=NONE",
 	/* Netty, which is relocated in Ratis. */
 	"-Dorg.apache.ratis.thirdparty.io.netty.recycler.maxCapacityPerThread=0",
 	"-Dorg.apache.ratis.thirdparty.io.netty.allocator.type=unpooled",
