@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -21,6 +22,7 @@ import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.settings.FailoverSettings;
 
 /** Runs the classes that make the decisions of upgrades and restores on simulated servers. */
+@Tag("slow")
 final class CutoverSimulationTest {
     private static final int RUNS = 30;
 

@@ -5,12 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the rules of failover: no acknowledged commit is lost, and the cluster always gets a primary again. */
+@Tag("slow")
 final class FailoverModelTest {
     private static final int RUNS = 500;
     private static final int PRIORITY_CHANGES = 2;

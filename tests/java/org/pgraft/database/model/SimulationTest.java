@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -11,6 +12,7 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.node.settings.FailoverSettings;
 
 /** Runs the classes that make the decisions of failover on simulated servers. */
+@Tag("slow")
 final class SimulationTest {
     private static final int RUNS = 500;
 

@@ -22,9 +22,10 @@ import org.pgraft.harness.WaitingCommit;
  * A commit becomes visible, and is acknowledged, only when enough standbys have it and this server is still the
  * primary.
  */
-@Tag("core")
+@Tag("processes")
 final class CommitTest extends CommitFixture {
     @Test
+    @Tag("core")
     void when_standbys_do_not_respond_then_nothing_makes_a_commit_visible_or_acknowledged() throws Exception {
         try (Session session = primary.connect()) {
             session.run("BEGIN");
@@ -132,6 +133,7 @@ final class CommitTest extends CommitFixture {
 
     /** For example those of pg_cron. A signal would end their wait, or even the server. */
     @Test
+    @Tag("core")
     void when_standbys_do_not_respond_then_a_background_worker_does_not_show_its_changes() throws Exception {
         List<Long> receivers = startWorkers();
         for (String function : List.of("pg_cancel_backend", "pg_terminate_backend")) {
@@ -271,6 +273,7 @@ final class CommitTest extends CommitFixture {
     }
 
     @Test
+    @Tag("core")
     void when_the_primary_lease_expires_during_a_commit_then_the_client_receives_no_acknowledgement() throws Exception {
         long worker = primary.worker();
         // otherwise another server takes over while the client waits
@@ -320,6 +323,7 @@ final class CommitTest extends CommitFixture {
     }
 
     @Test
+    @Tag("core")
     void when_the_primary_hands_over_then_transactions_fail_with_a_retryable_error_until_their_commit_has_begun()
             throws Exception {
         assertEquals(COMMITTED, handOver(old -> old.text("SELECT pgraft_switchover()")));

@@ -21,7 +21,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Sessions wait for the primary lease, unless the other members do not respond and can replace the primary. */
-@Tag("core")
+@Tag("processes")
 final class IsolatedPrimaryTest extends ClusterTest {
     /**
      * How sessions of a fenced primary end: a commit without an answer, an idle session, and a statement that waits.
