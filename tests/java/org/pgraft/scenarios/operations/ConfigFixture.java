@@ -73,9 +73,13 @@ abstract class ConfigFixture extends ClusterTest {
                 rows -> true);
     }
 
-    /** The entries of the column "restart". */
+    /** The entries of the column "restart". Without a leader, a server knows neither the order nor the other states. */
     List<String> restarts() throws InterruptedException {
-        return ask("SELECT name || ' ' || restart FROM pgraft.failover_status WHERE restart IS NOT NULL ORDER BY 1");
+        String query = """
+                SELECT CASE WHEN state IS NULL THEN 'unknown' ELSE name || ' ' || restart END
+                FROM pgraft.failover_status WHERE restart IS NOT NULL OR state IS NULL ORDER BY 1
+                """;
+        return Await.value("the leader answers", () -> ask(query), entries -> !entries.contains("unknown"));
     }
 
     /** Waits for the end of a rolling restart, and returns the entries that remain. */
