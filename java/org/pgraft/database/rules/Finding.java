@@ -30,7 +30,9 @@ public record Finding(int node, Level level, String message, String hint, Code c
         /** A delayed standby keeps the old release for now. */
         DELAYED,
         /** The member has the new data, but fails to read its tables. */
-        UNVERIFIED;
+        UNVERIFIED,
+        /** The new release has another version of ICU on this member. */
+        OTHER_ICU;
 
         /** Empty for {@link #NONE}. */
         public String word() {

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
+import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.ControlData;
@@ -146,8 +147,10 @@ final class InstallationChecks {
         if (version.isEmpty()) {
             job.error(release + " was built without ICU, which the databases use", "Install a build with ICU.");
         } else if (!version.equals(job.server().rows(ICU_VERSION))) {
-            job.warning(
-                    StaleIndexes.OTHER_ICU + ", with collation version " + version.get(0),
+            job.add(
+                    Finding.Level.WARNING,
+                    Finding.Code.OTHER_ICU,
+                    "the new release uses another version of ICU, with collation version " + version.get(0),
                     "All members need the same one. After you have rebuilt the indexes, run ALTER DATABASE ... REFRESH"
                             + " COLLATION VERSION.");
         }

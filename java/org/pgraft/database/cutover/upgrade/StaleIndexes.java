@@ -7,6 +7,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
+import org.pgraft.database.rules.Finding;
 import org.pgraft.shared.postgres.Release;
 import org.pgraft.shared.postgres.UpgradeFiles;
 
@@ -18,9 +19,6 @@ import org.pgraft.shared.postgres.UpgradeFiles;
  * and each kind of rebuild changes the file number. So the list needs no maintenance.
  */
 record StaleIndexes(Job job, Release next) {
-    /** How a member reports this cause. It need not hold on the source. */
-    static final String OTHER_ICU = "the new release uses another version of ICU";
-
     /** From this release on, text search, pg_trgm and ltree use the locale provider of the database instead of libc. */
     private static final int SEARCH_USES_PROVIDER = 18;
 
@@ -71,9 +69,9 @@ record StaleIndexes(Job job, Release next) {
           AND relkind IN ('r', 'm') AND relpersistence = 'p'
         """;
 
+    /** On any member. It need not hold on the source. */
     private boolean hasOtherIcu() {
-        return job.cutover().findings().stream()
-                .anyMatch(finding -> finding.message().startsWith(OTHER_ICU));
+        return job.cutover().findings().stream().anyMatch(finding -> finding.code() == Finding.Code.OTHER_ICU);
     }
 
     private boolean hasOtherUnicode() {
