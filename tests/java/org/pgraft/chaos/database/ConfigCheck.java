@@ -78,7 +78,7 @@ record ConfigCheck(FailoverCluster cluster) {
                 Await.SLOW_DEADLINE,
                 () -> onPrimary(session -> session.rows("""
                 SELECT name, role, state, restart, detail FROM pgraft_failover_status()
-                 WHERE restart IN ('waiting', 'restarting')
+                 WHERE restart IN ('waiting', 'restarting') OR state IS NULL
                 """)),
                 List::isEmpty);
     }

@@ -168,7 +168,9 @@ final class ReplacedProgramsTest extends ClusterTest {
 
     private static void restartPending(FailoverCluster cluster) throws Exception {
         cluster.primary().rows("SELECT pgraft_restart(pending_only => true)");
-        Await.until("the servers have restarted", () -> cluster.primary().number(RESTARTS) == 0);
+        Await.until(
+                "the servers have restarted",
+                () -> cluster.primary().number(RESTARTS + " HAVING every(state IS NOT NULL)") == 0);
         cluster.awaitStreaming();
     }
 
