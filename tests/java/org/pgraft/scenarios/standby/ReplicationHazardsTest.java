@@ -403,8 +403,9 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
                 host.binaries() + "/pg_basebackup",
                 "--pgdata=" + host.directory() + "/backup",
                 "--checkpoint=fast",
-                "--dbname=user=postgres host=" + host.address() + " port=" + host.serverPort() + " application_name="
-                        + name);
+                // By default, libpq would try again without TLS.
+                "--dbname=sslmode=require user=postgres host=" + host.address() + " port=" + host.serverPort()
+                        + " application_name=" + name);
         assertNotEquals(0, backup.status());
         assertEquals(refused + 1, primary.logged(message), backup::text);
     }
