@@ -93,7 +93,7 @@ public record Member(Row row) {
         return parse("restart", Restart.NONE) == wanted;
     }
 
-    public State state() {
+    State state() {
         return parse("state", State.UNKNOWN);
     }
 

@@ -34,7 +34,7 @@ final class RenamingTurn {
     void take(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
             release(session);
-            if (!canSpare(session) || (self.state().equals("running") && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
+            if (!canSpare(session) || (self.is(Member.State.RUNNING) && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
                 return false;
             }
             lease = session.text(
@@ -45,7 +45,7 @@ final class RenamingTurn {
             if (!canSpare(session)) {
                 return false;
             }
-            if (self.state().equals("running")
+            if (self.is(Member.State.RUNNING)
                     && Boolean.TRUE.equals(FaultTolerance.of(session).survives())) {
                 handOver(session);
                 return false;
