@@ -21,8 +21,8 @@ import org.pgraft.fauxdb.harness.Programs;
 
 /** pgraft contains nothing of FauxDB, so FauxDB cannot change its size, its memory or its start. */
 final class IndependenceTest {
-    /** pgraft uses these libraries for its own logs and metrics. */
-    private static final String SHARED_LIBRARIES = "(slf4j-api|simpleclient).*";
+    /** pgraft uses these libraries for its own logs, metrics and system calls. */
+    private static final String SHARED_LIBRARIES = "(slf4j-api|simpleclient|jna).*";
 
     private static List<Path> files(Path root) throws IOException {
         try (Stream<Path> files = Files.walk(root)) {
@@ -57,7 +57,7 @@ final class IndependenceTest {
                 "native",
                 "sql",
                 "scripts",
-                "tools",
+                "packaging/installed",
                 "packaging/debian",
                 "packaging/container/Dockerfile",
                 "packaging/container/entrypoint")) {
