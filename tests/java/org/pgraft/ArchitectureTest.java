@@ -1,9 +1,9 @@
 package org.pgraft;
 
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -131,8 +131,9 @@ final class ArchitectureTest {
                 .that()
                 .resideInAnyPackage(tool)
                 .should()
-                .dependOnClassesThat(resideInAnyPackage("org.pgraft..", "org.apache.ratis..", "org.lmdbjava..", "org.slf4j..")
-                        .and(resideOutsideOfPackages(tool)))
+                .dependOnClassesThat(
+                        resideInAnyPackage("org.pgraft..", "org.apache.ratis..", "org.lmdbjava..", "org.slf4j..")
+                                .and(resideOutsideOfPackages(tool)))
                 .check(PRODUCT);
     }
 

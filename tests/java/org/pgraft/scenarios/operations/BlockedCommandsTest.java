@@ -23,7 +23,8 @@ final class BlockedCommandsTest extends MachinesFixture {
 
     @BeforeEach
     void createOwner() throws SQLException {
-        n1.rows("ALTER SYSTEM SET pgraft.fence_wait = '10min'");
+        n1.set("pgraft.fence_wait", "10min");
+        n1.reload();
         token = init();
         n1.rows("CREATE ROLE app LOGIN CREATEDB; ALTER DATABASE postgres OWNER TO app");
         n1.rows("CREATE TABLE item AS SELECT generate_series(1, 5000) id; ALTER TABLE item OWNER TO app");
