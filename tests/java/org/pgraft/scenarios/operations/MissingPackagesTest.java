@@ -14,15 +14,19 @@ import org.pgraft.harness.Output;
 /** "make check" on a machine where it cannot install packages. */
 final class MissingPackagesTest {
     @Test
-    void when_programs_cannot_be_installed_then_they_are_named_before_the_build(@TempDir Path programs) {
+    void when_programs_cannot_be_installed_then_they_are_named_before_the_build(
+            @TempDir Path programs, @TempDir Path copy) {
+        // The original script would delete the results of the run to which this test belongs.
         String script = """
             ln -s /usr/bin/* "$1"
             rm -f "$1/apt-get" "$1/make" "$1/jq"
-            PATH=$1 exec "$2"
+            cd "$2"
+            cp -r --parents scripts tests/check "$3"
+            PATH=$1 exec "$3/tests/check"
             """;
-        String check = Path.of("tests/check").toAbsolutePath().toString();
+        String sources = Path.of("").toAbsolutePath().toString();
 
-        Output output = Command.run(List.of("sh", "-ec", script, "sh", programs.toString(), check));
+        Output output = Command.run(List.of("sh", "-ec", script, "sh", programs.toString(), sources, copy.toString()));
 
         assertEquals(1, output.status(), output::text);
         assertTrue(output.text().lines().anyMatch(line -> line.matches("missing: .*GNU make.*jq.*")), output::text);
