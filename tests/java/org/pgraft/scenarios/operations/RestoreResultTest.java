@@ -156,11 +156,8 @@ final class RestoreResultTest extends BackupFixture {
         assertOrders("boat stove tent");
 
         assertContains(
-                tryRestore(cluster.primary(), time, "--accept-incomplete").text(), "Correct the cause on n1");
+                restore(time, "--accept-incomplete"), "abroad cannot be used", "except for what the warnings name");
         sql("DROP DATABASE half", "DROP DATABASE abroad", "DROP TABLE lost");
-        Await.until(
-                "the server continues by itself",
-                () -> cluster.primary().truth("SELECT waiting_for IS NULL FROM pgraft_cutover()"));
         assertOrders("boat tent");
     }
 
