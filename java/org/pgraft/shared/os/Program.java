@@ -3,7 +3,6 @@ package org.pgraft.shared.os;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -40,6 +39,7 @@ public final class Program {
     private static final int READ_CHARS_MAX = 1 << 16;
 
     private static final int ERROR_LINES = 4;
+    private static final int ERROR_CHARS_MAX = 8192;
 
     private final List<String> command = new ArrayList<>();
     private final String name;
@@ -48,6 +48,7 @@ public final class Program {
     private File directory;
     private boolean defaultSignals;
     private boolean ownSession;
+    private boolean warnings = true;
     private Duration limit = Duration.ofNanos(Long.MAX_VALUE);
     private Duration silence = SILENCE;
 
@@ -139,6 +140,12 @@ public final class Program {
         return this;
     }
 
+    /** For a program whose output is data. The end of its standard error follows this output only after a failure. */
+    public Program withoutWarnings() {
+        warnings = false;
+        return this;
+    }
+
     Program silentForAtMost(Duration time) {
         silence = time;
         return this;
@@ -182,7 +189,7 @@ public final class Program {
      * @throws IOException if the program cannot be started or has stopped responding
      */
     public int run(Consumer<String> output) throws IOException, InterruptedException {
-        final ProcessBuilder builder = builder().redirectErrorStream(true);
+        final ProcessBuilder builder = builder().redirectErrorStream(warnings);
         try (Secrets secrets = new Secrets()) {
             secrets.hide(builder);
             return await(builder.start(), output);
@@ -234,16 +241,18 @@ public final class Program {
     }
 
     private int await(Process process, Consumer<String> output) throws IOException, InterruptedException {
-        try (BufferedReader reader =
-                new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
+        try (BufferedReader reader = process.inputReader(StandardCharsets.UTF_8);
+                BufferedReader errorReader = process.errorReader(StandardCharsets.UTF_8)) {
             process.getOutputStream().close();
             final Lines lines = new Lines(reader, new StringBuilder(), output);
+            final StringBuilder errors = new StringBuilder();
             final long begun = System.nanoTime();
             long heard = begun;
             String activity = "";
             boolean running = true;
             while (running) {
                 running = process.isAlive();
+                keepEnd(errorReader, errors);
                 if (lines.receive()) {
                     heard = System.nanoTime();
                 }
@@ -258,15 +267,28 @@ public final class Program {
                     }
                     heard = System.nanoTime();
                 }
-                if (running && !reader.ready()) {
+                if (running && !reader.ready() && !errorReader.ready()) {
                     waitFor(process, lines);
                 }
             }
             lines.finish();
+            if (process.exitValue() != 0) {
+                while (errorReader.ready()) {
+                    keepEnd(errorReader, errors);
+                }
+                errors.toString().lines().forEach(output);
+            }
             return process.exitValue();
         } finally {
             end(process);
         }
+    }
+
+    private static void keepEnd(BufferedReader reader, StringBuilder text) throws IOException {
+        for (int i = 0; i < READ_CHARS_MAX && reader.ready(); i++) {
+            text.append((char) reader.read());
+        }
+        text.delete(0, Math.max(0, text.length() - ERROR_CHARS_MAX));
     }
 
     /** {@code readLine()} could not be interrupted while a program hangs in the middle of a line. */

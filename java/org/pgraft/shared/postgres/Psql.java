@@ -35,7 +35,9 @@ public record Psql(Path programs, String connection) {
                         "--set=ON_ERROR_STOP=1",
                         "--set=VERBOSITY=terse",
                         "--dbname=" + connection)
-                .arguments(Stream.of(statements).map(sql -> "--command=" + sql).toList());
+                .arguments(Stream.of(statements).map(sql -> "--command=" + sql).toList())
+                // No setting suppresses the warnings of a login, and they contain names that users choose.
+                .withoutWarnings();
     }
 
     /** Whether the server responds, but admits no client at present. */

@@ -26,7 +26,7 @@ record ExtensionUpdates(Job job) {
     /**
      * The errors of a script that uses a stand-in of a {@link Skeleton}: an index is corrupted, or a scan is too slow.
      */
-    private static final String INCONCLUSIVE = "(?s)ERROR: +XX00[12]:.*|" + OwnServer.EXPIRED;
+    private static final String INCONCLUSIVE = "(?s)(.*\n)?ERROR: +XX00[12]:.*|" + OwnServer.EXPIRED;
 
     private static List<String> outdated(OwnServer database, boolean mayUpdate)
             throws IOException, InterruptedException {

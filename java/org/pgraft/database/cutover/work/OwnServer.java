@@ -138,7 +138,7 @@ public record OwnServer(Release release, String connection, String database, lon
     public List<String> rows(String... statements) throws IOException, InterruptedException {
         // The time limit also holds if the worker ends.
         final String script = "set -o pipefail; PGDATABASE=$'" + database.replaceAll("..", "\\\\x$0")
-                + "' timeout --foreground \"$0\" \"$@\" 2>&1 | head -c " + OUTPUT_BYTES_MAX;
+                + "' timeout --foreground \"$0\" \"$@\" | head -c " + OUTPUT_BYTES_MAX;
         final Program psql = new Psql(release.programs(), connection)
                 .command(statements)
                 .through("bash", "--norc", "-c", script, Double.toString(limitMillis / 1000.0))

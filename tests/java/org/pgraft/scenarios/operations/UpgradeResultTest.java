@@ -289,4 +289,18 @@ final class UpgradeResultTest extends UpgradeFixture {
                 "ALTER EXTENSION citext UPDATE");
         primary.rows("DELETE FROM item WHERE number = 1; ALTER EXTENSION citext UPDATE");
     }
+
+    @Test
+    @Tag("long")
+    void when_each_login_to_a_database_gets_a_warning_then_that_is_not_taken_for_a_result() throws Exception {
+        create(1, Map.of());
+        startWith(0);
+        primary.rows(
+                "CREATE DATABASE outdated TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en' COLLATION_VERSION '1'");
+
+        String output = tool.text(next.upgrade("--yes"));
+
+        assertFalse(output.contains("WARNING"), output);
+        assertIntact(cluster.nodes());
+    }
 }

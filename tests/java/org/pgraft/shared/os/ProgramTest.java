@@ -92,4 +92,15 @@ final class ProgramTest {
                 new Program.Captured(3, "/", "failed"),
                 Program.shell(script).in(Path.of("/")).inOwnSession().capture());
     }
+
+    @Test
+    void when_the_output_is_data_then_the_standard_error_follows_only_after_a_failure() throws Exception {
+        String script = "seq 100000 >&2; echo row; echo ERROR: refused >&2; exit $0";
+
+        assertEquals(List.of("row"), Program.shell(script, 0).withoutWarnings().lines());
+        IOException failure = assertThrows(
+                IOException.class,
+                () -> Program.shell(script, 1).withoutWarnings().runOrFail());
+        assertEquals("ERROR: refused", failure.getMessage());
+    }
 }
