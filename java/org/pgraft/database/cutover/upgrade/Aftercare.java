@@ -25,6 +25,7 @@ public record Aftercare(Job job) {
          DECLARE
              name regclass;
              done int := 0;
+             failures text[] := '{}';
          BEGIN
              FOR name IN SELECT c.oid FROM pg_class c
                          WHERE c.oid >= 16384 AND relkind IN ('r', 'm', 'p') AND relpersistence = 'p' AND (%s)
@@ -32,13 +33,17 @@ public record Aftercare(Job job) {
                  BEGIN
                      EXECUTE 'ANALYZE (SKIP_LOCKED) ' || name;
                  EXCEPTION WHEN others THEN
-                     RAISE INFO '%%: %%', name, left(SQLERRM, 100);
+                     failures := failures[:20] || format('%%s: %%s', name, left(SQLERRM, 100));
                  END;
                  done := done + 1;
                  IF done %% %d = 0 THEN COMMIT; END IF;
              END LOOP;
+             PERFORM set_config('cutover.failures', failures::text, false);
          END $$
          """;
+
+    /** A block cannot return rows. */
+    private static final String FAILURES = "SELECT unnest(current_setting('cutover.failures')::text[])";
 
     private static final int TABLES_PER_COMMIT = 50;
 
@@ -69,7 +74,9 @@ public record Aftercare(Job job) {
             // A slow database leaves time for the others.
             final long share = Math.max(left - left / 4, 1);
             try {
-                database.within(share).rows(settings, statement).forEach(failure -> incomplete(database, failure));
+                database.within(share)
+                        .rows(settings, statement, FAILURES)
+                        .forEach(failure -> incomplete(database, failure));
             } catch (IOException e) {
                 incomplete(database, e.getMessage());
             }

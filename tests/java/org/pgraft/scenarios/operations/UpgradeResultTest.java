@@ -295,12 +295,14 @@ final class UpgradeResultTest extends UpgradeFixture {
     void when_each_login_to_a_database_gets_a_warning_then_that_is_not_taken_for_a_result() throws Exception {
         create(1, Map.of());
         startWith(0);
-        primary.rows(
-                "CREATE DATABASE outdated TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en' COLLATION_VERSION '1'");
+        primary.rows("CREATE DATABASE outdated TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'"
+                + " COLLATION_VERSION '1'");
+        primary.rows("CREATE TABLE zero AS SELECT 0 AS n; CREATE STATISTICS failing ON (1 / n) FROM zero");
 
         String output = tool.text(next.upgrade("--yes"));
 
         assertFalse(output.contains("WARNING"), output);
+        assertContains(output, "incomplete: public.zero: division by zero");
         assertIntact(cluster.nodes());
     }
 }
