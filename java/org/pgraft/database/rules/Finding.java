@@ -10,9 +10,6 @@ import java.util.Locale;
  */
 public record Finding(int node, Level level, String message, String hint, Code code) {
 
-    /** Follows the name of a restored database that refuses logins. If the operator accepts it, it is not verified. */
-    public static final String UNUSABLE = " cannot be used: ";
-
     private static final int LENGTH_MAX = 800;
 
     /** Before the commit, an error ends the cutover. */

@@ -39,7 +39,6 @@ public final class Program {
     private static final int READ_CHARS_MAX = 1 << 16;
 
     private static final int ERROR_LINES = 4;
-    private static final int ERROR_CHARS_MAX = 8192;
 
     private final List<String> command = new ArrayList<>();
     private final String name;
@@ -140,7 +139,7 @@ public final class Program {
         return this;
     }
 
-    /** For a program whose output is data. The end of its standard error follows this output only after a failure. */
+    /** For a program whose output is data. Its standard error follows this output only after a failure. */
     public Program withoutWarnings() {
         warnings = false;
         return this;
@@ -210,7 +209,7 @@ public final class Program {
         final String[] error = {""};
         final int status = run(line -> {
             last[0] = line;
-            if (error[0].isEmpty() && (line.contains("error:") || line.startsWith("ERROR:"))) {
+            if (error[0].isEmpty() && line.matches("(?s)(\\S+ error|ERROR):.*")) {
                 error[0] = line;
             }
             output.accept(line);
@@ -245,14 +244,14 @@ public final class Program {
                 BufferedReader errorReader = process.errorReader(StandardCharsets.UTF_8)) {
             process.getOutputStream().close();
             final Lines lines = new Lines(reader, new StringBuilder(), output);
-            final StringBuilder errors = new StringBuilder();
+            final ErrorText errors = new ErrorText(errorReader);
             final long begun = System.nanoTime();
             long heard = begun;
             String activity = "";
             boolean running = true;
             while (running) {
                 running = process.isAlive();
-                keepEnd(errorReader, errors);
+                errors.receive();
                 if (lines.receive()) {
                     heard = System.nanoTime();
                 }
@@ -267,28 +266,18 @@ public final class Program {
                     }
                     heard = System.nanoTime();
                 }
-                if (running && !reader.ready() && !errorReader.ready()) {
+                if (running && !reader.ready()) {
                     waitFor(process, lines);
                 }
             }
             lines.finish();
             if (process.exitValue() != 0) {
-                while (errorReader.ready()) {
-                    keepEnd(errorReader, errors);
-                }
-                errors.toString().lines().forEach(output);
+                errors.lines().forEach(output);
             }
             return process.exitValue();
         } finally {
             end(process);
         }
-    }
-
-    private static void keepEnd(BufferedReader reader, StringBuilder text) throws IOException {
-        for (int i = 0; i < READ_CHARS_MAX && reader.ready(); i++) {
-            text.append((char) reader.read());
-        }
-        text.delete(0, Math.max(0, text.length() - ERROR_CHARS_MAX));
     }
 
     /** {@code readLine()} could not be interrupted while a program hangs in the middle of a line. */

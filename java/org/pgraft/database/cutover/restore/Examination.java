@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Optional;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.rules.Finding;
+import org.pgraft.database.cutover.work.TableSample;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -31,9 +31,13 @@ record Examination(Job job, Recovery recovery) {
             FROM pg_extension WHERE extname NOT IN (SELECT name FROM pg_available_extensions) HAVING count(*) > 0
             """;
 
+    private boolean acceptsLess() {
+        return job.cutover().options().containsKey("accept_incomplete");
+    }
+
     /** The result is less than the operator has asked for. */
     private void incomplete(String problem, String remedy) {
-        if (job.cutover().options().containsKey("accept_incomplete")) {
+        if (acceptsLess()) {
             job.warning(problem, "");
         } else {
             job.error(problem, remedy + " To accept this result instead, add --accept-incomplete.");
@@ -75,10 +79,14 @@ record Examination(Job job, Recovery recovery) {
                 recovery.rows(timeline, database.get(0), CONTENT)
                         .forEach(found -> incomplete("in " + name + ", " + found.get(0), found.get(1)));
             } catch (Refusal e) {
-                incomplete(
-                        name + Finding.UNUSABLE + e.getMessage(),
-                        "If it needs a locale, install that on all machines. Otherwise, name another backup or"
-                                + " target.");
+                if (acceptsLess()) {
+                    job.warning(TableSample.givenUp(database.get(0)), "The reason: " + e.getMessage() + ".");
+                } else {
+                    incomplete(
+                            name + " cannot be used: " + e.getMessage(),
+                            "If it needs a locale, install that on all machines. Otherwise, name another backup or"
+                                    + " target.");
+                }
             }
         }
     }

@@ -23,11 +23,6 @@ record ExtensionUpdates(Job job) {
         ORDER BY pg_extension.oid
         """;
 
-    /**
-     * The errors of a script that uses a stand-in of a {@link Skeleton}: an index is corrupted, or a scan is too slow.
-     */
-    private static final String INCONCLUSIVE = "(?s)(.*\n)?ERROR: +XX00[12]:.*|" + OwnServer.EXPIRED;
-
     private static List<String> outdated(OwnServer database, boolean mayUpdate)
             throws IOException, InterruptedException {
         return database.rows(OUTDATED.formatted(MAY_UPDATE, mayUpdate));
@@ -50,14 +45,14 @@ record ExtensionUpdates(Job job) {
     private void rehearse(OwnServer database, String extension) throws InterruptedException {
         try {
             database.rows(
-                    "\\set VERBOSITY verbose",
+                    "\\set VERBOSITY default",
                     "\\set SHOW_CONTEXT never",
                     "SET lc_messages = 'C'",
                     statement(extension));
         } catch (IOException e) {
             final String update = "the update of extension " + extension + " in " + database.name();
-            final String reason = e.getMessage().replaceAll("\n(HINT|LOCATION): .*", "");
-            if (reason.matches(INCONCLUSIVE)) {
+            final String reason = e.getMessage().replaceAll("\nHINT: .*", "");
+            if (reason.equals(OwnServer.EXPIRED) || findsCorruption(database, extension)) {
                 job.warning(
                         "could not rehearse " + update + " on a copy without the rows of your tables: " + reason,
                         "Test it with the new release.");
@@ -67,6 +62,19 @@ record ExtensionUpdates(Job job) {
                         "Remove the cause, such as a view that depends on the extension. Or drop the extension, and"
                                 + " create it again after the upgrade.");
             }
+        }
+    }
+
+    /**
+     * The stand-ins of a {@link Skeleton} look corrupted. A complete message can contain any text of users, so this
+     * repeats the update to get only its SQLSTATE.
+     */
+    private static boolean findsCorruption(OwnServer database, String extension) throws InterruptedException {
+        try {
+            database.rows("\\set VERBOSITY sqlstate", statement(extension));
+            return false;
+        } catch (IOException e) {
+            return e.getMessage().matches("(?s).*: +XX00[12]");
         }
     }
 

@@ -145,7 +145,7 @@ public record OwnServer(Release release, String connection, String database, lon
                 .withDefaultSignals();
         final StringBuilder output = new StringBuilder();
         final int status = psql.run(line -> output.append(line).append('\n'));
-        if (output.length() >= OUTPUT_BYTES_MAX
+        if (output.toString().getBytes(StandardCharsets.UTF_8).length >= OUTPUT_BYTES_MAX
                 || output.chars().filter(c -> c == '\n').count() > ROWS_MAX) {
             throw new IOException("the result of a query is too large");
         }

@@ -57,11 +57,15 @@ public record TableSample(Job job) {
         }
     }
 
-    /** Whether the operator has accepted a restore without this database. The finding quotes only some names. */
+    /** The warning for a restored database that refuses logins, if the operator accepts that. */
+    public static String givenUp(String hexName) {
+        return "database \"" + OwnServer.text(hexName) + "\" cannot be used";
+    }
+
     private boolean isGivenUp(OwnServer database) {
-        final String start = database.name().replace("\"", "") + Finding.UNUSABLE;
-        return job.cutover().findings().stream()
-                .anyMatch(finding -> finding.message().replace("\"", "").startsWith(start));
+        // A finding replaces some characters.
+        final String warning = new Finding(0, Finding.Level.WARNING, givenUp(database.database()), "").message();
+        return job.cutover().findings().stream().map(Finding::message).anyMatch(warning::equals);
     }
 
     private void report(String subject, IOException cause) {

@@ -156,7 +156,7 @@ final class RestoreResultTest extends BackupFixture {
         assertOrders("boat stove tent");
 
         assertContains(
-                restore(time, "--accept-incomplete"), "abroad cannot be used", "except for what the warnings name");
+                restore(time, "--accept-incomplete"), "\"abroad\" cannot be used", "except for what the warnings name");
         sql("DROP DATABASE half", "DROP DATABASE abroad", "DROP TABLE lost");
         assertOrders("boat tent");
     }

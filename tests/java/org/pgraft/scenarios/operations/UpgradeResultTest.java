@@ -249,13 +249,14 @@ final class UpgradeResultTest extends UpgradeFixture {
         startWith(0);
         primary.rows("""
                 CREATE EXTENSION pg_stat_statements VERSION '1.4';
-                CREATE VIEW slow AS SELECT query FROM pg_stat_statements
+                CREATE VIEW slow AS SELECT query FROM pg_stat_statements;
+                CREATE VIEW U&"v\\000AERROR: XX001: " AS TABLE slow
                 """);
 
         assertContains(
                 tool.error(1, ".detail", next.upgrade("--check")), "extension pg_stat_statements", "view slow depends");
 
-        primary.rows("DROP VIEW slow");
+        primary.rows("DROP VIEW slow CASCADE");
         assertContains(tool.text(next.upgrade("--yes")), "updated extension pg_stat_statements");
     }
 

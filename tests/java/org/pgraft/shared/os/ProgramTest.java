@@ -102,5 +102,8 @@ final class ProgramTest {
                 IOException.class,
                 () -> Program.shell(script, 1).withoutWarnings().runOrFail());
         assertEquals("ERROR: refused", failure.getMessage());
+        assertThrows(
+                IOException.class,
+                () -> Program.shell("exec yes >&2").withoutWarnings().run());
     }
 }
