@@ -154,7 +154,7 @@ final class RejoinTest extends ClusterTest {
     void when_the_primary_cannot_read_a_file_then_the_reason_is_shown_and_nothing_is_changed(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);
-        cluster.primary().rows("ALTER ROLE postgres SET lc_messages = 'C.UTF-8'");
+        cluster.primary().rows("ALTER ROLE ALL SET lc_messages = 'C.UTF-8'");
         cluster.awaitReplay();
         TestNode old = killWithOwnCommit(cluster);
         TestNode primary = cluster.primary();
@@ -179,7 +179,7 @@ final class RejoinTest extends ClusterTest {
         Await.value("it streams", state, "streaming"::equals);
         assertEquals(rewinds + 1, old.logged("servers diverged at WAL location"), "runs of pg_rewind");
         renameDatabase(primary, "it's", "postgres");
-        primary.rows("ALTER ROLE postgres RESET lc_messages");
+        primary.rows("ALTER ROLE ALL RESET lc_messages");
         assertRejoined(cluster);
     }
 
