@@ -41,7 +41,7 @@ record StoppedServer(LocalServer server, Installation installation, Path log, St
             return error(
                     message(check.errors().lines().findFirst().orElse("")), "Correct this, and run " + start + ".");
         }
-        final String cause = lastError();
+        final String cause = lastError(Programs.run("tail", "-n", 100, log).output());
         return error(
                 cause,
                 cause == null
@@ -49,11 +49,11 @@ record StoppedServer(LocalServer server, Installation installation, Path log, St
                         : "Remove this cause, and run " + start + ". See also " + log + ".");
     }
 
-    /** The last error of the postmaster; null if somebody has stopped the server since. */
-    private String lastError() throws IOException, InterruptedException {
+    /** The last error of the postmaster; null if the server has worked since, or somebody has stopped it. */
+    static String lastError(String logText) {
         String cause = null;
-        for (String line : Programs.run("tail", "-n", 100, log).output().lines().toList()) {
-            if (line.matches(".*received [a-z]+ shutdown request.*")) {
+        for (String line : logText.lines().toList()) {
+            if (line.matches(".*(received [a-z]+ shutdown request|is ready to accept|started streaming WAL).*")) {
                 cause = null;
             } else if (line.matches(".*(] (FATAL|PANIC): |could not bind).*")
                     && !line.matches(".*(terminating|could not create any).*")) {
