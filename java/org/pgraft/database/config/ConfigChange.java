@@ -98,7 +98,7 @@ final class ConfigChange {
                                 "server \"" + member.name() + "\" cannot use this configuration: "
                                         + Responses.failure(response).message(),
                                 "Nothing was changed.",
-                                "Correct the change or this server. A server that is stopped prevents no change.");
+                                "Correct the change. If only this server cannot use it, correct or stop the server.");
                     }
                     Row.decodeAll(response).forEach(row -> warn(member.name(), row.get("warning"), row.get("hint")));
                     return true;

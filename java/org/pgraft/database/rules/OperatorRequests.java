@@ -30,7 +30,7 @@ public final class OperatorRequests {
      */
     private static final long LAG_BYTES_MAX = 32L << 20;
 
-    private static final String SEE_STATUS = "SELECT * FROM pgraft.failover_status shows the state of the servers.";
+    private static final String SEE_STATUS = "See pgraft status, or SELECT * FROM pgraft.failover_status.";
 
     private final Rules rules;
     private final IntFunction<String> names;

@@ -58,7 +58,7 @@ public interface PostgresServer {
         /** The server must restart to replay the WAL of a primary with higher settings. */
         LOW_LIMITS(
                 "waiting for a restart with the higher settings of the primary",
-                "Wait until no other member restarts."),
+                "Start the members that are down. It restarts by itself when the majority can spare it."),
         /** A member does not start without pgraft and failover. */
         NO_FAILOVER(
                 "the configuration files turn off pgraft or failover, so this server would not start again",
@@ -72,7 +72,7 @@ public interface PostgresServer {
         /** A delayed standby removes this WAL before it replays it, so it needs no rewind. */
         FORKED(
                 "waiting for a restart that removes WAL which the primary does not have",
-                "Wait until no other member restarts. The server keeps its delay.");
+                "It restarts by itself when the majority can spare it, and keeps its delay.");
 
         private final Obstacle obstacle;
 
