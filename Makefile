@@ -24,7 +24,7 @@ PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 TARGET := target/pg$(or $(PG_MAJOR),none)
 SOURCES := pom.xml scripts/generate_messages packaging/installed/pgraft \
 	$(shell find native java sql/doctor.sql -type f 2>/dev/null)
-# Maven and the tests leave more CPU time to the servers and the compilers without Java's optimizing compiler.
+# Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
 LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never \
@@ -110,8 +110,7 @@ SELECTED = $(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -D
 
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
 unit: | require-jdk ## run the unit tests (TEST=Name, FORKS=2)
-	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
-		$(if $(TAGS),-Dtest.groups='$(TAGS)') $(SELECTED)
+	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) $(if $(TAGS),-Dtest.groups='$(TAGS)') $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
 	@tests/regress/run
