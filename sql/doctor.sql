@@ -115,13 +115,13 @@ $$),
 /* ----- settings ----- */
 
 -- A restart would not change the settings that pgraft overrides.
-('the changed settings', true, 5, $restart$
+('the changed settings', NOT pgraft_start_would_fail(), 5, $restart$
     SELECT $1, $1 || ': changed settings have no effect yet: ' || string_agg(name, ', ' ORDER BY name),
            CASE current_setting('pgraft.failover') WHEN 'on' THEN 'Run pgraft restart --pending.'
                 ELSE 'Restart PostgreSQL on ' || $1 || '.' END
       FROM pg_settings
      WHERE pending_restart AND source <> 'override'
-    HAVING count(*) > 0 AND NOT pgraft_start_would_fail()
+    HAVING count(*) > 0
 $restart$),
 
 ('the installed programs', failover AND has_leader, 5, $$
