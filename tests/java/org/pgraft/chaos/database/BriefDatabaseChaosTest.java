@@ -10,14 +10,17 @@ import org.pgraft.harness.LogsOnFailure;
 
 /** About two minutes of {@link DatabaseChaosTest}, with the same faults in each run. */
 @Tag("cluster")
-@Tag("long")
+@Tag("processes")
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 final class BriefDatabaseChaosTest {
+    /** The pause and the partition are long enough for a failover, and a server is killed during each command. */
+    private static final long SEED = 648;
+
     @Test
     void when_a_cluster_of_init_and_join_has_faults_then_no_commit_is_lost() throws Exception {
         DatabaseChaosRun.run(Options.brief(
-                1,
+                SEED,
                 "database_power_cut_primary",
                 "database_isolate_primary",
                 "database_pause_primary",

@@ -28,7 +28,6 @@ import org.pgraft.scenarios.ClusterTest;
  * Non-members connect to the peer port and send arbitrary bytes while clients write. {@link PeerProtocolTest} tests
  * valid protocol messages.
  */
-@Tag("long")
 final class PeerPortTest extends ClusterTest {
     private static final long SEED = 4711;
 
@@ -76,6 +75,7 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_clients_announce_huge_messages_then_memory_stays_bounded() throws Exception {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
@@ -147,6 +147,7 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_clients_flood_a_connection_then_the_cluster_continues() throws Exception {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
@@ -175,6 +176,7 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_clients_hold_thousands_of_connections_then_members_can_still_connect() throws Exception {
         TestCluster cluster = cluster(3, PeerPortAttack.SETTINGS);
         TestNode leader = cluster.leader();
@@ -211,6 +213,7 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_client_sends_nothing_or_an_incomplete_request_then_it_is_disconnected() throws Exception {
         TestNode node = cluster(1).node(1);
         List<Attack> attacks =
@@ -227,6 +230,7 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_a_node_of_another_cluster_lists_the_members_then_it_is_rejected() throws Exception {
         TestCluster cluster = cluster(3, PeerPortAttack.SETTINGS);
         TestNode foreign = cluster.addWaitingNode();

@@ -65,7 +65,7 @@ final class ReconfigurationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // MemberReplacementTest and QuorumTest check the same rule
+    @Tag("long") // MemberReplacementTest and ReachableVotersTest check the same rule
     void when_one_of_three_members_is_down_then_only_changes_that_keep_a_majority_are_allowed() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode added = cluster.addWaitingNode();

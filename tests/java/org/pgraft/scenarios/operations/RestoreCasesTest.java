@@ -17,10 +17,10 @@ import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.Disks;
 
 /** Restores with several timelines, with failures, and with objects that have changed since the backup. */
-@Tag("long")
 @Tag("processes")
 final class RestoreCasesTest extends BackupFixture {
     @Test
+    @Tag("long")
     void when_a_cluster_is_restored_again_then_each_time_has_the_data_that_clients_saw_then() throws Exception {
         start();
         backUp("monday");
@@ -47,6 +47,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_tablespaces_have_changed_then_a_trial_leaves_them_alone_and_a_restore_brings_them_back()
             throws Exception {
         start();
@@ -80,6 +81,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_a_backup_is_unusable_or_the_restore_is_canceled_then_the_primary_continues() throws Exception {
         start();
         backUp("monday");
@@ -147,6 +149,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_no_server_can_become_the_primary_then_an_empty_one_restores_the_whole_archive() throws Exception {
         start();
         backUp("monday");
@@ -178,6 +181,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_a_pooler_is_newer_than_the_target_then_its_agent_can_still_log_in() throws Exception {
         start();
         backUp("monday");
@@ -195,6 +199,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_the_credentials_were_rotated_since_the_target_then_only_the_present_ones_work() throws Exception {
         final Machines machines = init();
         final TestNode first = cluster.primary();
@@ -219,6 +224,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_all_machines_are_lost_then_a_new_cluster_restores_the_backup_and_continues_the_archive()
             throws Exception {
         init();
@@ -243,6 +249,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_pgbackrest_has_the_backup_then_it_restores_the_primary_and_fills_the_standbys() throws Exception {
         start();
         createTablespace("fast");

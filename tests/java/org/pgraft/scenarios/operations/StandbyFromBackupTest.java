@@ -10,7 +10,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 
 /** With {@code pgraft.base_backup}, a standby gets its files from a backup and the archive. */
-@Tag("long")
 @Tag("processes")
 final class StandbyFromBackupTest extends BackupFixture {
     @BeforeEach
@@ -43,6 +42,7 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_restore_command_hangs_until_its_time_limit_then_the_standby_copies_the_primary() throws Exception {
         final TestNode standby = cluster.standbys().get(0);
         configure("restore_command=timeout -s KILL 1 sleep 600");
@@ -55,6 +55,7 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
+    @Tag("long")
     void when_the_archive_has_a_gap_or_the_backup_is_foreign_then_the_standby_copies_the_primary_once()
             throws Exception {
         final TestNode primary = cluster.primary();

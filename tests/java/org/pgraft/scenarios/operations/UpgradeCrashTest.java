@@ -22,7 +22,6 @@ import org.pgraft.harness.TestNode;
  * returns to the old data. After it, the upgrade is completed. If two primaries acknowledged commits, some would be
  * lost.
  */
-@Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class UpgradeCrashTest extends UpgradeFixture {
     /** The servers by their part in the upgrade. */
@@ -86,36 +85,68 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
+    void when_servers_are_killed_before_and_after_the_deciding_entry_then_no_commit_is_lost() throws Exception {
+        startWithFaultyDisks(false);
+
+        underLoad(load -> {
+            attempt(Point.LINKING, Who.THIRD);
+            reach(Point.LINKING, Who.THIRD);
+            List<TestNode> down = crash(Who.THIRD, false);
+
+            holdAt(Point.STARTING, Who.PRIMARY);
+            down.forEach(TestNode::launch);
+            reach(Point.STARTING, Who.PRIMARY);
+            // The data directory has only a part of the new files.
+            holdAt(Point.MOVING_IN, Who.PRIMARY);
+            reach(Point.MOVING_IN, Who.PRIMARY);
+            down = crash(Who.PRIMARY, false);
+
+            release();
+            down.forEach(TestNode::launch);
+            upgrades.await("done");
+        });
+
+        assertUpgraded();
+    }
+
+    @Test
+    @Tag("long")
     void when_the_primary_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.PRIMARY, false);
     }
 
     @Test
+    @Tag("long")
     void when_the_source_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.SOURCE, false);
     }
 
     @Test
+    @Tag("long")
     void when_the_third_server_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.THIRD, false);
     }
 
     @Test
+    @Tag("long")
     void when_the_primary_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.PRIMARY, true);
     }
 
     @Test
+    @Tag("long")
     void when_the_source_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.SOURCE, true);
     }
 
     @Test
+    @Tag("long")
     void when_the_third_server_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.THIRD, true);
     }
 
     @Test
+    @Tag("long")
     void when_all_servers_lose_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.ALL, true);
     }
@@ -152,6 +183,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("long")
     void when_a_server_stays_down_then_the_others_return_before_the_deciding_entry_and_complete_after_it()
             throws Exception {
         startWithFaultyDisks(false);
@@ -178,6 +210,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("long")
     void when_a_server_starts_more_slowly_than_its_worker_then_the_upgrade_waits_for_it() throws Exception {
         startWithFaultyDisks(true);
         attempt(Point.FLUSHING, Who.SOURCE);

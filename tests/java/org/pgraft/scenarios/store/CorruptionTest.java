@@ -26,7 +26,6 @@ import org.pgraft.scenarios.ClusterTest;
  * Corrupts files of the engine. The node must either refuse to start its engine, with a message that names the file and
  * the solution, or recover the same data as the other nodes. Sessions and the server must not crash.
  */
-@Tag("long")
 final class CorruptionTest extends ClusterTest {
     private static final String LOG = "raft/*/current/";
     private static final String SNAPSHOTS = "raft/*/sm/";
@@ -56,6 +55,7 @@ final class CorruptionTest extends ClusterTest {
         """;
 
     @Test
+    @Tag("long")
     @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void when_a_file_is_corrupted_then_the_node_names_it_or_recovers() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.snapshot_interval", "150", "pgraft.max_log_entries", "100"));
@@ -172,11 +172,13 @@ final class CorruptionTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
     void when_the_store_is_truncated_under_64_readers_then_it_is_rebuilt_without_a_crash() throws Exception {
         corruptUnderReaders("truncate -s 8192 \"$1\"");
     }
 
     @Test
+    @Tag("long")
     void when_the_store_is_overwritten_under_64_readers_then_it_is_rebuilt_without_a_crash() throws Exception {
         // Everything except the two meta pages of LMDB.
         corruptUnderReaders("size=$(stat -c %s \"$1\"); dd if=/dev/urandom of=\"$1\" bs=4096 seek=2"

@@ -1,0 +1,60 @@
+package org.pgraft.docs;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.support.AnnotationSupport;
+
+/** Checks the table in docs/testing.md that names a scenario with a fault for each mechanism. */
+final class MechanismsTest {
+    private static final Path SOURCES = Path.of("tests/java");
+
+    /** The last cell of a row: a class, and the beginning of the name of a method. */
+    private static final Pattern CELL = Pattern.compile("(?m)`(\\w+)#(\\w+)\\*` \\|$");
+
+    @Test
+    void when_the_table_names_a_scenario_then_every_change_must_pass_it() throws Exception {
+        List<MatchResult> cells = CELL.matcher(Files.readString(Path.of("docs/testing.md")))
+                .results()
+                .toList();
+        assertTrue(cells.size() > 20, "found only " + cells.size() + " rows");
+
+        for (MatchResult cell : cells) {
+            Class<?> scenarios = load(cell.group(1));
+            List<Method> tests = Stream.of(scenarios.getDeclaredMethods())
+                    .filter(method -> method.getName().startsWith(cell.group(2)))
+                    .toList();
+
+            assertFalse(tests.isEmpty(), "no such test: " + cell.group());
+            assertFalse(
+                    isLong(scenarios) || tests.stream().anyMatch(MechanismsTest::isLong),
+                    "a long test: " + cell.group());
+        }
+    }
+
+    private static Class<?> load(String name) throws IOException, ClassNotFoundException {
+        try (Stream<Path> files = Files.walk(SOURCES)) {
+            Path source = files.filter(file -> file.endsWith(name + ".java"))
+                    .findAny()
+                    .orElseThrow(() -> new ClassNotFoundException(name));
+            String folder = SOURCES.relativize(source.getParent()).toString();
+            return MechanismsTest.class.getClassLoader().loadClass(folder.replace('/', '.') + "." + name);
+        }
+    }
+
+    private static boolean isLong(AnnotatedElement element) {
+        return AnnotationSupport.findRepeatableAnnotations(element, Tag.class).stream()
+                .anyMatch(tag -> tag.value().equals("long"));
+    }
+}
