@@ -14,6 +14,8 @@ final class DatabaseClient implements Runnable {
     /** Time between two transactions, so that the clients leave some CPU time to the servers. */
     private static final int PAUSE_MILLIS = 10;
 
+    private static final int SLOW_PAUSE_MILLIS = 100;
+
     /**
      * Time after a transaction that failed, and before connecting again. Most of these cannot succeed until another
      * server is elected.
@@ -49,6 +51,7 @@ final class DatabaseClient implements Runnable {
     private final Random random;
     private final TransactionHistory history;
     private volatile boolean stopped;
+    private volatile int pauseMillis = PAUSE_MILLIS;
 
     /** A prepared transaction that is not yet committed, or null. */
     private Transaction prepared;
@@ -67,6 +70,10 @@ final class DatabaseClient implements Runnable {
         this.history = history;
     }
 
+    void slowDown() {
+        pauseMillis = SLOW_PAUSE_MILLIS;
+    }
+
     void stop() {
         stopped = true;
     }
@@ -82,7 +89,7 @@ final class DatabaseClient implements Runnable {
                 session.run("SET statement_timeout = " + (random.nextInt(4) == 0 ? random.nextInt(5, 200) : 0));
                 while (!finished()) {
                     step(session);
-                    Thread.sleep(PAUSE_MILLIS);
+                    Thread.sleep(pauseMillis);
                 }
             } catch (SQLException e) {
                 check(e);

@@ -4,6 +4,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.pgraft.chaos.database.DatabaseClient.Type;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
@@ -67,12 +69,17 @@ final class DatabaseWorkload {
                             + "(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep' LIMIT 1");
                 }
             } catch (SQLException e) {
-                // the primary has failed; connect again
-                continue;
+                // The primary has failed. Without a pause, the attempts would keep all servers busy.
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_MILLIS));
             } catch (InterruptedException e) {
                 return;
             }
         }
+    }
+
+    /** Lets the clients pause longer between transactions, so that servers restart faster. */
+    void slowDown() {
+        clients.forEach(DatabaseClient::slowDown);
     }
 
     /** Stops the clients, and waits until they have finished. */
