@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Assumptions;
+import org.pgraft.harness.Await;
 
 /**
  * Options of a run.
@@ -50,10 +51,10 @@ public record Options(
         return new Options(
                 seed,
                 3,
-                Duration.ofMinutes(5),
+                Duration.ofMinutes(10),
                 List.of(faults),
                 true,
-                Duration.ofSeconds(30),
+                Await.DEADLINE,
                 directory(faults[0].startsWith(DATABASE) ? "chaos-brief-database" : "chaos-brief"));
     }
 

@@ -10,7 +10,7 @@ import org.pgraft.harness.LogsOnFailure;
 
 /** About two minutes of {@link DatabaseChaosTest}, with the same faults in each run. */
 @Tag("cluster")
-@Tag("processes")
+@Tag("alone") // its clients would take the CPU from the servers of another test
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 final class BriefDatabaseChaosTest {

@@ -22,6 +22,12 @@ final class DatabaseClient implements Runnable {
      */
     private static final int RETRY_MILLIS = 200;
 
+    /**
+     * In a long outage, applications wait up to this time, because each attempt starts a process on each server. The
+     * other clients must not miss a server that answers only for a moment.
+     */
+    private static final int RETRY_MILLIS_MAX = 2_000;
+
     /** Errors that faults, cancels and concurrent transactions cause, in addition to those of class 08. */
     private static final Set<String> EXPECTED = Set.of(
             "57P01", "57P02", "57P03", // shutdown, restart after a crash, no primary
@@ -80,8 +86,10 @@ final class DatabaseClient implements Runnable {
 
     @Override
     public void run() {
+        int failures = 0;
         while (!finished()) {
             try (Session session = connector.open()) {
+                failures = 0;
                 mayPrepare = type != Type.STICKY
                         && session.text("SHOW debug_assertions").equals("off");
                 session.run("SET synchronous_commit = "
@@ -93,7 +101,8 @@ final class DatabaseClient implements Runnable {
                 }
             } catch (SQLException e) {
                 check(e);
-                pause();
+                failures++;
+                pause(type == Type.APPLICATION ? Math.min(failures * RETRY_MILLIS, RETRY_MILLIS_MAX) : RETRY_MILLIS);
             } catch (InterruptedException e) {
                 return;
             }
@@ -104,9 +113,9 @@ final class DatabaseClient implements Runnable {
         return stopped && prepared == null;
     }
 
-    private void pause() {
+    private void pause(int millis) {
         try {
-            Thread.sleep(RETRY_MILLIS);
+            Thread.sleep(millis);
         } catch (InterruptedException e) {
             stopped = true;
             prepared = null;
@@ -231,7 +240,7 @@ final class DatabaseClient implements Runnable {
             }
             if ("55000".equals(e.getSQLState())) {
                 // The server has not ended this client's previous session yet, which may still commit.
-                pause();
+                pause(RETRY_MILLIS);
                 return;
             }
             maybeCommitted |= !isRejected(e);
@@ -261,6 +270,6 @@ final class DatabaseClient implements Runnable {
             throw e;
         }
         check(e);
-        pause();
+        pause(RETRY_MILLIS);
     }
 }

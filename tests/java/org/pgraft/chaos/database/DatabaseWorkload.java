@@ -70,7 +70,7 @@ final class DatabaseWorkload {
                 }
             } catch (SQLException e) {
                 // The primary has failed. Without a pause, the attempts would keep all servers busy.
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_MILLIS));
+                LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
             } catch (InterruptedException e) {
                 return;
             }
