@@ -1,7 +1,9 @@
 package org.pgraft.tool.doctor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -335,5 +337,16 @@ final class DoctorTest {
                 "n1: it is unknown whether it has all locales and libraries, because its check has not finished."
                         + " The check continues, and pgraft status shows what it finds.\n",
                 examine("n1", "n2"));
+    }
+
+    @Test
+    void when_a_check_runs_on_a_witness_then_it_calls_no_function_of_the_extension() throws IOException {
+        String script = Files.readString(Path.of("sql/doctor.sql"));
+
+        for (String quotes : List.of("$restart$", "$service$")) {
+            String query = script.substring(script.indexOf(quotes), script.lastIndexOf(quotes));
+
+            assertFalse(Pattern.compile("pgraft_\\w+\\(").matcher(query).find(), query);
+        }
     }
 }
