@@ -26,8 +26,8 @@ target/fauxdb.jar: pom.xml $(shell find java -type f)
 
 # Java's optimizing compiler would take most of the CPU time of these short tests.
 check: export FAUXDB_JAVA_OPTIONS ?= -XX:TieredStopAtLevel=1
-check: all ## run the tests (TEST=Name, FORKS=2)
-	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) -DargLine='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' \
+check: all ## run the tests (TEST=Name)
+	@$(MAVEN) test -DargLine='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' \
 		$(if $(TEST),-Dtest='$(TEST)' -Dtest.excludedGroups=)
 
 long: all ## run the long tests
