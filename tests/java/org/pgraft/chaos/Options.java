@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Assumptions;
-import org.pgraft.harness.Await;
 
 /**
  * Options of a run.
@@ -54,7 +53,7 @@ public record Options(
                 Duration.ofMinutes(10),
                 List.of(faults),
                 true,
-                Await.DEADLINE,
+                Duration.ofSeconds(30),
                 directory(faults[0].startsWith(DATABASE) ? "chaos-brief-database" : "chaos-brief"));
     }
 

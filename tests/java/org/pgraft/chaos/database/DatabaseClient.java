@@ -14,8 +14,6 @@ final class DatabaseClient implements Runnable {
     /** Time between two transactions, so that the clients leave some CPU time to the servers. */
     private static final int PAUSE_MILLIS = 10;
 
-    private static final int SLOW_PAUSE_MILLIS = 100;
-
     /**
      * Time after a transaction that failed, and before connecting again. Most of these cannot succeed until another
      * server is elected.
@@ -57,7 +55,6 @@ final class DatabaseClient implements Runnable {
     private final Random random;
     private final TransactionHistory history;
     private volatile boolean stopped;
-    private volatile int pauseMillis = PAUSE_MILLIS;
 
     /** A prepared transaction that is not yet committed, or null. */
     private Transaction prepared;
@@ -74,10 +71,6 @@ final class DatabaseClient implements Runnable {
         this.type = type;
         this.random = random;
         this.history = history;
-    }
-
-    void slowDown() {
-        pauseMillis = SLOW_PAUSE_MILLIS;
     }
 
     void stop() {
@@ -97,7 +90,7 @@ final class DatabaseClient implements Runnable {
                 session.run("SET statement_timeout = " + (random.nextInt(4) == 0 ? random.nextInt(5, 200) : 0));
                 while (!finished()) {
                     step(session);
-                    Thread.sleep(pauseMillis);
+                    Thread.sleep(PAUSE_MILLIS);
                 }
             } catch (SQLException e) {
                 check(e);

@@ -78,7 +78,6 @@ final class DatabaseRound {
                     violations.add(new Violation(
                             LIVENESS, "no commit within " + recoveryLimit.toSeconds() + " s after the fault"));
                 }
-                workload.slowDown();
                 violations.addAll(operators.finish());
                 awaitStandbys();
                 awaitWrites(AFTER_RECOVERY);

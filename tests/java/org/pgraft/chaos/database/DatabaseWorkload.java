@@ -77,11 +77,6 @@ final class DatabaseWorkload {
         }
     }
 
-    /** Lets the clients pause longer between transactions, so that servers restart faster. */
-    void slowDown() {
-        clients.forEach(DatabaseClient::slowDown);
-    }
-
     /** Stops the clients, and waits until they have finished. */
     void stop() throws InterruptedException {
         stopped = true;
