@@ -277,6 +277,28 @@ object_access(ObjectAccessType access, Oid class, Oid object, int part, void *ar
 		calls_others = true;
 }
 
+/* Whether an error says that a statement names something that the catalog lacks. */
+static bool
+is_unknown_name(const ErrorData *error)
+{
+	switch (error->sqlerrcode)
+	{
+		case ERRCODE_UNDEFINED_TABLE:
+		case ERRCODE_UNDEFINED_COLUMN:
+		case ERRCODE_UNDEFINED_SCHEMA:
+			return true;
+		case ERRCODE_UNDEFINED_FUNCTION:
+		case ERRCODE_UNDEFINED_OBJECT:
+			/*
+			 * Without a position, it can be a setting or a member.  The functions of pgraft are meant for
+			 * fenced servers, too, so their callers must learn that this one lacks the extension.
+			 */
+			return error->cursorpos > 0 && error->message != NULL && strstr(error->message, "pgraft_") == NULL;
+		default:
+			return false;
+	}
+}
+
 /*
  * emit_log_hook: the parser looks up names before any hook can apply the fence.  If it
  * fails, the client must not conclude that the cluster lacks the object.
@@ -284,12 +306,8 @@ object_access(ObjectAccessType access, Oid class, Oid object, int part, void *ar
 static void
 mark_unknown_name(ErrorData *error)
 {
-	int code = error->sqlerrcode;
-
-	if (error->elevel == ERROR &&
-		(code == ERRCODE_UNDEFINED_TABLE || code == ERRCODE_UNDEFINED_COLUMN || code == ERRCODE_UNDEFINED_SCHEMA) &&
-		pgraft_is_client() && pgraft_fence_reads && (admitted_read_only || RecoveryInProgress()) &&
-		!pgraft_fence_is_open())
+	if (error->elevel == ERROR && is_unknown_name(error) && pgraft_is_client() && pgraft_fence_reads &&
+		(admitted_read_only || RecoveryInProgress()) && !pgraft_fence_is_open())
 	{
 		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
 		error->detail = pstrdup("This server is fenced, so it may lack objects that the primary has.");

@@ -37,8 +37,11 @@ final class ConfigOperators {
     /** The history of the cluster keeps 100 changes. */
     private static final int CHANGES_MAX = 90;
 
-    /** Not accepted, wrong state, or a failed check of a member, for example with a full disk. */
-    private static final Set<String> REFUSED = Set.of("PGR01", "55000", "22023");
+    /**
+     * Not accepted, wrong state, or a failed check of a member, for example with a full disk. A server that joins lacks
+     * the functions until it has copied the primary.
+     */
+    private static final Set<String> REFUSED = Set.of("PGR01", "55000", "22023", "42883");
 
     /** Lost connection or unknown outcome, shutdown, conflict with recovery, full disk. */
     private static final Pattern UNKNOWN = Pattern.compile("0800.|57P0[123]|40001|53100");

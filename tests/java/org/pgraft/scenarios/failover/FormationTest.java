@@ -1,10 +1,8 @@
 package org.pgraft.scenarios.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -350,8 +348,12 @@ final class FormationTest extends ClusterTest {
                 () -> primary.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", other.name()),
                 "has user data of another cluster"::equals);
         try (Session session = other.connect()) {
-            SQLException error = assertThrows(SQLException.class, () -> session.run("TABLE only_on_the_primary"));
-            assertEquals("57P03", error.getSQLState(), "its catalog says nothing about the tables of the cluster");
+            // Its catalog says nothing about the objects of the cluster.
+            for (String statement : List.of("TABLE orders", "SELECT total()", "CALL ship()", "SELECT NULL::mood")) {
+                assertEquals("57P03", session.failure(statement).getSQLState(), statement);
+            }
+            assertEquals("42883", session.failure("SELECT pgraft_doctor()").getSQLState(), "it has no extension");
+            assertEquals("42704", session.failure("SHOW no_such_setting").getSQLState());
             session.run("SET pgraft.fence_reads = off");
             assertEquals(2, session.number("SELECT i FROM t"));
         }
