@@ -101,11 +101,6 @@
     </dependency>
     <dependency>
       <groupId>org.apache.ratis</groupId>
-      <artifactId>ratis-grpc</artifactId>
-      <version>${ratis.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.ratis</groupId>
       <artifactId>ratis-client</artifactId>
       <version>${ratis.version}</version>
     </dependency>
@@ -152,7 +147,7 @@
       <version>${slf4j.version}</version>
     </dependency>
     <dependency>
-      <!-- gRPC logs through java.util.logging -->
+      <!-- protobuf logs through java.util.logging -->
       <groupId>org.slf4j</groupId>
       <artifactId>jul-to-slf4j</artifactId>
       <version>${slf4j.version}</version>

@@ -100,12 +100,11 @@ static const char *const defaults[] = {
 	"-XX:MaxMetaspaceSize=96m", "-XX:StringTableSize=16384",
 	/* By default, JNA runs ldconfig.  It calls only functions of this process. */
 	"-Djna.platform.library.path=",
-	/* By default, Netty and gRPC load the authorities of the system, which the engine does not trust. */
+	/* By default, Netty loads the authorities of the system, which the engine does not trust. */
 	"-Djavax.net.ssl.trustStore=NONE",
 	/* Netty, which is relocated in Ratis. */
 	"-Dorg.apache.ratis.thirdparty.io.netty.recycler.maxCapacityPerThread=0",
 	"-Dorg.apache.ratis.thirdparty.io.netty.allocator.type=unpooled",
-	"-Dorg.apache.ratis.thirdparty.io.netty.eventLoopThreads=2",
 	/* By default, it records the callers of some allocations. */
 	"-Dorg.apache.ratis.thirdparty.io.netty.leakDetection.level=disabled",
 
@@ -133,8 +132,8 @@ static const char *const fixed[] = {
 	/* By default, the JVM starts programs through jspawnhelper, which fails after an update of Java. */
 	"-Djdk.lang.Process.launchMechanism=FORK", "-Djna.nosys=true",
 	"-Dslf4j.provider=org.pgraft.worker.ServerLogProvider", "-Dslf4j.internal.verbosity=WARN",
-	/* gRPC in Ratis deserializes exceptions from other members. */
-	"-Djdk.serialFilter=java.lang.*;java.util.*;java.io.*;org.apache.ratis.**;!*"};
+	/* No message contains serialized objects. */
+	"-Djdk.serialFilter=!*"};
 
 static List *
 add_all(List *options, const char *const *texts, int count)

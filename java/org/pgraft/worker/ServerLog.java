@@ -12,8 +12,8 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
  * level more severe than pgraft's own, because Ratis logs warnings whenever a member is down. Stack traces appear at
  * {@code debug} only.
  *
- * <p>A library may catch and log an error of the virtual machine and then no longer work. gRPC channels do. So such
- * errors are also passed to the handler for uncaught exceptions.
+ * <p>A library may catch and log an error of the virtual machine and then no longer work. So such errors are also
+ * passed to the handler for uncaught exceptions.
  *
  * <p>Thread-safe. There is one instance per process, because SLF4J loads its provider by name. Nothing is logged before
  * {@link #open}.

@@ -137,7 +137,7 @@ final class ArchitectureTest {
                 .check(PRODUCT);
     }
 
-    /** The libraries that Ratis contains under its own name, such as gRPC and Netty, are no part of Ratis. */
+    /** The libraries that Ratis contains under its own name, such as protobuf and Netty, are no part of Ratis. */
     @Test
     void when_a_class_uses_ratis_then_it_belongs_to_that_package() {
         noClasses()

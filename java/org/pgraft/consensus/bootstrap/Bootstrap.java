@@ -87,9 +87,4 @@ public final class Bootstrap {
             }
         }
     }
-
-    /** Closes the peer port if the handshake server is open. */
-    public void close() {
-        handshakeOnlyServer.close();
-    }
 }

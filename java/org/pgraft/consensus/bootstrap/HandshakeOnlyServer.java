@@ -1,7 +1,6 @@
 package org.pgraft.consensus.bootstrap;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
@@ -9,17 +8,10 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.pgraft.consensus.lease.RaftLeaseQuorum;
-import org.pgraft.consensus.peer.EventLoops;
-import org.pgraft.consensus.peer.MessageCheck;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
-import org.pgraft.consensus.peer.PeerServerLimits;
-import org.pgraft.consensus.peer.PeerService;
+import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.identity.PresentedDirectory;
 
@@ -27,33 +19,26 @@ import org.pgraft.node.identity.PresentedDirectory;
  * The server on the peer port while this node may not participate yet. It only responds to handshakes, so that nodes
  * that start together can verify each other. Ratis is not running, so this node neither votes nor appends entries.
  *
- * <p>One thread opens and closes it; gRPC's threads handle messages.
+ * <p>One thread opens and closes it; the threads of the peer port handle messages.
  */
-public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver, AutoCloseable {
-    private static final long CLOSE_SECONDS = 5;
-
+public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver {
     private final int self;
     private final UUID cluster;
-    private final InetSocketAddress address;
-    private final PeerServerLimits port;
+    private final PeerPort port;
     private final IdentityFiles identity;
     private final JoinVerifier joinVerifier;
     private final ExistingCluster existing;
     private final HandshakeServer handshakeServer;
-    private volatile EventLoopGroup threads;
-    private volatile Server server;
 
     public HandshakeOnlyServer(
             int self,
             UUID cluster,
-            InetSocketAddress address,
-            PeerServerLimits port,
+            PeerPort port,
             IdentityFiles identity,
             JoinVerifier joinVerifier,
             ExistingCluster existing) {
         this.self = self;
         this.cluster = cluster;
-        this.address = address;
         this.port = port;
         this.identity = identity;
         this.joinVerifier = joinVerifier;
@@ -62,14 +47,7 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver, A
     }
 
     void open() throws IOException {
-        threads = EventLoops.start("pgraft-handshake");
-        server = port.guard(NettyServerBuilder.forAddress(address))
-                .bossEventLoopGroup(threads)
-                .workerEventLoopGroup(threads)
-                .addService(PeerService.definition(new PeerMessageDecoder(cluster, this)))
-                .intercept(new MessageCheck(cluster, message -> Optional.empty(), port.connectionLimiter()::identified))
-                .build()
-                .start();
+        port.serve(new PeerMessageDecoder(cluster, this));
         existing.startedListening();
     }
 
@@ -102,7 +80,7 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver, A
     }
 
     @Override
-    public CompletionStage<Answer> execute(int from, ByteBuffer request) {
+    public CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos) {
         return CompletableFuture.completedFuture(Answer.of(Verdict.NOT_LEADER));
     }
 
@@ -112,21 +90,8 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver, A
         return Answer.of(Verdict.UNKNOWN);
     }
 
-    /** Closes the peer port. It can be opened again afterwards. */
-    @Override
-    public void close() {
-        if (threads == null) {
-            return;
-        }
-        if (server != null) {
-            port.connectionLimiter().closeUnidentified();
-            server.shutdownNow();
-            try {
-                server.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        }
-        threads.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
+    /** Further calls wait until this node participates. */
+    void close() {
+        port.pause();
     }
 }

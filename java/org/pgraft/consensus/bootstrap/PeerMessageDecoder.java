@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
-import org.pgraft.consensus.peer.PeerService;
+import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.node.identity.PresentedDirectory;
 import org.pgraft.node.proto.PeerProtos.HelloProto;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
@@ -22,12 +22,12 @@ import org.slf4j.LoggerFactory;
  * Decodes messages of other members and passes them to the receiver. It rejects messages of other clusters and
  * malformed messages.
  *
- * <p>Runs on gRPC's threads. Stateless, without locks.
+ * <p>Runs on the threads of the peer port. Stateless, without locks.
  */
-public final class PeerMessageDecoder implements PeerService.Handler {
+public final class PeerMessageDecoder implements PeerPort.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessageDecoder.class);
 
-    /** Handles the messages. The methods must not block, except that a handshake may write to disk. */
+    /** Handles the messages. The methods must not block, except to write to disk. */
     public interface Receiver {
         /** Called for a message that only members of a cluster with this cluster id send. */
         void contactedBy(int member);
@@ -53,7 +53,12 @@ public final class PeerMessageDecoder implements PeerService.Handler {
         CompletionStage<Answer> forwarded(int from, ByteBuffer batch);
 
         /** Carries out another node's request as the leader. */
-        CompletionStage<Answer> execute(int from, ByteBuffer request);
+        CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos);
+
+        /** Passes a message to the Raft group. */
+        default Answer raft(PeerMessage message) {
+            return Answer.refused("it is starting");
+        }
 
         /**
          * The ids of the members of the current configurations, encoded by {@code KnownPeers.encode}.
@@ -89,7 +94,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
     }
 
     @Override
-    public CompletionStage<byte[]> handle(byte[] request) {
+    public CompletionStage<byte[]> handle(byte[] request, long timeoutNanos) {
         try {
             final PeerMessage message = PeerMessage.decode(request);
             if (!message.cluster().equals(cluster)) {
@@ -98,7 +103,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
                                         + " both servers")
                         .encode());
             }
-            return answer(message).thenApply(Answer::encode);
+            return answer(message, timeoutNanos).thenApply(Answer::encode);
         } catch (PeerMessage.MalformedException | PgraftException e) {
             LOG.debug("received a malformed message on the peer port", e);
             return CompletableFuture.completedFuture(
@@ -124,7 +129,7 @@ public final class PeerMessageDecoder implements PeerService.Handler {
         return receiver.join(in.getNode(), in.getClusterId(), Messages.uuid(in.hasRemoved(), in.getRemoved()));
     }
 
-    private CompletionStage<Answer> answer(PeerMessage message) throws PgraftException {
+    private CompletionStage<Answer> answer(PeerMessage message, long timeoutNanos) throws PgraftException {
         final ByteBuffer body = message.body();
         if (message.kind() != PeerMessage.Kind.HELLO && message.kind() != PeerMessage.Kind.JOIN) {
             receiver.contactedBy(message.from());
@@ -134,11 +139,12 @@ public final class PeerMessageDecoder implements PeerService.Handler {
             case JOIN -> join(body);
             case LEASE -> CompletableFuture.completedFuture(receiver.confirmLease());
             case FORWARD -> receiver.forwarded(message.from(), body);
-            case EXECUTE -> receiver.execute(message.from(), body);
+            case EXECUTE -> receiver.execute(message.from(), body, timeoutNanos);
             case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
             case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
             case CATALOG -> receiver.catalog(message.from(), body);
             case CONFIG -> receiver.config(message.from(), body);
+            case VOTE, SNAPSHOT, START_ELECTION -> CompletableFuture.completedFuture(receiver.raft(message));
             case SLOW_DISK -> {
                 receiver.slowDisk(message.from());
                 yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));

@@ -32,8 +32,7 @@ public final class StartFailure {
             if (cause instanceof StoreFailedException || cause instanceof CorruptFileException) {
                 return new EngineException(cause.getMessage(), CORRUPTED, e);
             }
-            if (cause instanceof BindException
-                    || String.valueOf(cause.getMessage()).contains("Failed to bind")) {
+            if (cause instanceof BindException) {
                 final String reason = String.valueOf(innermost(e).getMessage());
                 if (reason.contains("Cannot assign requested address")) {
                     return new EngineException(

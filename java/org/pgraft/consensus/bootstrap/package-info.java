@@ -4,7 +4,7 @@
  * <p>A node opens neither log nor store before the other members have accepted its identity.
  *
  * <p>Threads: {@link org.pgraft.consensus.bootstrap.Bootstrap} runs once, on the thread that starts the engine.
- * Handshakes of others are answered on gRPC's threads.
+ * Handshakes of others are answered on the threads of the peer port.
  *
  * <p>Start reading at {@link org.pgraft.consensus.bootstrap.Bootstrap}, then
  * {@link org.pgraft.consensus.bootstrap.JoinVerifier}.

@@ -15,8 +15,8 @@ import org.pgraft.node.runtime.EngineStatus.Role;
 /**
  * This node's member of the Raft group. A node that does not belong to a cluster yet has a group that is not open.
  *
- * <p>Thread-safe. {@link #create} and {@link #reconnect} block. The other methods can wait for a moment while the
- * engine stops, except {@link #openTerm} and {@link #log}.
+ * <p>Thread-safe. {@link #create} blocks. The other methods can wait for a moment while the engine stops, except
+ * {@link #openTerm} and {@link #log}.
  */
 public interface RaftGroup {
     /** The id of a cluster's group. It is derived from the name of the cluster. */
@@ -128,12 +128,6 @@ public interface RaftGroup {
      * longer, which saves an election.
      */
     void expectRestarts(boolean expected);
-
-    /**
-     * Replaces the connection for vote requests to a member that is reachable again. Blocks until the old one is
-     * closed.
-     */
-    void reconnect(int member);
 
     /**
      * The thread that appends entries and exchanges log messages. Its tasks must not block, except while the group is

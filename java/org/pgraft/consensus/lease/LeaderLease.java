@@ -32,17 +32,17 @@ import org.slf4j.LoggerFactory;
  * leader needs the vote of one of these voters (Raft paper, section 5.2), and that vote is given after the
  * confirmation. So the later leader is elected after t0, and waits L(1 + ε) from then.
  *
- * <p><b>Lease requests</b> ask for the same confirmation by gRPC, and for the directory of the voter. The leader sends
- * one to each voter every 5 seconds. A voter that does not respond to log messages gets one at every interval, for
- * example while it installs a snapshot. Before the acquisition, all voters get one at every interval.
+ * <p><b>Lease requests</b> ask for the same confirmation in a call, and for the directory of the voter. The leader
+ * sends one to each voter every 5 seconds. A voter that does not respond to log messages gets one at every interval,
+ * for example while it installs a snapshot. Before the acquisition, all voters get one at every interval.
  *
  * <p><b>End.</b> The lease expires if it is not renewed. It is revoked immediately when this node loses leadership, the
  * fsync of the log stalls, the wall clock jumps relative to the boot clock, or the thread of the steps was suspended.
  *
  * <p>Threads: the event loop of the log runs the steps, so that a heartbeat wakes up no other thread. It also receives
- * the responses to log messages. Answers to lease requests arrive on gRPC's threads. {@link #lost} and {@link #ready}
- * are called on the threads of Ratis. The monitor guards all state and every call of the publisher. Nothing blocks
- * while it is held.
+ * the responses to log messages. Answers to lease requests arrive on the thread for calls. {@link #lost} and
+ * {@link #ready} are called on the threads of Ratis. The monitor guards all state and every call of the publisher.
+ * Nothing blocks while it is held.
  */
 public final class LeaderLease {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLease.class);

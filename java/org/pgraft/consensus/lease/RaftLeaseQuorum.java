@@ -116,7 +116,7 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
         statusTable.asked(node, clock.nanos());
         final byte[] request = new PeerMessage(PeerMessage.Kind.LEASE, cluster, self, ByteBuffer.allocate(0)).encode();
         return raft.addressOf(node)
-                .map(address -> clients.callOnStream(address, request, timeoutNanos)
+                .map(address -> clients.call(address, request, timeoutNanos)
                         .thenApply(bytes -> decodeAck(node, address, bytes)))
                 .orElseGet(() ->
                         CompletableFuture.failedFuture(new IllegalStateException("node " + node + " has no address")));
@@ -134,7 +134,7 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
                 }
                 // The node can have missed changes of the members, and would ask only former ones whether it may
                 // participate.
-                clients.callOnStream(address, KnownPeers.announcement(cluster, self, voters()), ANNOUNCEMENT_NANOS);
+                clients.call(address, KnownPeers.announcement(cluster, self, voters()), ANNOUNCEMENT_NANOS);
                 return LeaseAck.NONE;
             }
             final LeaseAckProto in = Messages.decode(answer.body(), LeaseAckProto.parser(), "lease confirmation");

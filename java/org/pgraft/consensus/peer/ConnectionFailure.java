@@ -1,23 +1,24 @@
 package org.pgraft.consensus.peer;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.pgraft.node.runtime.EngineThreads;
+import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.tls.TlsAlerts;
 
 /**
- * Explains why this node could not connect to another one, and what to do about it. When a connection attempt times
- * out, gRPC reports only the deadline, with the actual failures in its description. So this class searches the text for
- * known causes. For an unknown cause, the reason is gRPC's own text. Immutable.
+ * Explains why this node could not connect to another one, and what to do about it. Netty and the JDK report most
+ * causes only as text, so this class searches the messages of an exception and its causes. Immutable.
  *
  * @param reason a clause; "the server" is the node to which this one tried to connect
  * @param hint what to do, in full sentences
  */
 public record ConnectionFailure(String reason, String hint) {
+    static final String NO_RESPONSE = "the member did not respond in time";
+
     private static final String REFUSED = "pgraft does not listen there (connection refused)";
     private static final String CHECK_NETWORK =
             "Check that the machine runs, that its address is correct, and that no firewall blocks the peer port"
@@ -42,7 +43,7 @@ public record ConnectionFailure(String reason, String hint) {
 
     private static final List<Cause> CAUSES = List.of(
             new Cause(
-                    "deadline exceeded|DEADLINE_EXCEEDED|[Cc]onnection timed out|did not respond in time",
+                    "[Cc]onnection timed out|handshake timed out|" + NO_RESPONSE,
                     "the connection timed out",
                     CHECK_NETWORK),
             new Cause(
@@ -50,7 +51,7 @@ public record ConnectionFailure(String reason, String hint) {
                     "there is no route to the address",
                     CHECK_NETWORK),
             new Cause(
-                    "Unable to resolve host ([^\\s,\\]]+)",
+                    "UnknownHostException: (\\S+)",
                     "the host name \"%s\" cannot be resolved",
                     "Specify an IP address, or a host name that all members can resolve."),
             new Cause("Connection refused", REFUSED, Errors.RUN_DOCTOR),
@@ -60,8 +61,7 @@ public record ConnectionFailure(String reason, String hint) {
                     "Set pgraft.tls_enabled on the server as on the members, and install a certificate signed by their"
                             + " authority."),
             new Cause(
-                    "Network closed for unknown reason|First received frame was not SETTINGS|closed while performing"
-                            + " TLS negotiation|Connection reset|Broken pipe",
+                    "ClosedChannelException|Connection reset|Broken pipe",
                     "the server closed the connection",
                     CHECK_TLS),
             new Cause(
@@ -101,9 +101,9 @@ public record ConnectionFailure(String reason, String hint) {
 
     /** Explains the exception of a call. If its text contains several causes, the last one counts. */
     public static ConnectionFailure of(Throwable failure) {
-        final Throwable unwrapped = EngineThreads.cause(failure);
-        final Status status = Status.fromThrowable(unwrapped);
-        final String text = status + " " + unwrapped;
+        final String text = Throwables.getCausalChain(failure).stream()
+                .map(Throwable::toString)
+                .collect(Collectors.joining("\n"));
         ConnectionFailure last = null;
         int position = -1;
         for (Cause cause : CAUSES) {
@@ -118,10 +118,10 @@ public record ConnectionFailure(String reason, String hint) {
         if (last != null) {
             return last;
         }
-        final String description = Stream.of(status.getDescription(), unwrapped.getMessage())
-                .filter(candidate -> candidate != null && !candidate.isBlank())
-                .findFirst()
-                .orElse(unwrapped.getClass().getSimpleName());
+        final Throwable innermost = Throwables.getRootCause(failure);
+        final String description = Optional.ofNullable(innermost.getMessage())
+                .filter(message -> !message.isBlank())
+                .orElse(innermost.getClass().getSimpleName());
         return new ConnectionFailure(
                 "the connection failed: "
                         + description.strip().lines().findFirst().orElseThrow(),

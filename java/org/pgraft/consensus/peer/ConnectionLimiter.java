@@ -28,10 +28,9 @@ import org.slf4j.LoggerFactory;
  * At the limit, a new connection replaces an unidentified one, from the host that has most of them. So members can
  * connect even if other clients occupy the port.
  *
- * <p>This is a handler of the listening channel. It receives each accepted connection before gRPC does.
+ * <p>This is a handler of the listening channel. It receives each accepted connection first.
  *
- * <p>Thread-safe; runs on the threads of Netty and gRPC. The monitor guards the connections. Nothing blocks while it is
- * held.
+ * <p>Thread-safe; runs on the event loops. The monitor guards the connections. Nothing blocks while it is held.
  */
 @Sharable
 public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
@@ -79,7 +78,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
     /**
      * @param limits the limits
      * @param clock measures how long connections are unidentified
-     * @param addHandlers adds handlers to each connection, after the one that counts its bytes and before gRPC's
+     * @param addHandlers adds handlers to each connection, after the one that counts its bytes
      */
     public ConnectionLimiter(Limits limits, BootClock clock, Consumer<Channel> addHandlers) {
         this.limits = limits;
@@ -211,14 +210,6 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Closes all unidentified connections, because a server that shuts down waits for their requests. */
-    public synchronized void closeUnidentified() {
-        connectionsByAddress.values().stream()
-                .filter(connection -> !connection.member)
-                .toList()
-                .forEach(this::closeConnection);
-    }
-
     /** Number of open connections. */
     synchronized int connections() {
         return connectionsByAddress.size();
@@ -266,7 +257,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             reading.fireChannelRead(message);
         }
 
-        /** Closes the connection without a GOAWAY frame, for which gRPC would wait. */
+        /** Closes the connection without waiting for the client to read the last message of TLS. */
         void close() {
             onChannelThread(() -> {
                 if (context != null) {

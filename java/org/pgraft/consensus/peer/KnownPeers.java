@@ -12,7 +12,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
@@ -58,13 +57,9 @@ public final class KnownPeers {
     private final Supplier<Map<Integer, InetSocketAddress>> members;
     private final PeerClients clients;
     private final BootClock clock;
-    private final IntConsumer reachableAgain;
 
     /** When another member last named the node, or when it was last in this node's configuration. */
     private final Map<Integer, Long> named = new ConcurrentHashMap<>();
-
-    /** Members that have not responded since a request or an attempt to connect failed. */
-    private final Set<Integer> unreachable = ConcurrentHashMap.newKeySet();
 
     /** Number of requests of {@link #contactMembers} since each member has last responded. */
     private final Map<Integer, Integer> unanswered = new ConcurrentHashMap<>();
@@ -74,21 +69,18 @@ public final class KnownPeers {
     /**
      * @param members addresses of all members of the current configurations, including this node; empty if there is
      *     none
-     * @param reachableAgain receives a member that starts, or that responds after a failure; must not block
      */
     public KnownPeers(
             int self,
             UUID cluster,
             Supplier<Map<Integer, InetSocketAddress>> members,
             PeerClients clients,
-            BootClock clock,
-            IntConsumer reachableAgain) {
+            BootClock clock) {
         this.self = self;
         this.cluster = cluster;
         this.members = members;
         this.clients = clients;
         this.clock = clock;
-        this.reachableAgain = reachableAgain;
     }
 
     /** Whether the node is a member, as far as this node knows. */
@@ -133,9 +125,23 @@ public final class KnownPeers {
         askAll(known);
     }
 
-    /** Called when a node reports that it is starting. Earlier attempts to connect to it may have failed. */
+    /** Connects to all members, so that an election needs no TLS handshake first. Called regularly. */
+    public void keepConnected() {
+        members.get().forEach((id, address) -> {
+            if (id != self && !clients.connected(address)) {
+                // The member closes a connection on which it receives nothing.
+                clients.call(address, request(cluster, self), CALL_NANOS);
+            }
+        });
+    }
+
+    /**
+     * Called when a node reports that it is starting. If its machine has failed, the connection to it still seems to be
+     * open. The next message finds that out, and that should not be a vote request.
+     */
     public void starting(int node) {
-        reachableAgain.accept(node);
+        Optional.ofNullable(members.get().get(node))
+                .ifPresent(address -> clients.call(address, request(cluster, self), CALL_NANOS));
     }
 
     /** Resets the numbers of unanswered requests. Called while there is a leader, because no requests are sent then. */
@@ -159,9 +165,6 @@ public final class KnownPeers {
         final byte[] request = request(cluster, self);
         known.forEach((id, address) -> {
             if (id != self) {
-                if (clients.isUnreachable(address)) {
-                    unreachable.add(id);
-                }
                 clients.callWhenReachable(address, request, CALL_NANOS)
                         .whenComplete((bytes, failure) -> handleResponse(id, bytes, failure));
             }
@@ -198,7 +201,6 @@ public final class KnownPeers {
 
     private void handleResponse(int by, byte[] bytes, Throwable failure) {
         if (failure != null) {
-            unreachable.add(by);
             LOG.debug("member {} did not return the list of members: {}", by, failure.toString());
             return;
         }
@@ -206,9 +208,6 @@ public final class KnownPeers {
         try {
             final Answer answer = Answer.decode(bytes);
             if (answer.verdict() == Verdict.ANSWERED) {
-                if (unreachable.remove(by)) {
-                    reachableAgain.accept(by);
-                }
                 final long now = clock.nanos();
                 named.values().removeIf(since -> now - since >= ACCEPTED_NANOS);
                 decode(answer.body()).forEach(id -> named.put(id, now));

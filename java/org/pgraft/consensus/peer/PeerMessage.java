@@ -8,9 +8,9 @@ import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
 
 /**
- * The messages between members over {@link PeerService}. A request consists of version (1 byte), kind (1 byte), cluster
- * id (16 bytes), node id of the sender (4 bytes) and body. A response consists of version (1 byte), verdict (1 byte)
- * and body. Numbers are big-endian.
+ * The messages between members, except for the log. A request consists of version (1 byte), kind (1 byte), cluster id
+ * (16 bytes), node id of the sender (4 bytes) and body. A response consists of version (1 byte), verdict (1 byte) and
+ * body. Numbers are big-endian.
  *
  * <p>The header is fixed, so a node rejects messages of other clusters without decoding them, and does not copy
  * batches. {@code FORWARD} and {@code EXECUTE} carry the formats of {@code org.pgraft.node.protocol}.
@@ -49,7 +49,13 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         /** Asks the receiver to check a configuration, or for its settings; see {@code config.proto}. */
         CONFIG(9),
         /** Asks for a part of the new catalog of a major upgrade; see {@code failover.proto}. */
-        CATALOG(10);
+        CATALOG(10),
+        /** RequestVote in the Raft paper. This and the next two kinds contain the messages of Ratis. */
+        VOTE(11),
+        /** InstallSnapshot in the Raft paper. */
+        SNAPSHOT(12),
+        /** Asks the receiver to start an election, for a leadership transfer. */
+        START_ELECTION(13);
 
         private final byte code;
 

@@ -121,16 +121,10 @@ public final class LeaderClient {
                 local.execute(request.duplicate(), left).whenComplete(this::handleResponse);
                 return;
             }
-            log.call(PeerMessage.Kind.EXECUTE, this::copy, Math.min(left, policy.attemptNanos()))
+            log.execute(request.duplicate(), Math.min(left, policy.attemptNanos()))
                     .ifPresentOrElse(
                             response -> response.thenApply(LeaderClient::decode).whenComplete(this::handleResponse),
                             this::retry);
-        }
-
-        private ByteBuffer copy() {
-            final byte[] bytes = new byte[request.remaining()];
-            request.duplicate().get(bytes);
-            return ByteBuffer.wrap(bytes);
         }
 
         private void handleResponse(PeerMessage.Answer answer, Throwable failure) {

@@ -1,6 +1,5 @@
 package org.pgraft.consensus.proposal;
 
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -57,7 +56,7 @@ public final class LeaderLog implements ProposalQueue.Leader {
         if (lease.heldTerm(clock.nanos()) != 0) {
             return appendLocally(batch.encode(), attemptNanos);
         }
-        return call(PeerMessage.Kind.FORWARD, batch::encode, attemptNanos)
+        return call(clients.bulk(), PeerMessage.Kind.FORWARD, batch::encode, attemptNanos)
                 .map(response -> response.handle(LeaderLog::proposalResult))
                 .orElseGet(() -> CompletableFuture.completedFuture(ProposalResult.NOT_APPENDED));
     }
@@ -139,25 +138,20 @@ public final class LeaderLog implements ProposalQueue.Leader {
      *
      * @return the response; empty if there is no such leader
      */
-    Optional<CompletableFuture<byte[]>> call(PeerMessage.Kind kind, Supplier<ByteBuffer> body, long timeoutNanos) {
+    Optional<CompletableFuture<byte[]>> execute(ByteBuffer request, long timeoutNanos) {
+        // Reports renew the lease of the primary, so they do not wait behind the requests of sessions.
+        final boolean isReport = Requests.peek(request).orElse(null) == Op.Leader.STATUS_REPORT;
+        return call(isReport ? clients : clients.bulk(), PeerMessage.Kind.EXECUTE, () -> request, timeoutNanos);
+    }
+
+    private Optional<CompletableFuture<byte[]>> call(
+            PeerClients through, PeerMessage.Kind kind, Supplier<ByteBuffer> body, long timeoutNanos) {
         final int leader = raft.leader();
         return leader == 0 || leader == self
                 ? Optional.empty()
                 : raft.addressOf(leader)
-                        .filter(clients::connected)
-                        .map(address -> send(address, kind, body.get(), timeoutNanos));
-    }
-
-    /** Reports are regular, and there is one at a time. So they use the stream, which needs less CPU time. */
-    private CompletableFuture<byte[]> send(
-            InetSocketAddress leader, PeerMessage.Kind kind, ByteBuffer body, long timeoutNanos) {
-        final boolean isReport =
-                kind == PeerMessage.Kind.EXECUTE && Requests.peek(body).orElse(null) == Op.Leader.STATUS_REPORT;
-        final byte[] message = new PeerMessage(kind, cluster, self, body).encode();
-        return isReport
-                ? clients.callOnStream(leader, message, timeoutNanos)
-                        .copy()
-                        .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS)
-                : clients.call(leader, message, timeoutNanos);
+                        .filter(through::connected)
+                        .map(address -> through.call(
+                                address, new PeerMessage(kind, cluster, self, body.get()).encode(), timeoutNanos));
     }
 }

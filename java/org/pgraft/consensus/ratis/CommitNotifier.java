@@ -24,7 +24,7 @@ import org.pgraft.node.runtime.EngineTasks;
  * index itself without appending an entry, and checks new members under load.
  *
  * <p>Thread-safe, never blocks. {@link #committed} runs on the leader's apply thread, {@link #replied} on the event
- * loop of the log's transport, and {@link #awaited} on gRPC's threads.
+ * loop of the log's transport, and {@link #awaited} on the threads of the peer port.
  */
 public final class CommitNotifier {
     private static final long DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(5);

@@ -10,12 +10,6 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,9 +35,9 @@ import org.slf4j.LoggerFactory;
  * leader. If no leader contacts this node after the vote, Ratis closes the group, because the configuration of this
  * node does not list it. The engine then restarts ({@link #isAbandoned}).
  *
- * <p>Thread-safe. Runs on gRPC's handler threads.
+ * <p>Thread-safe. Runs on the threads of the peer port.
  */
-final class NewMemberVotes implements ServerInterceptor {
+final class NewMemberVotes {
     private static final Logger LOG = LoggerFactory.getLogger(NewMemberVotes.class);
 
     private final Supplier<Optional<RaftServer.Division>> group;
@@ -71,40 +65,15 @@ final class NewMemberVotes implements ServerInterceptor {
         return votedAsNonMember && group.get().isEmpty();
     }
 
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        return new SimpleForwardingServerCallListener<>(next.startCall(new CountedVote<>(call), headers)) {
-            @Override
-            public void onMessage(Q message) {
-                if (message instanceof RequestVoteRequestProto request) {
-                    group.get().filter(member -> member.getInfo().isListener()).ifPresent(member -> {
-                        votedAsNonMember = true;
-                        LearnerRole.allowVote(member);
-                    });
-                    group.get()
-                            .filter(NewMemberVotes::isNew)
-                            .ifPresent(member -> prepare(member, request.getServerRequest()));
-                }
-                super.onMessage(message);
-            }
-        };
-    }
-
-    /** Omits the end of the log from a vote. Then the candidate counts the vote, even if the log is empty. */
-    private static final class CountedVote<Q, R> extends SimpleForwardingServerCall<Q, R> {
-        CountedVote(ServerCall<Q, R> call) {
-            super(call);
-        }
-
-        @Override
-        @SuppressWarnings("unchecked")
-        public void sendMessage(R response) {
-            super.sendMessage(
-                    response instanceof RequestVoteReplyProto vote
-                            ? (R) vote.toBuilder().clearLastEntry().build()
-                            : response);
-        }
+    /** Asks Ratis for the vote of this node. */
+    RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
+        group.get().filter(member -> member.getInfo().isListener()).ifPresent(member -> {
+            votedAsNonMember = true;
+            LearnerRole.allowVote(member);
+        });
+        group.get().filter(NewMemberVotes::isNew).ifPresent(member -> prepare(member, request.getServerRequest()));
+        // Without the end of the log, the candidate counts the vote even if the log is empty.
+        return server.requestVote(request).toBuilder().clearLastEntry().build();
     }
 
     private static boolean isNew(RaftServer.Division member) {

@@ -252,16 +252,6 @@ final class RatisGroup implements RaftGroup {
         });
     }
 
-    /**
-     * Works around Ratis 3.3.0: gRPC waits longer after each failed connection attempt, for up to two minutes. Until
-     * then, vote requests fail at once. On the leader, {@code NettyLogAppender} ends this wait. Remove this method when
-     * {@code ReelectionTest} passes without it.
-     */
-    @Override
-    public void reconnect(int member) {
-        server.ratis().getServerRpc().handleException(RatisPeers.id(member), null, true);
-    }
-
     @Override
     public CompletableFuture<Void> create(List<Member> members) {
         return server.create(members);

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
@@ -32,14 +31,10 @@ public final class RatisProperties {
     public static final int CATCH_UP_GAP = 100;
 
     private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
-    private static final int SNAPSHOT_CHUNKS_IN_FLIGHT = 2;
-    private static final int SNAPSHOT_CHUNK_MILLIS = 2500;
-    private static final String APPENDER_RETRIES = "1ms,10, 250ms,1000000000";
     private static final int SEGMENT_BYTES = 4 << 20;
     private static final int PREALLOCATED_BYTES = 64 << 10;
     private static final int CACHED_BYTES = 4 << 20;
     private static final int QUEUE_BYTES = 8 << 20;
-    private static final int FLOW_CONTROL_BYTES = 1 << 20;
 
     /** Difference between the longest and the shortest election timeout, as a fraction of the shortest. */
     private static final double ELECTION_TIMEOUT_SPREAD = 0.3;
@@ -62,35 +57,18 @@ public final class RatisProperties {
      * Returns the properties of a server.
      *
      * @param storage directory of log and votes
-     * @param host address to listen on
-     * @param port port to listen on, 1 to 65535
      * @param electionTimeoutMillis minimum time without a leader before an election starts
      * @param keptEntries number of entries before a snapshot that stay in the log, for followers that lag a little
      */
-    public static RaftProperties of(Path storage, String host, int port, long electionTimeoutMillis, long keptEntries) {
+    public static RaftProperties of(Path storage, long electionTimeoutMillis, long keptEntries) {
         final RaftProperties properties = new RaftProperties();
         RaftConfigKeys.Rpc.setType(properties, new PgraftRpcType());
         RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
         RaftServerConfigKeys.setStorageFreeSpaceMin(properties, SizeInBytes.valueOf(0));
-        transport(properties, host, port);
         elections(properties, electionTimeoutMillis);
         log(properties, keptEntries);
         threads(properties);
         return properties;
-    }
-
-    private static void transport(RaftProperties properties, String host, int port) {
-        GrpcConfigKeys.Server.setHost(properties, host);
-        GrpcConfigKeys.Server.setPort(properties, port);
-        GrpcConfigKeys.setMessageSizeMax(properties, SizeInBytes.valueOf(Limits.MESSAGE_BYTES_MAX));
-        GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(FLOW_CONTROL_BYTES));
-        GrpcConfigKeys.Server.setHeartbeatChannel(properties, true);
-        // If a member disappears while it receives a snapshot, its appender blocks for the product of these two.
-        GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, SNAPSHOT_CHUNKS_IN_FLIGHT);
-        GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
-                properties, TimeDuration.valueOf(SNAPSHOT_CHUNK_MILLIS, TimeUnit.MILLISECONDS));
-        // By default, Ratis contacts an unreachable member only every 5 s.
-        RaftServerConfigKeys.Log.Appender.setRetryPolicy(properties, APPENDER_RETRIES);
     }
 
     private static void elections(RaftProperties properties, long timeoutMillis) {
@@ -102,7 +80,7 @@ public final class RatisProperties {
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, min);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, max);
-        // By default, a vote request fails after 3 s, however long the candidate would wait for a slow disk.
+        // By default, Ratis gives up a request after 3 s, which is too early for a slow disk.
         RaftServerConfigKeys.Rpc.setRequestTimeout(
                 properties, TimeDuration.valueOf(GrowingElectionTimeout.MILLIS_MAX, TimeUnit.MILLISECONDS));
         RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
@@ -153,8 +131,5 @@ public final class RatisProperties {
         RaftServerConfigKeys.ThreadPool.setClientSize(properties, 2);
         RaftServerConfigKeys.ThreadPool.setServerSize(properties, 4);
         RaftServerConfigKeys.ThreadPool.setProxySize(properties, 2);
-        GrpcConfigKeys.Server.setAsyncRequestThreadPoolSize(properties, 2);
-        GrpcConfigKeys.Server.setBossGroupSize(properties, 1);
-        GrpcConfigKeys.Server.setWorkerGroupSize(properties, 1);
     }
 }

@@ -2,6 +2,7 @@ package org.pgraft.consensus.ratis;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.SocketAddress;
 import java.nio.file.FileAlreadyExistsException;
 import java.util.List;
 import java.util.Optional;
@@ -9,12 +10,12 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiPredicate;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.LongUnaryOperator;
-import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -31,9 +32,9 @@ import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.group.RaftEvents;
 import org.pgraft.consensus.group.RaftGroup;
-import org.pgraft.consensus.peer.MessageCheck;
-import org.pgraft.consensus.peer.PeerServerLimits;
-import org.pgraft.consensus.peer.PeerService;
+import org.pgraft.consensus.peer.PeerClients;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.consensus.ratis.storage.DurableVotes;
 import org.pgraft.consensus.ratis.storage.LogSegments;
 import org.pgraft.consensus.ratis.storage.SnapshotFiles;
@@ -65,10 +66,9 @@ public final class RatisServer implements AutoCloseable {
     private static final long CLOSE_MILLIS = 2000;
 
     /**
-     * How this node communicates with the other members, apart from the messages of Ratis.
+     * How this node communicates with the other members.
      *
-     * @param port limits of the peer port
-     * @param handler responds to messages of pgraft
+     * @param handler responds to calls; it passes those for Ratis to {@link #answer}
      * @param members whether a node is a member
      * @param contacted receives the id of each node that sends messages of Ratis for this node, even if they are
      *     rejected
@@ -76,8 +76,9 @@ public final class RatisServer implements AutoCloseable {
      *     message of the leader arrived. Called on the {@link RaftGroup#logThread}
      */
     public record Peers(
-            PeerServerLimits port,
-            PeerService.Handler handler,
+            PeerPort port,
+            PeerClients clients,
+            PeerPort.Handler handler,
             IntPredicate members,
             IntConsumer contacted,
             LongUnaryOperator confirm) {}
@@ -125,6 +126,8 @@ public final class RatisServer implements AutoCloseable {
 
     private volatile RatisHealth health;
     private volatile RaftServer server;
+    private volatile RaftCallHandler calls;
+    private volatile PeerPort port;
 
     /** Cached, because {@code RaftServer.getDivision} takes a lock that is held while the server closes. */
     private volatile RaftServer.Division division;
@@ -169,6 +172,7 @@ public final class RatisServer implements AutoCloseable {
     public void start(RaftEvents receiver, Peers peers) throws IOException {
         disableExit();
         events = receiver;
+        port = peers.port();
         final DurableVotes votes = new DurableVotes(parts.sync(), parts.disk()::fsynced, receiver::failed);
         final NewMemberVotes newMemberVotes = new NewMemberVotes(this::division);
         final RatisStateMachine stateMachine = new RatisStateMachine(
@@ -191,19 +195,15 @@ public final class RatisServer implements AutoCloseable {
                 newMemberVotes,
                 new TermCheck(votes, group::currentTerm, parts.files().root()));
         RaftMetrics.observeFsync(memberId(), this::fsynced);
-        final RaftProperties properties = RatisProperties.of(
-                parts.files().raft(),
-                settings.listenHost(),
-                settings.port(),
-                settings.electionTimeoutMillis(),
-                settings.maxLogEntries());
+        final RaftProperties properties =
+                RatisProperties.of(parts.files().raft(), settings.electionTimeoutMillis(), settings.maxLogEntries());
         server = RaftServer.newBuilder()
                 .setServerId(RatisPeers.id(node))
                 .setGroup(parts.storage().exists() ? stored() : null)
                 .setStateMachine(stateMachine)
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setProperties(properties)
-                .setParameters(parameters(peers, votes, newMemberVotes))
+                .setParameters(PgraftRpcType.parameters(commitNotifier, transport, peers.clients(), settings.port()))
                 .build();
         final Optional<RaftServer.Division> member = find();
         if (member.isPresent()) {
@@ -218,6 +218,7 @@ public final class RatisServer implements AutoCloseable {
         transport.onDisconnect(
                 new LeaderProcess(this::division, elections.silenceMillis(), elections::leaderEnded)::disconnected);
         voterChanges.begun(group.configurations());
+        listen(peers, votes, newMemberVotes);
     }
 
     private void fsynced(long nanos) {
@@ -250,24 +251,23 @@ public final class RatisServer implements AutoCloseable {
         return org.apache.ratis.protocol.RaftGroup.valueOf(groupId, listed ? RatisPeers.peers(members) : List.of());
     }
 
-    private Parameters parameters(Peers peers, DurableVotes votes, NewMemberVotes newMemberVotes) {
-        final Parameters parameters = new Parameters();
+    private void listen(Peers peers, DurableVotes votes, NewMemberVotes newMemberVotes) throws IOException {
         final SenderCheck senders = new SenderCheck(node, groupId, peers.members(), peers.contacted());
-        final MessageCheck messages = new MessageCheck(
-                groupId.getUuid(), senders::rejection, peers.port().connectionLimiter()::identified);
-        PgraftRpcType.setCommitNotifier(parameters, commitNotifier);
-        PgraftRpcType.setLogTransport(parameters, transport);
-        parts.clientTls().ifPresent(dialing -> PgraftRpcType.setClientTls(parameters, dialing));
-        GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters,
-                (builder, types) -> peers.port()
-                        .guard(builder, accepted -> transport.accept(accepted, messages::accepts, peers.confirm()))
-                        .addService(PeerService.definition(peers.handler()))
-                        .intercept(votes)
-                        .intercept(newMemberVotes)
-                        .intercept(messages)
-                        .intercept(new AllowedServices()));
-        return parameters;
+        calls = new RaftCallHandler(transport.receiver(), senders, votes, newMemberVotes);
+        final BiPredicate<AppendEntriesRequestProto, SocketAddress> check = (message, from) -> {
+            final boolean accepted = senders.rejection(message).isEmpty();
+            if (accepted) {
+                port.identified(from);
+            }
+            return accepted;
+        };
+        port.receiveLog(accepted -> transport.accept(accepted, check, peers.confirm()));
+        port.serve(peers.handler());
+    }
+
+    /** Responds to a message of Ratis from another member, after the start. Blocks while Ratis writes to disk. */
+    public PeerMessage.Answer answer(PeerMessage message) {
+        return calls.answer(message);
     }
 
     private RaftGroupMemberId memberId() {
@@ -403,10 +403,12 @@ public final class RatisServer implements AutoCloseable {
     public void close() {
         final RaftServer started = server;
         if (started != null) {
-            // Does not wait until Netty's threads end, which takes seconds. Log and store are closed by then.
+            // Waits only until log and store are closed. The threads of Ratis can take longer to end.
             final boolean grouped = division().isPresent();
             EngineThreads.within(CLOSE_MILLIS, "pgraft-close", started::close, () -> !grouped || health.isClosed());
             RaftMetrics.forget(memberId());
+            // Before the connections for the log, see LeaderProcess.
+            port.close();
         }
         transport.close();
     }

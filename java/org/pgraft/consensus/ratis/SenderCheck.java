@@ -7,7 +7,6 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -26,7 +25,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  *
  * <p>The message itself names the sender. Without authentication, a forged sender is not detected.
  *
- * <p>Immutable. Called on the threads of gRPC and of the log's transport.
+ * <p>Immutable. Called on the threads of the peer port and of the log's transport.
  */
 final class SenderCheck {
     private final ByteString group;
@@ -89,9 +88,6 @@ final class SenderCheck {
         }
         if (message instanceof StartLeaderElectionRequestProto election) {
             return Optional.of(election.getServerRequest());
-        }
-        if (message instanceof ReadIndexRequestProto read) {
-            return Optional.of(read.getServerRequest());
         }
         return Optional.empty();
     }

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * {@code pgraft.identity} in PGDATA. The marker reveals that pgraft's directory was lost.
  *
  * <p>The thread that starts the engine uses it first. Later, Ratis' apply thread records changes of the members, and
- * gRPC's threads record handshakes. The monitor guards the identity, also while it is written.
+ * The threads of the peer port record handshakes. The monitor guards the identity, also while it is written.
  */
 public final class IdentityFiles {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityFiles.class);

@@ -9,13 +9,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2SecurityUtil;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ApplicationProtocolConfig;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import org.pgraft.node.settings.TlsMode;
 import org.pgraft.node.settings.TlsSettings;
 import org.pgraft.shared.os.ConfigException;
@@ -52,13 +54,8 @@ public final class Credentials {
                     .setVerification(AdvancedTlsX509TrustManager.Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
                     .setSslSocketAndEnginePeerVerifier(new AllowedNames(() -> allowedNames))
                     .build();
-            clientContext = mode.connectsWithTls()
-                    ? GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keyManager), SslProvider.JDK)
-                            .trustManager(trustManager)
-                            .protocols(PROTOCOLS)
-                            .sessionTimeout(SESSION_SECONDS)
-                            .build()
-                    : null;
+            clientContext =
+                    mode.connectsWithTls() ? build(SslContextBuilder.forClient().keyManager(keyManager)) : null;
         } catch (CertificateException | SSLException e) {
             throw unusable(e);
         }
@@ -100,16 +97,27 @@ public final class Credentials {
                                     "pgraft.tls_ca_file", settings.ca(), List.of(authorities), own.chain()))
                     .flatMap(Optional::stream)
                     .toList();
-            serverContext = GrpcSslContexts.configure(SslContextBuilder.forServer(keyManager), SslProvider.JDK)
-                    .trustManager(trustManager)
-                    .clientAuth(ClientAuth.REQUIRE)
-                    .protocols(PROTOCOLS)
-                    .sessionTimeout(SESSION_SECONDS)
-                    .build();
+            serverContext = build(SslContextBuilder.forServer(keyManager).clientAuth(ClientAuth.REQUIRE));
             accepted.trust(List.of(authorities));
         } catch (GeneralSecurityException | IOException e) {
             throw unusable(e);
         }
+    }
+
+    private SslContext build(SslContextBuilder builder) throws SSLException {
+        return builder.sslProvider(SslProvider.JDK)
+                .trustManager(trustManager)
+                .protocols(PROTOCOLS)
+                // Only those with forward secrecy and authenticated encryption.
+                .ciphers(Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
+                // Other services can have certificates of the same authority. They reject this name (RFC 7301).
+                .applicationProtocolConfig(new ApplicationProtocolConfig(
+                        ApplicationProtocolConfig.Protocol.ALPN,
+                        ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                        ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                        "pgraft"))
+                .sessionTimeout(SESSION_SECONDS)
+                .build();
     }
 
     private static ConfigException unusable(Exception cause) {

@@ -44,8 +44,9 @@ record CatalogPeers(int self, UUID cluster, RaftGroup raft, PeerClients clients,
                 CatalogRequestProto.newBuilder().setCutover(cutover).setOffset(offset));
         try {
             final byte[] message = new PeerMessage(PeerMessage.Kind.CATALOG, cluster, self, request).encode();
-            final Answer answer = Answer.decode(
-                    clients.callWhenReachable(address, message, TIMEOUT_NANOS).get());
+            final Answer answer = Answer.decode(clients.bulk()
+                    .callWhenReachable(address, message, TIMEOUT_NANOS)
+                    .get());
             if (answer.verdict() != Verdict.ANSWERED) {
                 throw new IOException(labels.of(node) + " does not have it");
             }

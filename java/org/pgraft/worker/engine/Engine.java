@@ -28,7 +28,7 @@ import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.membership.CredentialKeeper;
 import org.pgraft.consensus.peer.ConnectionLimiter;
 import org.pgraft.consensus.peer.PeerClients;
-import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.consensus.ratis.GroupFiles;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.ConfigKeeper;
@@ -37,7 +37,6 @@ import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.ServerHealth;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.protocol.Incarnations;
-import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.DiskError;
@@ -64,8 +63,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threads: the worker's threads call {@link #start} and {@link #stop} once each; both block. Any thread may call
  * {@link #submit}, {@link #status} and {@link #failure}; they never block. The engine has four threads: for timeouts,
- * for the leader lease, for slow reads, and for backups. All other threads belong to Ratis and gRPC. All are daemon
- * threads.
+ * for the leader lease, for slow reads, and for backups. All other threads belong to Ratis and the network. All are
+ * daemon threads.
  */
 public final class Engine {
     private static final Logger LOG = LoggerFactory.getLogger(Engine.class);
@@ -95,8 +94,6 @@ public final class Engine {
     /** Null until this node has claimed its data directory. */
     private volatile Run run;
 
-    private volatile Bootstrap bootstrap;
-
     /** Null until this node has permission to start. */
     private volatile Replica replica;
 
@@ -122,12 +119,14 @@ public final class Engine {
         this.network = new Network(
                 credentials,
                 new CredentialKeeper(settings, credentials),
-                new PeerServerLimits(new ConnectionLimiter(
-                        ConnectionLimiter.Limits.ofThisProcess(), host.clock(), new TlsAcceptor(credentials)::addTo)),
-                new PeerClients(
-                        Limits.MESSAGE_BYTES_MAX,
-                        credentials,
-                        address -> isOwn(address) ? settings.advertisedHost() : address.getHostString()),
+                new PeerPort(
+                        new InetSocketAddress(settings.listenHost(), settings.port()),
+                        cluster,
+                        new ConnectionLimiter(
+                                ConnectionLimiter.Limits.ofThisProcess(),
+                                host.clock(),
+                                new TlsAcceptor(credentials)::addTo)),
+                new PeerClients(credentials.clientContext()),
                 new ExistingCluster(settings, host.clock()));
         this.backups = new Backups(
                 settings.clusterId(),
@@ -183,16 +182,9 @@ public final class Engine {
                 new HandshakeClient(self, cluster, network.clients()),
                 network.existing());
         run = new Run(identity, storage, joinVerifier, previous, number);
-        bootstrap = new Bootstrap(
+        final Bootstrap bootstrap = new Bootstrap(
                 joinVerifier,
-                new HandshakeOnlyServer(
-                        self,
-                        cluster,
-                        new InetSocketAddress(settings.listenHost(), settings.port()),
-                        network.port(),
-                        identity,
-                        joinVerifier,
-                        network.existing()),
+                new HandshakeOnlyServer(self, cluster, network.port(), identity, joinVerifier, network.existing()),
                 threads.slow(),
                 this::startReplica,
                 this::fail);
@@ -444,10 +436,6 @@ public final class Engine {
         }
     }
 
-    private boolean isOwn(InetSocketAddress address) {
-        return address.getPort() == settings.port() && address.getHostString().equals(settings.ownHost());
-    }
-
     /**
      * Applies the settings that can change while the engine runs.
      *
@@ -491,10 +479,8 @@ public final class Engine {
             if (current != null) {
                 current.close(failure.get() == null);
             }
-            if (bootstrap != null) {
-                bootstrap.close();
-            }
         } finally {
+            network.port().close();
             network.clients().close();
             threads.shutdown();
             phase = Phase.STOPPED;

@@ -4,15 +4,13 @@ import java.util.concurrent.Executor;
 import org.pgraft.consensus.group.LogReader;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.group.RaftHealth;
-import org.pgraft.consensus.peer.EventLoops;
-import org.pgraft.consensus.peer.PortProbe;
 
 /** The health checks of a running engine, for the {@link Watchdog}. Stateless. */
 final class HealthChecks {
     private HealthChecks() {}
 
     /** Adds all checks. Called before the node participates. */
-    static void enter(Watchdog watch, RaftGroup raft, Executor routing, Executor leasing, PortProbe probe) {
+    static void enter(Watchdog watch, RaftGroup raft, Executor routing, Executor leasing, Network network) {
         final RaftHealth health = raft.health();
         watch.addTasks("the thread for timeouts and repeated requests hangs", routing);
         watch.addTasks("the thread for lease requests hangs", leasing);
@@ -24,7 +22,7 @@ final class HealthChecks {
                 () -> raft.log().map(LogReader::lastIndex).orElse(0L));
         watch.add("the log and the store were closed after an error", () -> !health.isClosedByError());
         watch.add("the log was closed because no leader has contacted this new member", () -> !health.isAbandoned());
-        watch.add("a thread that serves connections died", new EventLoops());
-        watch.add("the peer port does not respond", probe);
+        watch.addTasks("the peer port does not respond", network.port()::execute);
+        watch.addTasks("the thread for calls to other members hangs", network.clients()::execute);
     }
 }

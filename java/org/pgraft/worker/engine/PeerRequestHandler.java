@@ -8,9 +8,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
-import org.apache.ratis.thirdparty.io.grpc.Context;
-import org.apache.ratis.thirdparty.io.grpc.Deadline;
 import org.pgraft.consensus.bootstrap.ExistingCluster;
 import org.pgraft.consensus.bootstrap.HandshakeServer;
 import org.pgraft.consensus.bootstrap.PeerMessageDecoder;
@@ -19,9 +16,11 @@ import org.pgraft.consensus.lease.RaftLeaseQuorum;
 import org.pgraft.consensus.membership.CredentialExchange;
 import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.peer.SlowDisks;
+import org.pgraft.consensus.ratis.RatisServer;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.identity.KnownDirectory;
@@ -38,13 +37,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Responds to requests of other members.
  *
- * <p>Thread-safe; runs on gRPC's threads and does not block.
+ * <p>Thread-safe; runs on the threads of the peer port, and blocks only to write to disk.
  */
 final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(PeerRequestHandler.class);
-
-    /** The timeout of a request without a deadline. */
-    private static final long EXECUTE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final int self;
     private final String clusterId;
@@ -52,6 +48,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private final ExistingCluster existing;
     private final IdentityFiles identity;
     private final HandshakeServer handshakeServer;
+    private final RatisServer server;
     private final RaftGroup raft;
     private final CurrentStore store;
     private final KnownPeers knownPeers;
@@ -68,7 +65,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
 
     PeerRequestHandler(
             Replica.Parts parts,
-            RaftGroup raft,
+            RatisServer server,
             CurrentStore store,
             KnownPeers knownPeers,
             SlowDisks slowDisks,
@@ -84,7 +81,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         this.existing = parts.network().existing();
         this.identity = parts.run().identity();
         this.handshakeServer = new HandshakeServer(self, identity, parts.run().joinVerifier());
-        this.raft = raft;
+        this.server = server;
+        this.raft = server.group();
         this.store = store;
         this.knownPeers = knownPeers;
         this.slowDisks = slowDisks;
@@ -191,23 +189,22 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     }
 
     @Override
-    public CompletionStage<Answer> execute(int from, ByteBuffer request) {
+    public CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos) {
         if (!isMember(from)) {
             return answered(Answer.of(Verdict.NOT_LEADER));
         }
         final boolean isBarrier =
                 Requests.peek(request).filter(Op.Leader.BARRIER::equals).isPresent();
-        final CompletionStage<Answer> answer = leaderRequests.execute(request, remainingNanos());
+        final CompletionStage<Answer> answer = leaderRequests.execute(request, timeoutNanos);
         if (isBarrier) {
             raft.awaited(from);
         }
         return answer;
     }
 
-    /** How long the sender of the current gRPC call still waits, in nanoseconds. */
-    private static long remainingNanos() {
-        final Deadline deadline = Context.current().getDeadline();
-        return deadline == null ? EXECUTE_NANOS : Math.max(0, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+    @Override
+    public Answer raft(PeerMessage message) {
+        return server.answer(message);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package org.pgraft.worker.engine;
 
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -26,7 +25,6 @@ import org.pgraft.consensus.membership.NodeJoin;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerStatusTable;
-import org.pgraft.consensus.peer.PortProbe;
 import org.pgraft.consensus.peer.SlowDisks;
 import org.pgraft.consensus.proposal.LeaderClient;
 import org.pgraft.consensus.ratis.RatisServer;
@@ -44,7 +42,6 @@ import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DiskSpeed;
-import org.pgraft.shared.os.HostPort;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.files.StoreDirectory;
@@ -66,6 +63,7 @@ import org.slf4j.LoggerFactory;
 final class Replica {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
     private static final long TRANSFER_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
+    private static final long CONNECT_SECONDS = 2;
 
     /**
      * What the engine passes to the replica.
@@ -150,7 +148,7 @@ final class Replica {
 
         // the other members, and the leader
         final PeerStatusTable peerStatus = new PeerStatusTable();
-        knownPeers = new KnownPeers(self, cluster, raft::members, clients, clock, this::reconnectForVotes);
+        knownPeers = new KnownPeers(self, cluster, raft::members, clients, clock);
         slowDisks = new SlowDisks(self, cluster, disk, parts.files().root(), raft::members, clients, clock);
         final MemberView members =
                 new MemberView(self, raft, store::get, applied, peerStatus, clock, settings.electionTimeoutMillis());
@@ -242,7 +240,7 @@ final class Replica {
                 barrier);
         peerRequests = new PeerRequestHandler(
                 parts,
-                raft,
+                server,
                 store,
                 knownPeers,
                 slowDisks,
@@ -315,27 +313,14 @@ final class Replica {
                 events,
                 new RatisServer.Peers(
                         parts.network().port(),
+                        parts.network().clients(),
                         new PeerMessageDecoder(cluster, peerRequests),
                         knownPeers::include,
                         parts.network().existing()::contactedBy,
                         peerRequests::confirmTerm));
         parts.network().existing().startedListening();
         HealthChecks.enter(
-                watchdog,
-                raft,
-                parts.threads().routing(),
-                parts.threads().leasing(),
-                new PortProbe(this::connectToSelf, parts.host().clock()));
-    }
-
-    private CompletableFuture<byte[]> connectToSelf(long timeoutNanos) {
-        final PeerClients clients = parts.network().clients();
-        final InetSocketAddress own = HostPort.parse(HostPort.format(settings.ownHost(), settings.port()));
-        final byte[] request = KnownPeers.request(cluster, self);
-        // A lost connection does not mean that this node hangs, so wait for a new one.
-        return clients.connected(own)
-                ? clients.callOnStream(own, request, timeoutNanos)
-                : clients.callWhenReachable(own, request, timeoutNanos);
+                watchdog, raft, parts.threads().routing(), parts.threads().leasing(), parts.network());
     }
 
     /** Starts the periodic tasks. */
@@ -347,6 +332,7 @@ final class Replica {
                 .routing()
                 .scheduleWithFixedDelay(
                         this::contactWithoutLeader, contactMillis, contactMillis, TimeUnit.MILLISECONDS);
+        parts.threads().routing().scheduleWithFixedDelay(this::keepConnected, 0, CONNECT_SECONDS, TimeUnit.SECONDS);
         if (OpenPort.canMisleadOthers(settings)) {
             parts.threads().routing().scheduleWithFixedDelay(this::refuseCommands, 0, 1, TimeUnit.SECONDS);
         }
@@ -383,13 +369,10 @@ final class Replica {
         }
     }
 
-    /** The leader needs no help: its log appenders reconnect by themselves. */
-    private void reconnectForVotes(int member) {
-        parts.threads().slow().execute(() -> {
-            if (raft.leader() != self) {
-                raft.reconnect(member);
-            }
-        });
+    private void keepConnected() {
+        if (raft.isMember()) {
+            knownPeers.keepConnected();
+        }
     }
 
     /** See {@link Engine#submit}. */
@@ -466,7 +449,6 @@ final class Replica {
         failover.close();
         config.close();
         access.queue().close();
-        parts.network().port().connectionLimiter().closeUnidentified();
         server.close();
     }
 

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -119,7 +120,12 @@ final class Watchdog {
             if (watchedNanos >= nextAt) {
                 nextAt = watchedNanos + PROBE_NANOS;
                 open = true;
-                executor.execute(() -> open = false);
+                try {
+                    executor.execute(() -> open = false);
+                } catch (RejectedExecutionException e) {
+                    // An error has ended its thread.
+                    return false;
+                }
             }
             return true;
         }

@@ -1,22 +1,20 @@
 package org.pgraft.chaos;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.UnknownClient;
 
 /**
  * Requests a vote in the name of another member, with a log that is more up to date than any other. See RequestVote in
@@ -24,7 +22,6 @@ import org.pgraft.harness.TestNode;
  */
 final class Candidate {
     private static final int CONNECT_MILLIS = 2_000;
-    private static final long RESPONSE_SECONDS = 10;
 
     private final TestNode candidate;
     private final TestNode voter;
@@ -53,19 +50,13 @@ final class Candidate {
         }
     }
 
-    /** Sends one request. Throws an exception of gRPC if the node does not respond. */
-    Response requestVote(long term) throws InterruptedException {
-        ManagedChannel channel = NettyChannelBuilder.forAddress(
-                        voter.host().address(), voter.host().raftPort())
-                .usePlaintext()
-                .build();
-        try {
-            RequestVoteReplyProto reply = RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(RESPONSE_SECONDS, TimeUnit.SECONDS)
-                    .requestVote(request(term));
+    /** Sends one request. Throws an exception if the node does not respond. */
+    Response requestVote(long term) {
+        try (UnknownClient client = new UnknownClient(voter)) {
+            RequestVoteReplyProto reply = client.requestVote(request(term));
             return new Response(reply.getServerReply().getSuccess(), reply.getTerm());
-        } finally {
-            channel.shutdownNow().awaitTermination(RESPONSE_SECONDS, TimeUnit.SECONDS);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -1,30 +1,41 @@
 package org.pgraft.harness;
 
-import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.node.proto.PeerProtos.CallProto;
 
-/** A client at the peer port that is not a member. It sends raw bytes or HTTP/2 frames. Not thread-safe. */
+/** A client at the peer port that is not a member. It sends raw bytes or messages. Not thread-safe. */
 public final class UnknownClient implements AutoCloseable {
-    public static final int DATA = 0;
-    public static final int HEADERS = 1;
-    public static final int RST_STREAM = 3;
-    public static final int SETTINGS = 4;
-    public static final int PING = 6;
-    public static final int CONTINUATION = 9;
-    static final int END_HEADERS = 4;
-
-    private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] PREFACE = "pgraft1\n".getBytes(StandardCharsets.US_ASCII);
     private static final int TIMEOUT_MILLIS = 30_000;
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
 
     public UnknownClient(TestNode node) throws IOException {
-        socket.connect(new InetSocketAddress(node.host().address(), node.host().raftPort()), TIMEOUT_MILLIS);
+        this(node.host().address(), node.host().raftPort());
+    }
+
+    public UnknownClient(String host, int port) throws IOException {
+        this(new Socket());
+        socket.connect(new InetSocketAddress(host, port), TIMEOUT_MILLIS);
+    }
+
+    public UnknownClient(Socket socket) throws IOException {
+        this.socket = socket;
         socket.setSoTimeout(TIMEOUT_MILLIS);
     }
 
@@ -32,19 +43,52 @@ public final class UnknownClient implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    /** Sends the HTTP/2 connection preface. */
+    /** Sends the preface of a connection for calls. */
     public void sendPreface() throws IOException {
         send(PREFACE);
-        send(frame(SETTINGS, 0, 0));
     }
 
     public void sendHalfAPreface() throws IOException {
         send(java.util.Arrays.copyOf(PREFACE, PREFACE.length / 2));
     }
 
-    /** Starts a gRPC call. */
-    public void sendCall(String path, int stream) throws IOException {
-        send(frame(HEADERS, END_HEADERS, stream, callHeaders(path)));
+    /** Sends the preface, and waits for that of the other side. */
+    public void openCalls() throws IOException {
+        sendPreface();
+        new DataInputStream(socket.getInputStream()).readFully(new byte[PREFACE.length]);
+    }
+
+    /** Waits for the next message. */
+    public byte[] receive() throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        return in.readNBytes(in.readInt());
+    }
+
+    /** Sends a request after {@link #openCalls}, and waits for the response. */
+    public Answer call(byte[] request) throws IOException {
+        send(callFrame(request));
+        CallProto response = CallProto.parseFrom(receive());
+        try {
+            return Answer.decode(response.getMessage().toByteArray());
+        } catch (PeerMessage.MalformedException e) {
+            throw new IOException("the call has failed: " + response.getError(), e);
+        }
+    }
+
+    /** Requests a vote on a new connection. */
+    public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
+        openCalls();
+        RaftRpcRequestProto header = request.getServerRequest();
+        Answer answer = call(new PeerMessage(
+                        PeerMessage.Kind.VOTE,
+                        RaftGroupId.valueOf(header.getRaftGroupId().getId()).getUuid(),
+                        Integer.parseInt(header.getRequestorId().toStringUtf8()),
+                        ByteBuffer.wrap(request.toByteArray()))
+                .encode());
+        if (answer.verdict() != Verdict.ANSWERED) {
+            throw new IOException(answer.reason());
+        }
+        return RequestVoteReplyProto.parseFrom(answer.body());
     }
 
     /** Waits until the server closes the connection. Returns false after a timeout. */
@@ -68,41 +112,21 @@ public final class UnknownClient implements AutoCloseable {
         socket.close();
     }
 
-    /** Encodes an HTTP/2 frame (RFC 9113, section 4.1). */
-    public static byte[] frame(int type, int flags, int stream, byte... payload) {
-        ByteBuffer out = ByteBuffer.allocate(9 + payload.length);
-        out.put((byte) (payload.length >> 16)).putShort((short) payload.length);
-        out.put((byte) type).put((byte) flags).putInt(stream).put(payload);
-        return out.array();
+    /** Puts the length before a message. */
+    public static byte[] frame(byte[] message) {
+        return ByteBuffer.allocate(4 + message.length)
+                .putInt(message.length)
+                .put(message)
+                .array();
     }
 
-    /** Encodes the headers of a gRPC call in HPACK, without indexing (RFC 7541). */
-    public static byte[] callHeaders(String path) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        out.write(0x83); // :method POST
-        out.write(0x86); // :scheme http
-        out.write(0x04); // :path
-        text(out, path);
-        out.write(0x01); // :authority
-        text(out, "unknown");
-        header(out, "content-type", "application/grpc");
-        header(out, "te", "trailers");
-        return out.toByteArray();
-    }
-
-    public static void header(ByteArrayOutputStream out, String name, String value) {
-        out.write(0);
-        text(out, name);
-        text(out, value);
-    }
-
-    private static void text(ByteArrayOutputStream out, String text) {
-        byte[] bytes = text.getBytes(StandardCharsets.US_ASCII);
-        if (bytes.length > 126) {
-            throw new IllegalArgumentException("header longer than 126 bytes: " + text);
-        }
-        out.write(bytes.length);
-        out.writeBytes(bytes);
+    public static byte[] callFrame(byte[] request) {
+        return frame(CallProto.newBuilder()
+                .setId(1)
+                .setTimeoutNanos(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS))
+                .setMessage(ByteString.copyFrom(request))
+                .build()
+                .toByteArray());
     }
 
     public static byte[] random(Random random, int most) {

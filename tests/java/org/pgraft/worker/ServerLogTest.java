@@ -12,7 +12,7 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /** Errors that a library catches and logs. */
 final class ServerLogTest {
-    private static final String LIBRARY = "io.grpc.internal.ManagedChannelImpl";
+    private static final String LIBRARY = "io.netty.channel.AbstractChannel";
 
     private final List<Throwable> uncaught = new ArrayList<>();
     private final Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();

@@ -9,13 +9,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.pgraft.shared.os.DirectorySync;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,14 +27,11 @@ import org.slf4j.LoggerFactory;
  * {@link LastGoodCopy} keeps a copy of the file for {@code GroupFiles}. A term that was only in a lost file is
  * harmless, because no vote of this node in that term has counted.
  *
- * <p>Threads: {@link #interceptCall} runs on gRPC's handler threads, {@link #beforeActingAsLeader} on the threads of
- * Ratis. The monitor is held while the copy is written.
+ * <p>Threads: {@link #beforeResponse} runs on the threads of the peer port, {@link #beforeActingAsLeader} on the
+ * threads of Ratis. The monitor is held while the copy is written.
  */
-public final class DurableVotes implements ServerInterceptor {
+public final class DurableVotes {
     private static final Logger LOG = LoggerFactory.getLogger(DurableVotes.class);
-
-    /** Full gRPC name of the method that requests votes. */
-    static final String REQUEST_VOTE = "ratis.grpc.RaftServerProtocolService/requestVote";
 
     private final DirectorySync sync;
     private final LongConsumer fsynced;
@@ -122,53 +112,22 @@ public final class DurableVotes implements ServerInterceptor {
         fsynced.accept(System.nanoTime() - begin);
     }
 
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (!REQUEST_VOTE.equals(call.getMethodDescriptor().getFullMethodName())) {
-            return next.startCall(call, headers);
+    /**
+     * Makes the vote durable that Ratis has given in response to a request.
+     *
+     * @throws IOException if the vote may not be durable; the response must not be sent
+     */
+    public void beforeResponse(RequestVoteRequestProto request) throws IOException {
+        // A pre-vote promises nothing, so it need not wait for the disk.
+        if (request.getPreVote()) {
+            return;
         }
-        final SyncedResponse<Q, R> response = new SyncedResponse<>(call);
-        return new SimpleForwardingServerCallListener<>(next.startCall(response, headers)) {
-            @Override
-            public void onMessage(Q message) {
-                response.preVote = message instanceof RequestVoteRequestProto request && request.getPreVote();
-                super.onMessage(message);
-            }
-        };
-    }
-
-    private final class SyncedResponse<Q, R> extends SimpleForwardingServerCall<Q, R> {
-        private boolean withheld;
-
-        /** A pre-vote promises nothing, so it need not wait for the disk. */
-        private boolean preVote;
-
-        SyncedResponse(ServerCall<Q, R> call) {
-            super(call);
-        }
-
-        @Override
-        public void sendMessage(R response) {
-            try {
-                if (!preVote) {
-                    beforeActingAsLeader();
-                }
-            } catch (IOException e) {
-                LOG.error("could not make a vote durable; rejecting the vote request", e);
-                withheld = true;
-                failed.accept(e);
-                delegate().close(Status.INTERNAL.withDescription("vote not durable"), new Metadata());
-                return;
-            }
-            super.sendMessage(response);
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            if (!withheld) {
-                super.close(status, trailers);
-            }
+        try {
+            beforeActingAsLeader();
+        } catch (IOException e) {
+            LOG.error("could not make a vote durable; rejecting the vote request", e);
+            failed.accept(e);
+            throw e;
         }
     }
 }

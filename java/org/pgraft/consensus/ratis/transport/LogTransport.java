@@ -20,32 +20,21 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
-import org.apache.ratis.thirdparty.io.netty.bootstrap.Bootstrap;
-import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelPromise;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
-import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.MessageToByteEncoder;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufDecoder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.util.NettyUtils;
+import org.pgraft.consensus.peer.PeerChannels;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.HostNames;
 import org.pgraft.shared.os.HostPort;
 
 /**
- * The connections on which a leader sends its log to the followers, and they respond. Each message is a protobuf
- * message of Ratis after its length in four bytes. These messages are small and frequent, so that gRPC would add half
- * to the CPU time of a write. All other messages between members use gRPC, on the same port.
+ * The connections on which a leader sends its log to the followers, and they respond. The messages are those of Ratis.
+ * They are small and frequent, so one thread handles them, in order. All other messages are calls, on the same port.
  *
  * <p>The responses also renew the leader lease. Each one contains the term that the follower has when it responds, and
  * thereby confirms. Ratis may have created the response in an earlier term.
@@ -53,17 +42,8 @@ import org.pgraft.shared.os.HostPort;
  * <p>Thread-safe, never blocks. One event loop serves all connections.
  */
 public final class LogTransport implements AutoCloseable {
-    private static final int LENGTH_BYTES = 4;
-
     /** Maximum length of a response. */
     private static final int RESPONSE_BYTES_MAX = 1024;
-
-    private static final int CONNECT_TIMEOUT_MILLIS = 1000;
-
-    /** A leader whose machine fails does not close its connections. Keep-alive detects that. */
-    private static final int KEEP_ALIVE_SECONDS = 60;
-
-    private static final int KEEP_ALIVE_RETRY_SECONDS = 10;
 
     /**
      * Runs tasks that can block. In the common pool of the JVM, which can have a single thread, they could delay log
@@ -71,7 +51,7 @@ public final class LogTransport implements AutoCloseable {
      */
     static final Executor BLOCKING = EngineThreads.blocking("pgraft-log-task");
 
-    private final EventLoopGroup loop = NettyUtils.newEventLoopGroup("pgraft-log", 1, true);
+    private final EventLoopGroup loop = PeerChannels.eventLoop("pgraft-log");
     private final Optional<SslContext> clientTls;
     private final int requestBytesMax;
     private final BootClock clock;
@@ -119,6 +99,11 @@ public final class LogTransport implements AutoCloseable {
         server = receiver;
     }
 
+    /** The server of {@link #deliverTo}. It must also receive the snapshots. */
+    public RaftServer receiver() {
+        return server;
+    }
+
     /**
      * Moves a connection from a leader to the event loop of this object, and handles its messages there. So other
      * connections to this node do not wait when Ratis waits for the disk.
@@ -133,12 +118,13 @@ public final class LogTransport implements AutoCloseable {
             Channel accepted, BiPredicate<AppendEntriesRequestProto, SocketAddress> check, LongUnaryOperator confirm) {
         final ChannelPromise moved = accepted.newPromise();
         moved.addListener(registered -> {
-            addCodec(accepted, requestBytesMax, AppendEntriesRequestProto.getDefaultInstance());
-            accepted.pipeline().addLast(new LogRequestHandler(this, server, check, confirm));
+            PeerChannels.addCodec(
+                    accepted,
+                    requestBytesMax,
+                    AppendEntriesRequestProto.getDefaultInstance(),
+                    new LogRequestHandler(this, server, check, confirm));
             accepted.config().setAutoRead(true);
         });
-        accepted.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
-        accepted.config().setOption(EpollChannelOption.TCP_KEEPINTVL, KEEP_ALIVE_RETRY_SECONDS);
         accepted.config().setAutoRead(false);
         accepted.deregister().addListener(left -> loop.register(moved));
         return moved;
@@ -201,45 +187,16 @@ public final class LogTransport implements AutoCloseable {
      * @param handler receives the responses
      */
     ChannelFuture connect(InetSocketAddress address, ChannelHandler handler) {
-        return new Bootstrap()
-                .group(loop)
-                .channel(NettyUtils.getSocketChannelClass(loop))
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
-                .handler(new ChannelInitializer<Channel>() {
-                    @Override
-                    protected void initChannel(Channel channel) {
-                        clientTls.ifPresent(tls -> channel.pipeline()
-                                .addLast(tls.newHandler(channel.alloc(), address.getHostString(), address.getPort())));
-                        addCodec(channel, RESPONSE_BYTES_MAX, AppendEntriesReplyProto.getDefaultInstance());
-                        channel.pipeline().addLast(handler);
-                    }
-                })
-                .connect(address);
+        return PeerChannels.connect(
+                loop,
+                address,
+                clientTls,
+                channel -> PeerChannels.addCodec(
+                        channel, RESPONSE_BYTES_MAX, AppendEntriesReplyProto.getDefaultInstance(), handler));
     }
 
-    private static void addCodec(Channel channel, int receivedBytesMax, MessageLite received) {
-        channel.pipeline()
-                .addLast(
-                        new LengthFieldBasedFrameDecoder(receivedBytesMax, 0, LENGTH_BYTES, 0, LENGTH_BYTES),
-                        new ProtobufDecoder(received),
-                        new Encoder());
-    }
-
-    /** Writes a message after its length. Netty's encoders would need three buffers for that. */
-    private static final class Encoder extends MessageToByteEncoder<MessageLite> {
-        Encoder() {
-            super(MessageLite.class);
-        }
-
-        @Override
-        protected ByteBuf allocateBuffer(ChannelHandlerContext context, MessageLite message, boolean direct) {
-            return context.alloc().ioBuffer(LENGTH_BYTES + message.getSerializedSize());
-        }
-
-        @Override
-        protected void encode(ChannelHandlerContext context, MessageLite message, ByteBuf out) {
-            out.writeInt(message.getSerializedSize()).writeBytes(message.toByteArray());
-        }
+    Optional<SslContext> clientTls() {
+        return clientTls;
     }
 
     /** Closes all connections. */

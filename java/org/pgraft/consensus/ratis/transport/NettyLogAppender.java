@@ -8,7 +8,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +15,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -39,8 +37,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends the log to a follower. It does not wait for the response to a message before it sends the next one. When the
  * connection has failed, it connects again and continues after the last entry that the follower has confirmed.
- *
- * <p>It uses Ratis' own appender, which uses gRPC, to send a snapshot.
  *
  * <p>Threads: new entries are sent by the thread that appends them, so that no other thread has to wake up. The event
  * loop sends heartbeats for the leader lease, and receives the responses. The appender's own thread connects, and sends
@@ -99,10 +95,8 @@ public final class NettyLogAppender extends LogAppenderBase {
      */
     private boolean reachable = true;
 
-    /** Null while there is no connection, or the other appender is in use. */
+    /** Null while there is no connection, or a snapshot is sent. */
     private volatile Connection connection;
-
-    private volatile GrpcLogAppender grpc;
 
     public NettyLogAppender(
             RaftServer.Division server, LeaderState leader, FollowerInfo follower, LogTransport transport) {
@@ -127,40 +121,20 @@ public final class NettyLogAppender extends LogAppenderBase {
 
     @Override
     public boolean hasPendingDataRequests() {
-        final GrpcLogAppender substitute = grpc;
         final Connection current = connection;
-        return substitute != null
-                ? substitute.hasPendingDataRequests()
-                : current != null && !current.unanswered.isEmpty();
+        return current != null && !current.unanswered.isEmpty();
     }
 
     /** Also called by Ratis when there are new entries or the commit index has changed. */
     @Override
     public void notifyLogAppender() {
-        final GrpcLogAppender substitute = grpc;
-        if (substitute == null) {
-            send();
-        } else {
-            substitute.notifyLogAppender();
-        }
+        send();
     }
 
-    @Override
-    public void triggerHeartbeat() {
-        final GrpcLogAppender substitute = grpc;
-        if (substitute == null) {
-            super.triggerHeartbeat();
-        } else {
-            substitute.triggerHeartbeat();
-        }
-    }
-
-    /** Sends a heartbeat now, unless the other appender is in use. Never blocks. */
+    /** Sends a heartbeat now, unless a snapshot is sent. Never blocks. */
     void sendHeartbeat() {
-        if (grpc == null) {
-            heartbeatRequested = true;
-            send();
-        }
+        heartbeatRequested = true;
+        send();
     }
 
     /**
@@ -193,7 +167,7 @@ public final class NettyLogAppender extends LogAppenderBase {
                 connection = null;
                 opened.close();
             }
-            reachable &= opened.answered;
+            reachable = opened.answered;
             attempt = opened.answered ? 0 : attempt + 1;
             if (isRunning()) {
                 pauseMillis = opened.answered && !opened.failed ? 1 : Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
@@ -203,52 +177,18 @@ public final class NettyLogAppender extends LogAppenderBase {
     }
 
     /** Sends until the connection fails. */
-    private void use(Connection opened) {
+    private void use(Connection opened) throws InterruptedException {
         while (isRunning() && opened.isAlive()) {
-            if (shouldInstallSnapshot() != null) {
+            final SnapshotInfo snapshot = shouldInstallSnapshot();
+            if (snapshot != null) {
                 connection = null;
-                useGrpc();
+                SnapshotSender.send(this, snapshot, transport.clientTls());
                 opened.restart();
             } else {
                 connection = opened;
                 send();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()));
             }
-            if (!reachable && opened.answered) {
-                // After failed attempts, gRPC would not connect for up to two minutes, and the leadership could not be
-                // transferred.
-                CompletableFuture.runAsync(
-                        () -> getServerRpc().handleException(getFollowerId(), null, true), LogTransport.BLOCKING);
-                reachable = true;
-            }
-        }
-    }
-
-    /** Runs Ratis' own appender on this thread until the follower needs no snapshot. */
-    private void useGrpc() {
-        final GrpcLogAppender substitute = new GrpcLogAppender(getServer(), getLeaderState(), getFollower()) {
-            private volatile boolean finished;
-
-            /** Called before each message with entries. */
-            @Override
-            public SnapshotInfo shouldInstallSnapshot() {
-                final SnapshotInfo snapshot = super.shouldInstallSnapshot();
-                finished = snapshot == null;
-                return snapshot;
-            }
-
-            @Override
-            public boolean isRunning() {
-                return NettyLogAppender.this.isRunning() && !finished;
-            }
-        };
-        grpc = substitute;
-        try {
-            substitute.run();
-        } catch (IOException | RuntimeException e) {
-            LOG.info("{} failed", substitute, e);
-        } finally {
-            grpc = null;
         }
     }
 
@@ -462,11 +402,7 @@ public final class NettyLogAppender extends LogAppenderBase {
             final FollowerInfo follower = getFollower();
             final Unanswered request =
                     unanswered.remove(response.getServerReply().getCallId());
-            if (!answered) {
-                answered = true;
-                // It may have to reset the connection of gRPC, before a leadership transfer needs that.
-                wakeUpThread();
-            }
+            answered = true;
             respondedAt = System.nanoTime();
             follower.updateLastRpcResponseTime();
             switch (response.getResult()) {

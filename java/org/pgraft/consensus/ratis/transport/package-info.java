@@ -1,5 +1,5 @@
 /**
- * The transport of the log from the leader to the followers, over Netty. All other messages use gRPC.
+ * The transport of the log from the leader to the followers, and of the other messages of Ratis.
  *
  * <p>Threads: an event loop, one thread for each follower, and the threads that append entries.
  *

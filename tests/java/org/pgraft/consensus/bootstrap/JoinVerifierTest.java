@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +17,6 @@ import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.settings.TestSettings;
-import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.shared.os.DirectorySync;
 
 /** What operators see of a node that does not participate yet. */
@@ -50,10 +48,7 @@ class JoinVerifierTest {
                 1L << 20,
                 members,
                 node -> "n" + node,
-                new HandshakeClient(
-                        1,
-                        new UUID(0, 1),
-                        new PeerClients(1 << 20, TestAuthority.none(), InetSocketAddress::getHostString)),
+                new HandshakeClient(1, new UUID(0, 1), new PeerClients(Optional.empty())),
                 new ExistingCluster(
                         TestSettings.parse(
                                 List.of("pgdata=/nowhere", "data_dir=/nowhere.pgraft", "election_timeout=1000")),

@@ -22,10 +22,6 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLServerSocket;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +37,6 @@ import org.pgraft.node.settings.TlsSettings;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.HttpsCertificate;
 import org.pgraft.node.tls.TestAuthority;
-import org.pgraft.node.tls.TlsAcceptor;
 import org.pgraft.node.tls.TlsAlerts;
 
 /** Explanations of failed connections. The failures are real where a test can produce them. */
@@ -54,7 +49,6 @@ final class ConnectionFailureTest {
     private Path root;
 
     private final List<AutoCloseable> open = new ArrayList<>();
-    private final EventLoopGroup threads = EventLoops.start("connection-test");
     private TestAuthority authority;
     private TestAuthority otherAuthority;
     private Credentials leader;
@@ -71,7 +65,6 @@ final class ConnectionFailureTest {
         for (AutoCloseable closeable : open) {
             closeable.close();
         }
-        threads.shutdownGracefully(0, TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     @Test
@@ -185,9 +178,9 @@ final class ConnectionFailureTest {
                 unavailable("Received fatal alert: " + alert));
     }
 
-    /** Texts of gRPC for failures that this test cannot produce. */
+    /** Texts of failures that this test cannot produce. */
     @Test
-    void when_grpc_reports_a_network_problem_then_it_is_explained() {
+    void when_netty_reports_a_network_problem_then_it_is_explained() {
         assertFailure(
                 "there is no route to the address",
                 "firewall",
@@ -199,7 +192,7 @@ final class ConnectionFailureTest {
         assertFailure(
                 "the host name \"nowhere.invalid\" cannot be resolved",
                 "all members can resolve",
-                unavailable("Unable to resolve host nowhere.invalid"));
+                unavailable("java.net.UnknownHostException: nowhere.invalid"));
         assertFailure(
                 "the certificate of the server is not valid now (NotAfter: Fri Nov 27 10:00:00 UTC 2026)",
                 "clocks",
@@ -221,8 +214,7 @@ final class ConnectionFailureTest {
     }
 
     private static ConnectionFailure unavailable(String description) {
-        return ConnectionFailure.of(
-                Status.UNAVAILABLE.withDescription(description).asRuntimeException());
+        return ConnectionFailure.of(new IOException(description));
     }
 
     private static void assertFailure(String reason, String hint, ConnectionFailure failure) {
@@ -254,16 +246,15 @@ final class ConnectionFailureTest {
     }
 
     /** On a busy machine, the first attempt to connect can take longer than the timeout of the call. */
-    private ConnectionFailure connect(int port, Credentials credentials) throws InterruptedException {
+    private ConnectionFailure connect(int port, Credentials credentials) {
         final PeerClients clients = clients(credentials);
         final InetSocketAddress address = InetSocketAddress.createUnresolved(HOST, port);
-        assertFalse(clients.connected(address));
-        Await.until("a failed attempt to connect", () -> clients.isUnreachable(address));
+        assertThrows(ExecutionException.class, clients.call(address, new byte[0], Await.DEADLINE.toNanos())::get);
         return call(port, clients);
     }
 
     private PeerClients clients(Credentials credentials) {
-        final PeerClients clients = new PeerClients(1 << 20, credentials, address -> HOST);
+        final PeerClients clients = new PeerClients(credentials.clientContext());
         open.add(clients);
         return clients;
     }
@@ -278,16 +269,8 @@ final class ConnectionFailureTest {
     }
 
     private int listen(Credentials credentials) throws IOException {
-        final ConnectionLimiter limiter = new ConnectionLimiter(
-                ConnectionLimiter.Limits.ofThisProcess(), System::nanoTime, new TlsAcceptor(credentials)::addTo);
-        final Server server = new PeerServerLimits(limiter)
-                .guard(NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getByName(HOST), 0)))
-                .bossEventLoopGroup(threads)
-                .workerEventLoopGroup(threads)
-                .addService(PeerService.definition(request -> CompletableFuture.completedFuture(new byte[1])))
-                .build()
-                .start();
-        open.add(server::shutdownNow);
-        return server.getPort();
+        final TestPort server = TestPort.open(Ports.take(), credentials, TestPort.ECHO);
+        open.add(server);
+        return server.number();
     }
 }

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -14,28 +13,24 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.RaftGroup;
-import org.pgraft.node.tls.TestAuthority;
+import org.pgraft.harness.Ports;
+import org.pgraft.harness.UnknownClient;
 import org.pgraft.worker.engine.TestEngine;
 
-/** Limits of unidentified connections on a port with a gRPC server. */
+/** Limits of unidentified connections on the peer port. */
 class ConnectionLimiterTest {
     private static final UUID CLUSTER = RaftGroup.idOf("pgraft");
     private static final int TIMEOUT_MILLIS = 30_000;
     private static final long LONG = TimeUnit.MINUTES.toMillis(10);
     private static final long MANY = 1 << 30;
 
-    private final EventLoopGroup threads = EventLoops.start("test");
     private final List<Socket> sockets = new ArrayList<>();
-    private final PeerClients clients =
-            new PeerClients(1 << 20, TestAuthority.none(), InetSocketAddress::getHostString);
+    private final PeerClients clients = new PeerClients(Optional.empty());
     private ConnectionLimiter connectionLimiter;
-    private Server server;
+    private TestPort server;
 
     @AfterEach
     void close() throws Exception {
@@ -43,8 +38,7 @@ class ConnectionLimiterTest {
         for (Socket socket : sockets) {
             socket.close();
         }
-        server.shutdownNow().awaitTermination();
-        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        server.close();
     }
 
     @Test
@@ -104,19 +98,13 @@ class ConnectionLimiterTest {
     }
 
     private InetSocketAddress address() {
-        return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
+        return server.address();
     }
 
     private void listen(ConnectionLimiter.Limits limits) throws IOException {
         connectionLimiter = new ConnectionLimiter(limits, System::nanoTime, channel -> {});
-        server = new PeerServerLimits(connectionLimiter)
-                .guard(NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)))
-                .bossEventLoopGroup(threads)
-                .workerEventLoopGroup(threads)
-                .addService(PeerService.definition(request -> CompletableFuture.completedFuture(new byte[1])))
-                .intercept(new MessageCheck(CLUSTER, message -> Optional.empty(), connectionLimiter::identified))
-                .build()
-                .start();
+        server = TestPort.open(
+                Ports.take(), connectionLimiter, (request, timeout) -> CompletableFuture.completedFuture(new byte[1]));
     }
 
     private Socket connect() throws IOException {
@@ -127,21 +115,11 @@ class ConnectionLimiterTest {
         return socket;
     }
 
-    /** Sends the preface of HTTP/2 and frames of an unknown type, which the server ignores. */
+    /** Sends the beginning of a large message. */
     private static void sendPart(Socket socket, int bytes) throws IOException {
-        final ByteBuffer out = ByteBuffer.allocate(bytes);
-        out.put("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(java.nio.charset.StandardCharsets.US_ASCII));
-        out.put(new byte[] {0, 0, 0, 4, 0, 0, 0, 0, 0});
-        while (out.remaining() >= 9) {
-            final int length = Math.min(8000, out.remaining() - 9);
-            out.put((byte) (length >> 16))
-                    .putShort((short) length)
-                    .put((byte) 0x77)
-                    .put((byte) 0)
-                    .putInt(0);
-            out.position(out.position() + length);
-        }
-        socket.getOutputStream().write(out.array());
+        final UnknownClient client = new UnknownClient(socket);
+        client.sendPreface();
+        client.send(ByteBuffer.allocate(bytes).putInt(1 << 20).array());
     }
 
     private static void assertClosed(Socket socket) {

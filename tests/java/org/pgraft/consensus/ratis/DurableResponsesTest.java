@@ -8,10 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -20,9 +18,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -32,22 +27,15 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChu
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.Test;
-import org.pgraft.consensus.peer.ConnectionLimiter;
-import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.consensus.ratis.transport.LogTransport;
-import org.pgraft.harness.Ports;
 import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.runtime.Fake;
 
@@ -65,15 +53,14 @@ final class DurableResponsesTest {
     private volatile boolean closed;
 
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesReplyProto response) throws IOException {
-        return DurableResponses.of(server(response, new RaftProperties())).appendEntriesAsync(MESSAGE);
+        return DurableResponses.of(server(response)).appendEntriesAsync(MESSAGE);
     }
 
-    private RaftServer server(AppendEntriesReplyProto response, RaftProperties properties) {
-        return server(() -> CompletableFuture.completedFuture(response), properties);
+    private RaftServer server(AppendEntriesReplyProto response) {
+        return server(() -> CompletableFuture.completedFuture(response));
     }
 
-    private RaftServer server(
-            Supplier<CompletableFuture<AppendEntriesReplyProto>> responses, RaftProperties properties) {
+    private RaftServer server(Supplier<CompletableFuture<AppendEntriesReplyProto>> responses) {
         RaftLog log = Fake.of(RaftLog.class, (method, arguments) -> switch (method) {
             case "getFlushIndex" -> flushIndex;
             case "getNextIndex" -> 8L;
@@ -86,8 +73,6 @@ final class DurableResponsesTest {
         RaftServer.Division member =
                 Fake.of(RaftServer.Division.class, (method, arguments) -> method.equals("getInfo") ? info : log);
         return Fake.of(RaftServer.class, (method, arguments) -> switch (method) {
-            case "getId" -> RatisPeers.id(1);
-            case "getProperties" -> properties;
             case "appendEntriesAsync" -> responses.get();
             case "installSnapshot" -> InstallSnapshotReplyProto.getDefaultInstance();
             default -> {
@@ -118,11 +103,19 @@ final class DurableResponsesTest {
 
     @Test
     void when_a_leader_sends_entries_over_the_network_then_the_response_waits_too() throws Exception {
-        int port = Ports.take();
-        try (RaftServerRpc follower = follower(port);
+        try (TestPort follower = TestPort.open(TestPort.ECHO);
+                LogTransport transport = new LogTransport(
+                        Optional.empty(),
+                        Limits.MESSAGE_BYTES_MAX,
+                        System::nanoTime,
+                        (member, term, connected, sent) -> {});
                 Socket leader = new Socket()) {
-            follower.start();
-            leader.connect(new InetSocketAddress("127.0.0.1", port));
+            ServerFactory.cast(new PgraftRpcType()
+                            .newFactory(PgraftRpcType.parameters(null, transport, null, follower.number())))
+                    .newRaftServerRpc(server(response(AppendResult.SUCCESS, 7)));
+            follower.port()
+                    .receiveLog(accepted -> transport.accept(accepted, (message, address) -> true, received -> 1));
+            leader.connect(follower.address());
             flushIndex = 6;
             DataOutputStream out = new DataOutputStream(leader.getOutputStream());
             out.writeInt(MESSAGE.getSerializedSize());
@@ -140,56 +133,6 @@ final class DurableResponsesTest {
     }
 
     @Test
-    void when_a_leader_with_the_older_version_sends_entries_by_g_rpc_then_the_response_waits_too() throws Exception {
-        int port = Ports.take();
-        CompletableFuture<AppendEntriesReplyProto> received = new CompletableFuture<>();
-        ManagedChannel leader =
-                NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-        try (RaftServerRpc follower = follower(port)) {
-            follower.start();
-            flushIndex = 6;
-            RaftServerProtocolServiceGrpc.newStub(leader)
-                    .appendEntries(new StreamObserver<>() {
-                        @Override
-                        public void onNext(AppendEntriesReplyProto response) {
-                            received.complete(response);
-                        }
-
-                        @Override
-                        public void onError(Throwable failure) {
-                            received.completeExceptionally(failure);
-                        }
-
-                        @Override
-                        public void onCompleted() {}
-                    })
-                    .onNext(MESSAGE);
-            assertThrows(TimeoutException.class, () -> received.get(1, TimeUnit.SECONDS));
-            flushIndex = 7;
-            assertEquals(7, received.get().getMatchIndex());
-        } finally {
-            leader.shutdownNow();
-        }
-    }
-
-    /** The peer port of a follower. */
-    private RaftServerRpc follower(int port) throws IOException {
-        Parameters parameters = new Parameters();
-        LogTransport transport = new LogTransport(
-                Optional.empty(), Limits.MESSAGE_BYTES_MAX, System::nanoTime, (member, term, connected, sent) -> {});
-        PgraftRpcType.setLogTransport(parameters, transport);
-        PeerServerLimits limits = new PeerServerLimits(
-                new ConnectionLimiter(ConnectionLimiter.Limits.ofThisProcess(), System::nanoTime, connection -> {}));
-        GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters,
-                (builder, types) -> limits.guard(
-                        builder, accepted -> transport.accept(accepted, (message, address) -> true, received -> 1)));
-        RaftProperties properties = RatisProperties.of(Path.of("unused"), "127.0.0.1", port, 1000, 1000);
-        return ServerFactory.cast(new PgraftRpcType().newFactory(parameters))
-                .newRaftServerRpc(server(response(AppendResult.SUCCESS, 7), properties));
-    }
-
-    @Test
     void when_a_response_confirms_nothing_then_it_does_not_wait() throws Exception {
         flushIndex = 6;
         for (AppendEntriesReplyProto response : new AppendEntriesReplyProto[] {
@@ -204,9 +147,8 @@ final class DurableResponsesTest {
     void when_there_is_a_new_term_before_the_entries_are_in_the_log_then_they_are_not_confirmed() throws Exception {
         flushIndex = 7;
         CompletableFuture<AppendEntriesReplyProto> appended = new CompletableFuture<>();
-        CompletableFuture<AppendEntriesReplyProto> sent = DurableResponses.of(
-                        server(() -> appended, new RaftProperties()))
-                .appendEntriesAsync(MESSAGE);
+        CompletableFuture<AppendEntriesReplyProto> sent =
+                DurableResponses.of(server(() -> appended)).appendEntriesAsync(MESSAGE);
         currentTerm = 1;
         appended.complete(response(AppendResult.SUCCESS, 7));
         assertEquals(AppendResult.NOT_LEADER, sent.get().getResult());
@@ -236,7 +178,7 @@ final class DurableResponsesTest {
                 List.of(firstCopy, CompletableFuture.completedFuture(confirmed)).iterator();
         flushIndex = 7;
         lastTerm = 1;
-        RaftServer follower = DurableResponses.of(server(ratis::next, new RaftProperties()));
+        RaftServer follower = DurableResponses.of(server(ratis::next));
         AppendEntriesRequestProto message = MESSAGE.toBuilder()
                 .addEntries(LogEntryProto.newBuilder().setTerm(2).setIndex(7))
                 .build();
@@ -262,7 +204,7 @@ final class DurableResponsesTest {
                 .iterator();
         flushIndex = 7;
         lastTerm = 1;
-        RaftServer follower = DurableResponses.of(server(ratis::next, new RaftProperties()));
+        RaftServer follower = DurableResponses.of(server(ratis::next));
         follower.appendEntriesAsync(MESSAGE.toBuilder()
                 .addEntries(LogEntryProto.newBuilder().setTerm(2).setIndex(7))
                 .build());

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
@@ -14,21 +14,16 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.harness.UnknownClient;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
-import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.protocol.Messages;
-import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.worker.engine.EngineFixture;
 import org.pgraft.worker.engine.TestEngine;
 
@@ -62,8 +57,7 @@ final class EarlierLeaderTest extends EngineFixture {
     private static void appendToEmptyLog(int[] ports) throws Exception {
         final UUID cluster = RaftGroup.idOf("pgraft");
         final InetSocketAddress address = new InetSocketAddress("127.0.0.1", ports[1]);
-        try (PeerClients clients =
-                new PeerClients(Limits.MESSAGE_BYTES_MAX, TestAuthority.none(), InetSocketAddress::getHostString)) {
+        try (PeerClients clients = new PeerClients(Optional.empty())) {
             final ByteBuffer body =
                     Messages.encode(JoinProto.newBuilder().setNode(2).setClusterId("pgraft"));
             final byte[] join = new PeerMessage(PeerMessage.Kind.JOIN, cluster, 1, body).encode();
@@ -73,50 +67,27 @@ final class EarlierLeaderTest extends EngineFixture {
                                     .join())
                             .verdict());
         }
-        final ManagedChannel channel = NettyChannelBuilder.forAddress(address.getHostString(), address.getPort())
-                .usePlaintext()
-                .build();
-        try {
-            final Answer answer = new Answer();
-            RaftServerProtocolServiceGrpc.newStub(channel)
-                    .appendEntries(answer)
-                    .onNext(AppendEntriesRequestProto.newBuilder()
-                            .setServerRequest(RaftRpcRequestProto.newBuilder()
-                                    .setRequestorId(ByteString.copyFromUtf8("1"))
-                                    .setReplyId(ByteString.copyFromUtf8("2"))
-                                    .setRaftGroupId(RaftGroupIdProto.newBuilder()
-                                            .setId(RaftGroupId.valueOf(cluster).toByteString())))
-                            .setLeaderTerm(EARLIER_TERM)
-                            .setLeaderCommit(-1)
-                            .setInitializing(true)
-                            .addEntries(LogEntryProto.newBuilder()
-                                    .setTerm(EARLIER_TERM)
-                                    .setIndex(0)
-                                    .setConfigurationEntry(RaftConfigurationProto.newBuilder()
-                                            .addPeers(RatisPeers.peer(1, "127.0.0.1:" + ports[0])
-                                                    .getRaftPeerProto())))
-                            .build());
+        try (UnknownClient leader = new UnknownClient(address.getHostString(), address.getPort())) {
+            final AppendEntriesRequestProto request = AppendEntriesRequestProto.newBuilder()
+                    .setServerRequest(RaftRpcRequestProto.newBuilder()
+                            .setRequestorId(ByteString.copyFromUtf8("1"))
+                            .setReplyId(ByteString.copyFromUtf8("2"))
+                            .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                                    .setId(RaftGroupId.valueOf(cluster).toByteString())))
+                    .setLeaderTerm(EARLIER_TERM)
+                    .setLeaderCommit(-1)
+                    .setInitializing(true)
+                    .addEntries(LogEntryProto.newBuilder()
+                            .setTerm(EARLIER_TERM)
+                            .setIndex(0)
+                            .setConfigurationEntry(RaftConfigurationProto.newBuilder()
+                                    .addPeers(RatisPeers.peer(1, "127.0.0.1:" + ports[0])
+                                            .getRaftPeerProto())))
+                    .build();
+            leader.send(UnknownClient.frame(request.toByteArray()));
             assertEquals(
-                    AppendResult.SUCCESS, answer.first.get(20, TimeUnit.SECONDS).getResult());
-        } finally {
-            channel.shutdownNow();
+                    AppendResult.SUCCESS,
+                    AppendEntriesReplyProto.parseFrom(leader.receive()).getResult());
         }
-    }
-
-    private static final class Answer implements StreamObserver<AppendEntriesReplyProto> {
-        private final CompletableFuture<AppendEntriesReplyProto> first = new CompletableFuture<>();
-
-        @Override
-        public void onNext(AppendEntriesReplyProto reply) {
-            first.complete(reply);
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            first.completeExceptionally(failure);
-        }
-
-        @Override
-        public void onCompleted() {}
     }
 }

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.ratis.transport.LogTransport;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Ports;
@@ -53,6 +54,7 @@ final class ElectionTimerTest {
     private Path directory;
 
     private final ManualScheduler scheduler = new ManualScheduler();
+    private final PeerClients clients = new PeerClients(Optional.empty());
     private RaftServer server;
     private ElectionTimer timer;
     private RaftGroupId group;
@@ -61,20 +63,20 @@ final class ElectionTimerTest {
 
     private void follow(long electionTimeoutMillis, LogEntryProto... entries) throws Exception {
         final int port = Ports.take();
-        final RaftProperties properties = RatisProperties.of(directory, "127.0.0.1", port, electionTimeoutMillis, 1000);
+        final RaftProperties properties = RatisProperties.of(directory, electionTimeoutMillis, 1000);
         timeoutNanosMax = RaftServerConfigKeys.Rpc.timeoutMax(properties).toLong(TimeUnit.NANOSECONDS);
         // Ratis uses these until there is a leader.
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, TimeDuration.valueOf(1, TimeUnit.DAYS));
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, TimeDuration.valueOf(1, TimeUnit.DAYS));
-        final Parameters parameters = new Parameters();
-        PgraftRpcType.setCommitNotifier(parameters, new CommitNotifier(scheduler));
-        PgraftRpcType.setLogTransport(
-                parameters,
+        final Parameters parameters = PgraftRpcType.parameters(
+                new CommitNotifier(scheduler),
                 new LogTransport(
                         Optional.empty(),
                         Limits.MESSAGE_BYTES_MAX,
                         System::nanoTime,
-                        (member, term, connected, sent) -> {}));
+                        (member, term, connected, sent) -> {}),
+                clients,
+                port);
         group = RaftGroupId.randomId();
         final RaftPeer self = RatisPeers.peer(1, "127.0.0.1:" + port);
         server = RaftServer.newBuilder()
@@ -110,6 +112,7 @@ final class ElectionTimerTest {
         if (server != null) {
             server.close();
         }
+        clients.close();
     }
 
     private RaftServer.Division follower() {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.consensus.peer.EventLoops;
+import org.pgraft.consensus.peer.PeerChannels;
 import org.pgraft.node.settings.TlsMode;
 
 /** Rejected connections are logged with the reason. Clients that just close the connection are not. */
@@ -44,7 +44,7 @@ final class TlsAcceptorTest {
     @TempDir
     private Path root;
 
-    private final EventLoopGroup threads = EventLoops.start("tls-test");
+    private final EventLoopGroup threads = PeerChannels.eventLoop("tls-test");
     private final BlockingQueue<String> warnings = new LinkedBlockingQueue<>();
     private final BlockingQueue<Channel> closed = new LinkedBlockingQueue<>();
     private TestAuthority authority;

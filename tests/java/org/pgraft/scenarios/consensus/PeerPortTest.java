@@ -10,9 +10,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.IdleConnections;
 import org.pgraft.harness.Load;
@@ -62,11 +64,10 @@ final class PeerPortTest extends ClusterTest {
                     attack(node, client -> {
                         client.sendPreface();
                         for (int frame = 0; frame < 50; frame++) {
-                            client.send(UnknownClient.frame(
-                                    random.nextInt(12),
-                                    random.nextInt(256),
-                                    random.nextInt(16),
-                                    UnknownClient.random(random, 2000)));
+                            client.send(
+                                    random.nextInt(10) == 0
+                                            ? UnknownClient.frame(UnknownClient.random(random, 2000))
+                                            : UnknownClient.callFrame(UnknownClient.random(random, 2000)));
                         }
                     });
                 }
@@ -80,17 +81,11 @@ final class PeerPortTest extends ClusterTest {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
                 for (int length : new int[] {Integer.MAX_VALUE, -1, Integer.MIN_VALUE, 64 << 20}) {
-                    byte[] prefix =
-                            ByteBuffer.allocate(5).put((byte) 0).putInt(length).array();
                     attack(node, client -> {
                         client.sendPreface();
-                        client.sendCall("/pgraft.Peer/Call", 1);
-                        client.send(UnknownClient.frame(UnknownClient.DATA, 0, 1, prefix));
-                        client.sendCall("/ratis.grpc.RaftServerProtocolService/appendEntries", 3);
-                        client.send(UnknownClient.frame(UnknownClient.DATA, 0, 3, prefix));
+                        client.send(ByteBuffer.allocate(1 << 20).putInt(length).array());
                     });
                 }
-                attack(node, client -> sendEndlessHeaders(client));
                 // A message with log entries starts with its length.
                 attack(
                         node,
@@ -105,7 +100,7 @@ final class PeerPortTest extends ClusterTest {
                 for (int i = 0; i < 100; i++) {
                     UnknownClient client = new UnknownClient(target);
                     clients.add(client);
-                    sendUnfinishedMessages(client);
+                    sendUnfinishedMessage(client);
                 }
             } finally {
                 for (UnknownClient client : clients) {
@@ -115,32 +110,11 @@ final class PeerPortTest extends ClusterTest {
         });
     }
 
-    private static void sendEndlessHeaders(UnknownClient client) throws IOException {
-        ByteArrayOutputStream block = new ByteArrayOutputStream();
-        while (block.size() < 16_000) {
-            UnknownClient.header(block, "x-" + block.size(), "y".repeat(100));
-        }
-        client.sendPreface();
-        client.send(UnknownClient.frame(UnknownClient.HEADERS, 0, 1, UnknownClient.callHeaders("/pgraft.Peer/Call")));
-        for (int i = 0; i < 200; i++) {
-            client.send(UnknownClient.frame(UnknownClient.CONTINUATION, 0, 1, block.toByteArray()));
-        }
-    }
-
-    /** Sends 900 kB of a 4 MB message on each of four streams, which the flow control of HTTP/2 allows. */
-    private static void sendUnfinishedMessages(UnknownClient client) {
-        byte[] part = new byte[16_000];
-        byte[] prefix =
-                ByteBuffer.allocate(5).put((byte) 0).putInt((4 << 20) - 1).array();
+    /** Sends 3.6 MB of a message of 4 MB. */
+    private static void sendUnfinishedMessage(UnknownClient client) {
         try {
             client.sendPreface();
-            for (int stream = 1; stream < 9; stream += 2) {
-                client.sendCall("/pgraft.Peer/Call", stream);
-                client.send(UnknownClient.frame(UnknownClient.DATA, 0, stream, prefix));
-                for (int i = 0; i < 56; i++) {
-                    client.send(UnknownClient.frame(UnknownClient.DATA, 0, stream, part));
-                }
-            }
+            client.send(ByteBuffer.allocate(3_600_000).putInt(4_000_000).array());
         } catch (IOException e) {
             assertTrue(client.isDisconnected(), e.toString());
         }
@@ -151,15 +125,11 @@ final class PeerPortTest extends ClusterTest {
     void when_clients_flood_a_connection_then_the_cluster_continues() throws Exception {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
-                attack(node, client -> flood(client, UnknownClient.frame(UnknownClient.SETTINGS, 0, 0)));
-                attack(node, client -> flood(client, UnknownClient.frame(UnknownClient.PING, 0, 0, new byte[8])));
-                attack(node, client -> {
-                    client.sendPreface();
-                    for (int stream = 1; stream < 40_000; stream += 2) {
-                        client.sendCall("/pgraft.Peer/Call", stream);
-                        client.send(UnknownClient.frame(UnknownClient.RST_STREAM, 0, stream, new byte[4]));
-                    }
-                });
+                attack(node, client -> flood(client, UnknownClient.frame(new byte[0])));
+                attack(node, client -> flood(client, UnknownClient.callFrame(new byte[0])));
+                attack(
+                        node,
+                        client -> flood(client, UnknownClient.callFrame(KnownPeers.request(UUID.randomUUID(), 99))));
             }
         });
     }
@@ -219,7 +189,7 @@ final class PeerPortTest extends ClusterTest {
         List<Attack> attacks =
                 List.of(client -> {}, UnknownClient::sendHalfAPreface, UnknownClient::sendPreface, client -> {
                     client.sendPreface();
-                    client.sendCall("/pgraft.Peer/Call", 1);
+                    client.send(ByteBuffer.allocate(10).putInt(100).array());
                 });
         for (Attack attack : attacks) {
             try (UnknownClient client = new UnknownClient(node)) {

@@ -1,59 +1,37 @@
 package org.pgraft.scenarios.consensus;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import org.apache.ratis.client.RaftClient;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.ReadIndexRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProtocolServiceStub;
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.CallOptions;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
-import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.PeerPortAttack;
 import org.pgraft.harness.TestCluster;
@@ -70,66 +48,13 @@ final class PeerProtocolTest extends ClusterTest {
     private static final String UNKNOWN_NODE = "99";
     private static final long HUGE_TERM = 1_000_000_000L;
     private static final long SEED = 815;
-    private static final long TIMEOUT_SECONDS = 60;
-
-    private static RaftPeer peer(TestNode node) {
-        return RaftPeer.newBuilder()
-                .setId(RaftPeerId.valueOf(Integer.toString(node.number())))
-                .setAddress(node.host().address() + ":" + node.host().raftPort())
-                .build();
-    }
-
-    @Test
-    void when_a_ratis_client_connects_then_all_its_requests_are_rejected() throws Exception {
-        PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
-            TestNode leader = cluster.leader();
-            List<RaftPeer> peers =
-                    cluster.nodes().stream().map(PeerProtocolTest::peer).toList();
-            try (RaftClient client = RaftClient.newBuilder()
-                    .setProperties(new RaftProperties())
-                    .setParameters(new Parameters())
-                    .setRaftGroup(RaftGroup.valueOf(GROUP, peers))
-                    .setLeaderId(peer(leader).getId())
-                    .setRetryPolicy(RetryPolicies.noRetry())
-                    .build()) {
-                assertThrows(IOException.class, () -> client.io().send(Message.valueOf("garbage")));
-                assertThrows(IOException.class, () -> client.io().sendReadOnly(Message.valueOf("garbage")));
-                assertThrows(IOException.class, () -> client.admin().setConfiguration(List.of(peer(leader))));
-                assertThrows(
-                        IOException.class,
-                        () -> client.admin()
-                                .transferLeadership(peer(cluster.follower()).getId(), 3000));
-                for (TestNode node : cluster.nodes()) {
-                    RaftPeerId id = peer(node).getId();
-                    // This client does not always throw the IOException that it declares.
-                    Exception error = assertThrows(
-                            Exception.class,
-                            () -> client.getGroupManagementApi(id).list());
-                    assertTrue(error.toString().contains("not available on the peer port"), error.toString());
-                    assertThrows(
-                            Exception.class,
-                            () -> client.getGroupManagementApi(id).remove(GROUP, true, false));
-                    assertThrows(
-                            Exception.class,
-                            () -> client.getGroupManagementApi(id)
-                                    .add(RaftGroup.valueOf(RaftGroupId.randomId(), peer(node))));
-                    assertThrows(
-                            Exception.class,
-                            () -> client.getSnapshotManagementApi(id).create(3000));
-                    assertThrows(
-                            Exception.class,
-                            () -> client.getLeaderElectionManagementApi(id).pause());
-                }
-            }
-            assertEquals(3, leader.number("SELECT num_nodes FROM pgraft_get_cluster_status()"));
-        });
-    }
 
     @Test
     void when_a_non_member_sends_raft_requests_then_they_are_rejected_and_the_term_stays() throws Exception {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
-                try (Connection connection = new Connection(node)) {
+                try (UnknownClient connection = new UnknownClient(node)) {
+                    connection.openCalls();
                     // A member as sender, but another group or receiver.
                     String member = Integer.toString(cluster.others(node).get(0).number());
                     for (RaftRpcRequestProto header : List.of(
@@ -141,31 +66,23 @@ final class PeerProtocolTest extends ClusterTest {
                             header(member, node, GROUP).toBuilder()
                                     .setReplyId(ByteString.copyFromUtf8(UNKNOWN_NODE))
                                     .build())) {
-                        assertRejected(connection, header);
-                        assertDisconnected(node, header);
+                        assertRejected(node, connection, header);
                     }
                 }
             }
         });
     }
 
-    /** Sends a heartbeat as the leader does, without gRPC. */
-    private static void assertDisconnected(TestNode node, RaftRpcRequestProto header) throws IOException {
-        byte[] heartbeat = AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(header)
-                .setLeaderTerm(HUGE_TERM)
-                .build()
-                .toByteArray();
+    /** Sends a message as the leader does. */
+    private static void assertDisconnected(TestNode node, AppendEntriesRequestProto request) throws IOException {
         try (UnknownClient client = new UnknownClient(node)) {
-            client.send(ByteBuffer.allocate(4 + heartbeat.length)
-                    .putInt(heartbeat.length)
-                    .put(heartbeat)
-                    .array());
+            client.send(UnknownClient.frame(request.toByteArray()));
             assertTrue(client.isDisconnected(), "the connection is still open");
         }
     }
 
-    private static void assertRejected(Connection connection, RaftRpcRequestProto header) throws Exception {
+    private static void assertRejected(TestNode node, UnknownClient connection, RaftRpcRequestProto header)
+            throws Exception {
         TermIndexProto last = TermIndexProto.newBuilder()
                 .setTerm(HUGE_TERM)
                 .setIndex(HUGE_TERM)
@@ -182,25 +99,25 @@ final class PeerProtocolTest extends ClusterTest {
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder())
                 .build();
         for (boolean pre : new boolean[] {true, false}) {
-            connection.assertNoVote(RequestVoteRequestProto.newBuilder()
-                    .setServerRequest(header)
-                    .setCandidateTerm(HUGE_TERM)
-                    .setCandidateLastEntry(last)
-                    .setPreVote(pre)
-                    .build());
+            assertNoVote(
+                    connection,
+                    RequestVoteRequestProto.newBuilder()
+                            .setServerRequest(header)
+                            .setCandidateTerm(HUGE_TERM)
+                            .setCandidateLastEntry(last)
+                            .setPreVote(pre)
+                            .build());
         }
-        connection.assertDenied(
-                connection.stub::startLeaderElection,
+        assertDenied(
+                connection,
+                PeerMessage.Kind.START_ELECTION,
                 StartLeaderElectionRequestProto.newBuilder()
                         .setServerRequest(header)
                         .setLeaderLastEntry(last)
                         .build());
-        connection.assertDenied(
-                connection.stub::readIndex,
-                ReadIndexRequestProto.newBuilder().setServerRequest(header).build());
         for (LogEntryProto entry : List.of(garbage, noPeers)) {
-            connection.assertStreamDenied(
-                    connection.stub::appendEntries,
+            assertDisconnected(
+                    node,
                     AppendEntriesRequestProto.newBuilder()
                             .setServerRequest(header)
                             .setLeaderTerm(HUGE_TERM)
@@ -208,14 +125,15 @@ final class PeerProtocolTest extends ClusterTest {
                             .setLeaderCommit(1)
                             .build());
         }
-        connection.assertStreamDenied(
-                connection.stub::appendEntries,
+        assertDisconnected(
+                node,
                 AppendEntriesRequestProto.newBuilder()
                         .setServerRequest(header)
                         .setLeaderTerm(HUGE_TERM)
                         .build());
-        connection.assertStreamDenied(
-                connection.stub::installSnapshot,
+        assertDenied(
+                connection,
+                PeerMessage.Kind.SNAPSHOT,
                 InstallSnapshotRequestProto.newBuilder()
                         .setServerRequest(header)
                         .setLeaderTerm(HUGE_TERM)
@@ -229,18 +147,18 @@ final class PeerProtocolTest extends ClusterTest {
     @Test
     void when_a_stranger_poses_as_a_member_then_its_snapshot_cannot_change_the_settings() throws Exception {
         TestNode node = cluster(1, PeerPortAttack.SETTINGS).leader();
-        try (Connection connection = new Connection(node)) {
+        try (UnknownClient connection = new UnknownClient(node)) {
+            connection.openCalls();
             // The first request creates the directory at which the path of the second one begins.
             for (String id : List.of("x", "x" + "/..".repeat(20) + node.data())) {
-                Responses<InstallSnapshotReplyProto> responses = new Responses<>();
-                StreamObserver<InstallSnapshotRequestProto> call = connection.stub.installSnapshot(responses);
-                call.onNext(InstallSnapshotRequestProto.newBuilder()
-                        .setServerRequest(header("1", node, GROUP))
-                        .setLeaderTerm(HUGE_TERM * id.length())
-                        .setSnapshotChunk(plantedSettings(id))
-                        .build());
-                call.onCompleted();
-                responses.status();
+                call(
+                        connection,
+                        PeerMessage.Kind.SNAPSHOT,
+                        InstallSnapshotRequestProto.newBuilder()
+                                .setServerRequest(header("1", node, GROUP))
+                                .setLeaderTerm(HUGE_TERM * id.length())
+                                .setSnapshotChunk(plantedSettings(id))
+                                .build());
             }
         }
         assertEquals(0, node.number("SELECT count(*) FROM pg_file_settings WHERE setting = 'planted'"));
@@ -269,24 +187,25 @@ final class PeerProtocolTest extends ClusterTest {
         Random random = new Random(SEED);
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
-                try (Connection connection = new Connection(node)) {
+                try (UnknownClient connection = new UnknownClient(node)) {
+                    connection.openCalls();
                     int member = cluster.others(node).get(0).number();
                     // Makes the node treat this as a member's connection. Others are soon closed.
-                    connection.assertAnswered(message(6, CLUSTER, member, new byte[0]));
+                    connection.call(message(6, CLUSTER, member, new byte[0]));
                     for (int from : new int[] {member, 99}) {
-                        for (int kind = 0; kind < 8; kind++) {
+                        for (int kind = 0; kind <= PeerMessage.Kind.values().length + 1; kind++) {
                             for (byte[] body : malformed(random)) {
-                                connection.assertAnswered(message(kind, CLUSTER, from, body));
+                                connection.call(message(kind, CLUSTER, from, body));
                             }
-                            connection.assertAnswered(message(kind, UUID.randomUUID(), from, new byte[100]));
+                            connection.call(message(kind, UUID.randomUUID(), from, new byte[100]));
                         }
                         // A batch and a request that are far too large.
-                        connection.assertAnswered(message(4, CLUSTER, from, new byte[3 << 20]));
-                        connection.assertAnswered(message(5, CLUSTER, from, new byte[3 << 20]));
+                        connection.call(message(4, CLUSTER, from, new byte[3 << 20]));
+                        connection.call(message(5, CLUSTER, from, new byte[3 << 20]));
                     }
                     byte[] whole = message(5, CLUSTER, member, new byte[100]);
                     for (int length = 0; length < 30; length++) {
-                        connection.assertAnswered(java.util.Arrays.copyOf(whole, length));
+                        connection.call(java.util.Arrays.copyOf(whole, length));
                     }
                     // A valid request from a non-member: remove a node. The leader would execute it.
                     byte[] remove = ByteBuffer.allocate(6)
@@ -294,7 +213,7 @@ final class PeerProtocolTest extends ClusterTest {
                             .put((byte) 43)
                             .putInt(member)
                             .array();
-                    connection.assertAnswered(message(5, CLUSTER, 99, remove));
+                    connection.call(message(5, CLUSTER, 99, remove));
                 }
             }
             assertEquals(3, cluster.leader().number("SELECT num_nodes FROM pgraft_get_cluster_status()"));
@@ -381,111 +300,26 @@ final class PeerProtocolTest extends ClusterTest {
         cluster.assertSameStores();
     }
 
-    /** A gRPC connection to the peer port of a node. */
-    private static final class Connection implements AutoCloseable {
-        private static final MethodDescriptor<byte[], byte[]> CALL = MethodDescriptor.<byte[], byte[]>newBuilder()
-                .setType(MethodDescriptor.MethodType.UNARY)
-                .setFullMethodName("pgraft.Peer/Call")
-                .setRequestMarshaller(new BytesMarshaller())
-                .setResponseMarshaller(new BytesMarshaller())
-                .build();
-
-        private final ManagedChannel channel;
-        private final RaftServerProtocolServiceStub stub;
-
-        Connection(TestNode node) {
-            channel = NettyChannelBuilder.forAddress(
-                            node.host().address(), node.host().raftPort())
-                    .usePlaintext()
-                    .build();
-            stub = RaftServerProtocolServiceGrpc.newStub(channel);
-        }
-
-        /** A unary gRPC method. */
-        @FunctionalInterface
-        interface Unary<Q, R> {
-            void call(Q request, StreamObserver<R> responses);
-        }
-
-        <Q, R> void assertDenied(Unary<Q, R> method, Q request) throws Exception {
-            Responses<R> responses = new Responses<>();
-            method.call(request, responses);
-            assertEquals(Status.Code.PERMISSION_DENIED, responses.status());
-        }
-
-        <Q, R> void assertStreamDenied(Function<StreamObserver<R>, StreamObserver<Q>> method, Q request)
-                throws Exception {
-            Responses<R> responses = new Responses<>();
-            method.apply(responses).onNext(request);
-            assertEquals(Status.Code.PERMISSION_DENIED, responses.status());
-        }
-
-        /** The node may answer a vote request, but must not grant the vote. */
-        void assertNoVote(RequestVoteRequestProto request) throws Exception {
-            Responses<org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto> responses = new Responses<>();
-            stub.requestVote(request, responses);
-            if (responses.status() == Status.Code.OK) {
-                assertEquals(false, responses.last.getServerReply().getSuccess(), "vote granted for " + request);
-            }
-        }
-
-        /** The node responses, with any content. */
-        void assertAnswered(byte[] request) throws Exception {
-            Responses<byte[]> responses = new Responses<>();
-            ClientCalls.asyncUnaryCall(channel.newCall(CALL, CallOptions.DEFAULT), request, responses);
-            assertEquals(Status.Code.OK, responses.status());
-            assertNotNull(responses.last);
-        }
-
-        @Override
-        public void close() {
-            channel.shutdownNow();
-        }
+    private static Answer call(UnknownClient connection, PeerMessage.Kind kind, MessageLite request)
+            throws IOException {
+        return connection.call(new PeerMessage(kind, CLUSTER, 1, ByteBuffer.wrap(request.toByteArray())).encode());
     }
 
-    /** Collects the responses and the final status of a call. */
-    private static final class Responses<R> implements StreamObserver<R> {
-        private final CompletableFuture<Status.Code> end = new CompletableFuture<>();
-        private volatile R last;
-
-        @Override
-        public void onNext(R response) {
-            last = response;
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            end.complete(Status.fromThrowable(failure).getCode());
-        }
-
-        @Override
-        public void onCompleted() {
-            end.complete(Status.Code.OK);
-        }
-
-        Status.Code status() throws Exception {
-            try {
-                return end.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            } catch (ExecutionException e) {
-                throw new AssertionError(e);
-            }
-        }
+    private static void assertDenied(UnknownClient connection, PeerMessage.Kind kind, MessageLite request)
+            throws IOException {
+        String reason = call(connection, kind, request).reason();
+        assertTrue(reason.matches("the sender is not a member|message for another (node|cluster)"), reason);
     }
 
-    /** Sends and receives bytes unchanged. */
-    private static final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
-        @Override
-        public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-            try {
-                return stream.readAllBytes();
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
+    /** The node may answer a vote request, but must not grant the vote. */
+    private static void assertNoVote(UnknownClient connection, RequestVoteRequestProto request) throws IOException {
+        Answer answer = call(connection, PeerMessage.Kind.VOTE, request);
+        if (answer.verdict() == Verdict.ANSWERED) {
+            assertFalse(
+                    RequestVoteReplyProto.parseFrom(answer.body())
+                            .getServerReply()
+                            .getSuccess(),
+                    "vote granted for " + request);
         }
     }
 }

@@ -21,13 +21,14 @@ final class EngineHangTest extends ClusterTest {
     @ParameterizedTest
     @CsvSource({
         "suspend, pgraft-lease, the thread for lease requests hangs",
-        "suspend, pgraft-log--thread1, the thread for log messages and the leader lease hangs",
+        "suspend, pgraft-log, the thread for log messages and the leader lease hangs",
         "suspend, pgraft-router, the thread for timeouts and repeated requests hangs",
         "suspend, StateMachineUpdater, committed log entries are not applied",
         "suspend, SegmentedRaftLogWorker, the log is not flushed to disk",
-        "suspend, server-workers--thread1, the peer port does not respond",
+        "suspend, pgraft-port, the peer port does not respond",
         "stop, StateMachineUpdater, the log and the store were closed after an error",
-        "stop, server-workers--thread1, a thread that serves connections died"
+        "stop, pgraft-port, the peer port does not respond",
+        "suspend, pgraft-calls, the thread for calls to other members hangs"
     })
     void when_an_engine_thread_hangs_or_stops_then_the_worker_restarts(String fault, String name, String reason)
             throws Exception {

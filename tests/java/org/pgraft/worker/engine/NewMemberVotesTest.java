@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -12,15 +13,12 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.ratis.RatisProperties;
+import org.pgraft.harness.UnknownClient;
 import org.pgraft.shared.os.DirectorySync;
 
 /**
@@ -83,28 +81,21 @@ final class NewMemberVotesTest extends EngineFixture {
 
     /** Requests a vote from node 2 in the name of node 1. The response is empty if there is none. */
     static RequestVoteReplyProto requestVote(int port) {
-        final ManagedChannel channel =
-                NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
-        try {
-            return RaftServerProtocolServiceGrpc.newBlockingStub(channel)
-                    .withWaitForReady()
-                    .withDeadlineAfter(10, TimeUnit.SECONDS)
-                    .requestVote(RequestVoteRequestProto.newBuilder()
-                            .setServerRequest(RaftRpcRequestProto.newBuilder()
-                                    .setRequestorId(ByteString.copyFromUtf8("1"))
-                                    .setReplyId(ByteString.copyFromUtf8("2"))
-                                    .setRaftGroupId(RaftGroupIdProto.newBuilder()
-                                            .setId(RaftGroupId.valueOf(RaftGroup.idOf("pgraft"))
-                                                    .toByteString()))
-                                    .setCallId(1))
-                            .setCandidateTerm(100)
-                            .setCandidateLastEntry(
-                                    TermIndexProto.newBuilder().setTerm(99).setIndex(100))
-                            .build());
-        } catch (StatusRuntimeException e) {
+        try (UnknownClient client = new UnknownClient("127.0.0.1", port)) {
+            return client.requestVote(RequestVoteRequestProto.newBuilder()
+                    .setServerRequest(RaftRpcRequestProto.newBuilder()
+                            .setRequestorId(ByteString.copyFromUtf8("1"))
+                            .setReplyId(ByteString.copyFromUtf8("2"))
+                            .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                                    .setId(RaftGroupId.valueOf(RaftGroup.idOf("pgraft"))
+                                            .toByteString()))
+                            .setCallId(1))
+                    .setCandidateTerm(100)
+                    .setCandidateLastEntry(
+                            TermIndexProto.newBuilder().setTerm(99).setIndex(100))
+                    .build());
+        } catch (IOException e) {
             return RequestVoteReplyProto.getDefaultInstance();
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

@@ -17,22 +17,14 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.ratis.thirdparty.io.grpc.CallOptions;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
-import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.util.CertificateUtils;
-import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.junit.jupiter.api.AfterEach;
@@ -41,16 +33,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.consensus.group.RaftGroup;
-import org.pgraft.consensus.peer.ConnectionLimiter;
-import org.pgraft.consensus.peer.EventLoops;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
-import org.pgraft.consensus.peer.PeerServerLimits;
-import org.pgraft.consensus.peer.PeerService;
+import org.pgraft.consensus.peer.TestPort;
+import org.pgraft.harness.Ports;
 import org.pgraft.node.settings.TlsMode;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.TestAuthority;
-import org.pgraft.node.tls.TlsAcceptor;
 
 /** Which clients the peer port accepts, depending on their certificates. */
 @Tag("slow")
@@ -66,7 +55,6 @@ final class PeerTlsTest {
 
     private final List<AutoCloseable> open = new ArrayList<>();
     private final AtomicInteger served = new AtomicInteger();
-    private final EventLoopGroup threads = EventLoops.start("tls-test");
     private TestAuthority authority;
     private TestAuthority.Member member;
     private TestAuthority.Member other;
@@ -83,7 +71,6 @@ final class PeerTlsTest {
         for (AutoCloseable closeable : open) {
             closeable.close();
         }
-        threads.shutdownGracefully(0, TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     @Test
@@ -109,7 +96,7 @@ final class PeerTlsTest {
     @Test
     void when_a_node_connects_to_itself_then_its_certificate_may_omit_the_listen_address() throws Exception {
         final int port = listen(credentials(TlsMode.ON, other));
-        assertArrayEquals(ANSWER, ask(port, credentials(TlsMode.ON, member), "10.0.0.2"));
+        assertTrue(isServed(port, member, authority), "a client that does not check the address");
     }
 
     @Test
@@ -144,7 +131,7 @@ final class PeerTlsTest {
     void when_the_server_reloads_another_authority_then_connections_of_the_old_one_end() throws Exception {
         final Credentials listening = credentials(TlsMode.ON, member);
         final int port = listen(listening);
-        final PeerClients standing = clients(credentials(TlsMode.ON, other), "127.0.0.1");
+        final PeerClients standing = clients(credentials(TlsMode.ON, other));
         assertArrayEquals(ANSWER, ask(standing, port));
 
         // A new connection would fail, because this certificate is for another address.
@@ -212,21 +199,13 @@ final class PeerTlsTest {
         if (shown != null) {
             tls.keyManager(shown.certificate().toFile(), shown.key().toFile());
         }
-        final ManagedChannel channel = NettyChannelBuilder.forAddress("127.0.0.1", port)
-                .sslContext(GrpcSslContexts.configure(tls, SslProvider.JDK).build())
-                .build();
-        try {
-            ClientCalls.blockingUnaryCall(
-                    channel,
-                    PeerService.CALL,
-                    CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS),
-                    MESSAGE);
+        tls.sslProvider(SslProvider.JDK).endpointIdentificationAlgorithm(null);
+        try (PeerClients clients = new PeerClients(Optional.of(tls.build()))) {
+            ask(clients, port);
             return true;
-        } catch (StatusRuntimeException e) {
-            assertEquals(Status.Code.UNAVAILABLE, e.getStatus().getCode(), e::toString);
+        } catch (ExecutionException e) {
+            assertFalse(e.getCause() instanceof TimeoutException, e::toString);
             return false;
-        } finally {
-            channel.shutdownNow();
         }
     }
 
@@ -258,39 +237,27 @@ final class PeerTlsTest {
     }
 
     private int listen(Credentials credentials) throws IOException {
-        final ConnectionLimiter connectionLimiter = new ConnectionLimiter(
-                ConnectionLimiter.Limits.ofThisProcess(), System::nanoTime, new TlsAcceptor(credentials)::addTo);
-        final Server server = new PeerServerLimits(connectionLimiter)
-                .guard(NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)))
-                .bossEventLoopGroup(threads)
-                .workerEventLoopGroup(threads)
-                .addService(PeerService.definition(request -> {
-                    served.incrementAndGet();
-                    return CompletableFuture.completedFuture(ANSWER);
-                }))
-                .build()
-                .start();
-        open.add(server::shutdownNow);
-        return server.getPort();
+        final TestPort server = TestPort.open(Ports.take(), credentials, (request, timeout) -> {
+            served.incrementAndGet();
+            return CompletableFuture.completedFuture(ANSWER);
+        });
+        open.add(server);
+        return server.number();
     }
 
-    private PeerClients clients(Credentials credentials, String certified) {
-        final PeerClients clients = new PeerClients(1 << 20, credentials, host -> certified);
+    private PeerClients clients(Credentials credentials) {
+        final PeerClients clients = new PeerClients(credentials.clientContext());
         open.add(clients);
         return clients;
     }
 
     private byte[] ask(int port, Credentials credentials) throws Exception {
-        return ask(port, credentials, "127.0.0.1");
-    }
-
-    private byte[] ask(int port, Credentials credentials, String certified) throws Exception {
-        return ask(clients(credentials, certified), port);
+        return ask(clients(credentials), port);
     }
 
     private static byte[] ask(PeerClients clients, int port) throws Exception {
         return clients.call(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                        new InetSocketAddress("127.0.0.1", port),
                         MESSAGE,
                         TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS))
                 .get(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

@@ -1,29 +1,22 @@
 package org.pgraft.worker.engine;
 
-import java.lang.reflect.Field;
+import java.util.Arrays;
 import java.util.List;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerRpcWithProxy;
-import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.consensus.ratis.RatisPeers;
+import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.tls.TestAuthority;
 
 /** A member that was down returns, and must soon be asked for its vote. */
 @Tag("slow")
 final class ReelectionTest extends EngineFixture {
-    /**
-     * After each failed attempt to connect, gRPC waits longer, for up to two minutes. This is enough to reach that
-     * limit.
-     */
-    private static final int ATTEMPTS = 30;
-
-    private static final long ATTEMPT_MILLIS = 100;
-
     /** The returning member lacks a committed entry, so only the old leader can be elected. */
     @Test
-    void when_a_member_returns_after_many_failed_connections_then_it_is_soon_asked_for_its_vote() throws Exception {
+    void when_a_member_returns_after_the_loss_of_the_majority_then_it_is_soon_asked_for_its_vote() throws Exception {
         startThree("election_timeout=500");
         final TestEngine first = leader();
         final TestEngine returning =
@@ -38,11 +31,6 @@ final class ReelectionTest extends EngineFixture {
         TestEngine.await(
                 "the leader has stepped down", () -> leader.engine().status().leaderId() == 0);
 
-        final ManagedChannel votes = voteChannel(leader, engines.indexOf(returning) + 1);
-        for (int i = 0; i < ATTEMPTS; i++) {
-            votes.resetConnectBackoff();
-            Thread.sleep(ATTEMPT_MILLIS);
-        }
         returning.start();
         TestEngine.await(
                 () -> "the old leader is elected: " + leader.engine().status() + ", "
@@ -51,25 +39,21 @@ final class ReelectionTest extends EngineFixture {
     }
 
     @Test
-    void when_a_member_restarts_while_there_is_a_leader_then_followers_replace_their_connection_to_it()
-            throws Exception {
-        startThree();
+    void when_a_member_listens_again_while_there_is_a_leader_then_the_other_follower_connects_to_it() throws Exception {
+        final int[] ports = startMembers(3);
         final TestEngine leader = leader();
         final List<TestEngine> followers =
                 engines.stream().filter(engine -> engine != leader).toList();
-        final TestEngine restarting = followers.get(1);
-        final int member = engines.indexOf(restarting) + 1;
-        final ManagedChannel before = voteChannel(followers.get(0), member);
-        restarting.stop();
-        restarting.start();
-        TestEngine.await("another connection", () -> isReplaced(before, followers.get(0), member));
-    }
+        final byte[] contact = KnownPeers.request(TestPort.CLUSTER, engines.indexOf(followers.get(0)) + 1);
+        final AtomicBoolean contacted = new AtomicBoolean();
+        followers.get(1).stop();
 
-    private static boolean isReplaced(ManagedChannel before, TestEngine candidate, int member) {
-        try {
-            return voteChannel(candidate, member) != before;
-        } catch (Exception e) {
-            throw new IllegalStateException(e);
+        try (TestPort port =
+                TestPort.open(ports[engines.indexOf(followers.get(1))], TestAuthority.none(), (request, timeout) -> {
+                    contacted.compareAndSet(false, Arrays.equals(contact, request));
+                    return new CompletableFuture<>();
+                })) {
+            TestEngine.await("a connection to " + port.address(), contacted::get);
         }
     }
 
@@ -79,20 +63,5 @@ final class ReelectionTest extends EngineFixture {
         } catch (PgraftException e) {
             return false;
         }
-    }
-
-    /** The connection on which Ratis asks a member for its vote. */
-    private static ManagedChannel voteChannel(TestEngine candidate, int member) throws Exception {
-        final RaftServer server = (RaftServer) field(field(field(candidate.engine(), "replica"), "server"), "server");
-        final Object client = ((RaftServerRpcWithProxy<?, ?>) server.getServerRpc())
-                .getProxies()
-                .getProxy(RatisPeers.id(member));
-        return (ManagedChannel) field(client, "channel");
-    }
-
-    private static Object field(Object owner, String name) throws ReflectiveOperationException {
-        final Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field.get(owner);
     }
 }

@@ -3,9 +3,7 @@ package org.pgraft.consensus.ratis.storage;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -13,10 +11,6 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,8 +39,8 @@ class DurableVotesTest {
 
     @Test
     void when_a_vote_is_sent_then_the_directory_is_synced_first() {
-        requestVote(DurableVotes.REQUEST_VOTE);
-        assertEquals(List.of("fsync /current", "response", "close OK"), events);
+        requestVote();
+        assertEquals(List.of("fsync /current", "response"), events);
     }
 
     @Test
@@ -58,31 +52,21 @@ class DurableVotesTest {
         assertEquals(List.of("response", "fsync /current", "response"), events);
     }
 
-    @SuppressWarnings("unchecked")
     private void answer(RequestVoteRequestProto request) {
-        final ServerCall<Object, String> recorded =
-                (ServerCall<Object, String>) (ServerCall<?, String>) new RecordedCall(DurableVotes.REQUEST_VOTE);
-        votes.interceptCall(recorded, new Metadata(), (call, headers) -> new ServerCall.Listener<Object>() {
-                    @Override
-                    public void onMessage(Object message) {
-                        call.sendMessage("granted");
-                    }
-                })
-                .onMessage(request);
+        try {
+            votes.beforeResponse(request);
+            events.add("response");
+        } catch (IOException e) {
+            events.add("error");
+        }
     }
 
     @Test
     void when_the_directory_cannot_be_synced_then_no_vote_is_sent() {
         diskFails = true;
-        requestVote(DurableVotes.REQUEST_VOTE);
-        assertEquals(List.of("close INTERNAL"), events);
+        requestVote();
+        assertEquals(List.of("error"), events);
         assertEquals(List.of("fsync failed"), failures, "the node must stop participating");
-    }
-
-    @Test
-    void when_the_call_is_not_a_vote_request_then_nothing_is_synced() {
-        requestVote("ratis.grpc.RaftServerProtocolService/appendEntries");
-        assertEquals(List.of("response", "close OK"), events);
     }
 
     @Test
@@ -109,13 +93,13 @@ class DurableVotesTest {
         final Path file = VoteFile.in(directory);
         votes.watch(directory);
         Files.writeString(file, "term=3\nvotedFor=2\n");
-        requestVote(DurableVotes.REQUEST_VOTE);
-        assertEquals("response", events.get(events.size() - 2));
+        requestVote();
+        assertEquals("response", events.get(events.size() - 1));
 
         Files.write(file, new byte[0]);
         events.clear();
-        requestVote(DurableVotes.REQUEST_VOTE);
-        assertEquals(List.of("close INTERNAL"), events);
+        requestVote();
+        assertEquals(List.of("error"), events);
 
         LastGoodCopy.restoreIfEmpty(file, DirectorySync.FSYNC);
         assertEquals(new VoteFile(file, 3, "2"), VoteFile.read(directory));
@@ -150,66 +134,7 @@ class DurableVotesTest {
         Files.move(next, file, StandardCopyOption.REPLACE_EXISTING);
     }
 
-    private void requestVote(String method) {
-        votes.interceptCall(new RecordedCall(method), new Metadata(), (call, headers) -> {
-            call.sendMessage("granted");
-            call.close(Status.OK, new Metadata());
-            return new ServerCall.Listener<>() {};
-        });
-    }
-
-    private final class RecordedCall extends ServerCall<String, String> {
-        private final MethodDescriptor<String, String> method;
-
-        RecordedCall(String name) {
-            method = MethodDescriptor.<String, String>newBuilder()
-                    .setType(MethodDescriptor.MethodType.UNARY)
-                    .setFullMethodName(name)
-                    .setRequestMarshaller(new Text())
-                    .setResponseMarshaller(new Text())
-                    .build();
-        }
-
-        @Override
-        public void request(int numMessages) {
-            events.add("request");
-        }
-
-        @Override
-        public void sendHeaders(Metadata headers) {
-            events.add("headers");
-        }
-
-        @Override
-        public void sendMessage(String message) {
-            events.add("response");
-        }
-
-        @Override
-        public void close(Status status, Metadata trailers) {
-            events.add("close " + status.getCode());
-        }
-
-        @Override
-        public boolean isCancelled() {
-            return false;
-        }
-
-        @Override
-        public MethodDescriptor<String, String> getMethodDescriptor() {
-            return method;
-        }
-    }
-
-    private static final class Text implements MethodDescriptor.Marshaller<String> {
-        @Override
-        public InputStream stream(String value) {
-            return new ByteArrayInputStream(value.getBytes(java.nio.charset.StandardCharsets.UTF_8));
-        }
-
-        @Override
-        public String parse(InputStream stream) {
-            throw new UnsupportedOperationException("not used");
-        }
+    private void requestVote() {
+        answer(RequestVoteRequestProto.getDefaultInstance());
     }
 }

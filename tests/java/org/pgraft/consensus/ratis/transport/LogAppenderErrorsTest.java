@@ -21,7 +21,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -34,8 +33,6 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.RaftServerRpc;
-import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -90,7 +87,6 @@ final class LogAppenderErrorsTest {
     /** The leader sends a heartbeat after half of this time without a response. */
     private volatile int electionTimeoutMillis = 2 * HEARTBEAT_MILLIS;
 
-    private RaftServerRpc grpc;
     private NettyLogAppender appender;
 
     private static ServerSocket listen() {
@@ -103,18 +99,13 @@ final class LogAppenderErrorsTest {
 
     @BeforeEach
     void start() throws IOException {
-        final RaftProperties properties =
-                RatisProperties.of(Path.of("unused"), "127.0.0.1", 1, 2 * HEARTBEAT_MILLIS, 1000);
+        final RaftProperties properties = RatisProperties.of(Path.of("unused"), 2 * HEARTBEAT_MILLIS, 1000);
         final RaftServer server = Fake.of(RaftServer.class, (method, arguments) -> switch (method) {
             case "getProperties" -> properties;
             case "getId" -> RatisPeers.id(1);
-            case "getServerRpc" -> grpc;
+            case "getServerRpc" -> new RaftCalls(new PgraftRpcType(), null, 1, 0);
             default -> null;
         });
-        final Parameters parameters = new Parameters();
-        PgraftRpcType.setLogTransport(parameters, transport);
-        grpc = ServerFactory.cast(new PgraftRpcType().newFactory(parameters)).newRaftServerRpc(server);
-        grpc.addRaftPeers(peer());
         appender = new NettyLogAppender(division(server), leaderState(), followerInfo(), transport);
         startThread(this::acceptConnections);
         appender.start();
@@ -124,7 +115,6 @@ final class LogAppenderErrorsTest {
     void close() throws Exception {
         appender.stopAsync().get();
         transport.close();
-        grpc.close();
         follower.close();
         for (Socket connection : connections) {
             connection.close();
@@ -138,7 +128,9 @@ final class LogAppenderErrorsTest {
                 (method, arguments) ->
                         method.equals("rpcSlownessTimeout") ? TimeDuration.ONE_MINUTE : (Object) electionTimeoutMillis);
         final RaftLog entries = raftLog();
-        final SnapshotInfo snapshot = Fake.of(SnapshotInfo.class, (method, arguments) -> TermIndex.valueOf(0, 0));
+        final SnapshotInfo snapshot = Fake.of(
+                SnapshotInfo.class,
+                (method, arguments) -> method.equals("getFiles") ? List.of() : TermIndex.valueOf(0, 0));
         final StateMachine stateMachine = Fake.of(StateMachine.class, (method, arguments) -> snapshot);
         return Fake.of(RaftServer.Division.class, (method, arguments) -> switch (method) {
             case "getRaftServer" -> server;

@@ -7,7 +7,6 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -26,15 +25,12 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.thirdparty.io.grpc.Server;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
-import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
-import org.apache.ratis.util.NettyUtils;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.consensus.peer.ConnectionLimiter;
-import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.node.runtime.Fake;
 
 /** A leader sends messages to a follower's peer port. Each response has the call id of its message. */
@@ -44,7 +40,6 @@ final class LogRequestHandlerTest {
     private static final long TERM = 7;
     private static final RaftPeerId LEADER = RaftPeerId.valueOf("2");
 
-    private final EventLoopGroup threads = NettyUtils.newEventLoopGroup("test", 1, true);
     private final LogTransport transport = new LogTransport(
             Optional.empty(), MESSAGE_BYTES_MAX, System::nanoTime, (member, term, connected, sent) -> {});
     private final BlockingQueue<Long> received = new LinkedBlockingQueue<>();
@@ -54,24 +49,15 @@ final class LogRequestHandlerTest {
     private volatile boolean isFollower = true;
     private volatile boolean isAlive = true;
     private volatile boolean isMember = true;
-    private Server server;
+    private TestPort server;
     private Socket leader;
 
     @BeforeEach
     void connect() throws IOException {
         transport.deliverTo(follower());
-        final ConnectionLimiter connectionLimiter =
-                new ConnectionLimiter(ConnectionLimiter.Limits.ofThisProcess(), System::nanoTime, channel -> {});
-        server = new PeerServerLimits(connectionLimiter)
-                .guard(
-                        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
-                        accepted -> transport.accept(
-                                accepted, (message, address) -> isMember, receivedNanos -> currentTerm))
-                .bossEventLoopGroup(threads)
-                .workerEventLoopGroup(threads)
-                .build()
-                .start();
-        leader = new Socket(InetAddress.getLoopbackAddress(), server.getPort());
+        server = TestPort.open(TestPort.ECHO);
+        server.port().receiveLog(this::accept);
+        leader = new Socket(InetAddress.getLoopbackAddress(), server.number());
         leader.setSoTimeout(TIMEOUT_MILLIS);
     }
 
@@ -79,8 +65,11 @@ final class LogRequestHandlerTest {
     void close() throws Exception {
         leader.close();
         transport.close();
-        server.shutdownNow().awaitTermination();
-        threads.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        server.close();
+    }
+
+    private ChannelFuture accept(Channel accepted) {
+        return transport.accept(accepted, (message, address) -> isMember, receivedNanos -> currentTerm);
     }
 
     private RaftServer follower() {
@@ -218,5 +207,18 @@ final class LogRequestHandlerTest {
         send(1);
         assertEquals(1, receiveCallId());
         election.countDown();
+    }
+
+    @Test
+    void when_the_follower_is_still_starting_then_the_connection_waits() throws Exception {
+        leader.close();
+        try (TestPort starting = TestPort.open(TestPort.ECHO)) {
+            leader = new Socket(InetAddress.getLoopbackAddress(), starting.number());
+            send(1);
+            assertNull(received.poll(100, TimeUnit.MILLISECONDS));
+
+            starting.port().receiveLog(this::accept);
+            assertEquals(1, receiveCallId());
+        }
     }
 }

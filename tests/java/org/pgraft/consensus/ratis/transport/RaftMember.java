@@ -3,22 +3,20 @@ package org.pgraft.consensus.ratis.transport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -30,15 +28,13 @@ import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
-import org.apache.ratis.thirdparty.io.grpc.Metadata;
-import org.apache.ratis.thirdparty.io.grpc.ServerCall;
-import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
-import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.util.TimeDuration;
-import org.pgraft.consensus.peer.ConnectionLimiter;
-import org.pgraft.consensus.peer.MessageCheck;
-import org.pgraft.consensus.peer.PeerServerLimits;
+import org.pgraft.consensus.peer.PeerClients;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.consensus.peer.PeerPort;
+import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.consensus.ratis.CommitNotifier;
 import org.pgraft.consensus.ratis.PgraftRpcType;
 import org.pgraft.consensus.ratis.RatisPeers;
@@ -46,7 +42,6 @@ import org.pgraft.consensus.ratis.RatisProperties;
 import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.tls.Credentials;
-import org.pgraft.node.tls.TlsAcceptor;
 
 /** A Ratis server with the transport of pgraft. Its state machine keeps the texts that were appended. */
 final class RaftMember implements AutoCloseable {
@@ -58,11 +53,12 @@ final class RaftMember implements AutoCloseable {
 
     private final ClientId client = ClientId.randomId();
     private final List<String> applied = new CopyOnWriteArrayList<>();
-    private final AtomicInteger appendsByGrpc = new AtomicInteger();
     private final Set<SocketAddress> identified = ConcurrentHashMap.newKeySet();
     private final AtomicLong callIds = new AtomicLong();
     private final ScheduledExecutorService scheduler = EngineThreads.single("test");
     private final LogTransport transport;
+    private final PeerClients clients;
+    private final PeerPort peerPort;
     private final RaftServer server;
     private final RaftGroup group;
 
@@ -74,31 +70,14 @@ final class RaftMember implements AutoCloseable {
                 Limits.MESSAGE_BYTES_MAX,
                 System::nanoTime,
                 (peer, term, connected, sent) -> {});
-        final RaftProperties properties =
-                RatisProperties.of(directory, "127.0.0.1", port, ELECTION_TIMEOUT_MILLIS, 1000);
+        final RaftProperties properties = RatisProperties.of(directory, ELECTION_TIMEOUT_MILLIS, 1000);
         if (node == 1) {
             final TimeDuration timeout = TimeDuration.valueOf(FIRST_ELECTION_MILLIS, TimeUnit.MILLISECONDS);
             RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, timeout);
             RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, timeout);
         }
-        final ConnectionLimiter connectionLimiter = new ConnectionLimiter(
-                ConnectionLimiter.Limits.ofThisProcess(), System::nanoTime, new TlsAcceptor(credentials)::addTo);
-        final PeerServerLimits limits = new PeerServerLimits(connectionLimiter);
-        final MessageCheck messages =
-                new MessageCheck(group.getGroupId().getUuid(), message -> Optional.empty(), address -> {
-                    identified.add(address);
-                    connectionLimiter.identified(address);
-                });
-        final Parameters parameters = new Parameters();
-        PgraftRpcType.setCommitNotifier(parameters, new CommitNotifier(scheduler));
-        PgraftRpcType.setLogTransport(parameters, transport);
-        credentials.clientContext().ifPresent(tls -> PgraftRpcType.setClientTls(parameters, tls));
-        GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters,
-                (builder, types) -> limits.guard(
-                                builder, accepted -> transport.accept(accepted, messages::accepts, this::currentTerm))
-                        .intercept(messages)
-                        .intercept(new AppendCounter()));
+        clients = new PeerClients(credentials.clientContext());
+        final Parameters parameters = PgraftRpcType.parameters(new CommitNotifier(scheduler), transport, clients, port);
         server = RaftServer.newBuilder()
                 .setServerId(RatisPeers.id(node))
                 .setGroup(group)
@@ -108,6 +87,26 @@ final class RaftMember implements AutoCloseable {
                 .setParameters(parameters)
                 .build();
         server.start();
+        peerPort = TestPort.open(port, credentials, this::vote).port();
+        peerPort.receiveLog(
+                accepted -> transport.accept(accepted, (message, from) -> identify(from), this::currentTerm));
+    }
+
+    private boolean identify(SocketAddress from) {
+        identified.add(from);
+        peerPort.identified(from);
+        return true;
+    }
+
+    private CompletableFuture<byte[]> vote(byte[] request, long timeoutNanos) {
+        try {
+            final byte[] vote = server.requestVote(RequestVoteRequestProto.parseFrom(
+                            PeerMessage.decode(request).body()))
+                    .toByteArray();
+            return CompletableFuture.completedFuture(new Answer(Verdict.ANSWERED, ByteBuffer.wrap(vote)).encode());
+        } catch (IOException | PeerMessage.MalformedException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     private long currentTerm(long receivedNanos) {
@@ -141,11 +140,6 @@ final class RaftMember implements AutoCloseable {
         return List.copyOf(applied);
     }
 
-    /** The number of messages with log entries, and heartbeats, that arrived by gRPC. */
-    int appendsByGrpc() {
-        return appendsByGrpc.get();
-    }
-
     /** The number of connections on which messages of other members have arrived. */
     int connections() {
         return identified.size();
@@ -154,6 +148,8 @@ final class RaftMember implements AutoCloseable {
     @Override
     public void close() throws IOException {
         server.close();
+        peerPort.close();
+        clients.close();
         transport.close();
         scheduler.shutdownNow();
     }
@@ -166,22 +162,6 @@ final class RaftMember implements AutoCloseable {
             applied.add(
                     entry.getLogEntry().getStateMachineLogEntry().getLogData().toString(StandardCharsets.UTF_8));
             return CompletableFuture.completedFuture(Message.EMPTY);
-        }
-    }
-
-    private final class AppendCounter implements ServerInterceptor {
-        @Override
-        public <Q, R> ServerCall.Listener<Q> interceptCall(
-                ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-            return new SimpleForwardingServerCallListener<>(next.startCall(call, headers)) {
-                @Override
-                public void onMessage(Q message) {
-                    if (message instanceof AppendEntriesRequestProto) {
-                        appendsByGrpc.incrementAndGet();
-                    }
-                    super.onMessage(message);
-                }
-            };
         }
     }
 }
