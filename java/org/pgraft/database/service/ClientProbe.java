@@ -1,8 +1,10 @@
 package org.pgraft.database.service;
 
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.pgraft.database.rules.PostgresServer.Probe;
 import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.shared.os.BusyDisk;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -12,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * what fails.
  *
  * <p>On an overloaded machine, everything takes longer, and another server would not help. So only the time counts in
- * which this thread could run as planned.
+ * which this thread could run as planned. For the same reason, a {@link BusyDisk} gets much more time.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
@@ -28,10 +30,17 @@ final class ClientProbe {
     /** An interval between two rounds counts up to this, or up to the planned one if that is longer. */
     private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    private final Predicate<Fault> isDiskBusy;
+
     private long progressNanos;
     private long lastNanos;
     private long waitedNanos;
     private Fault fault = Fault.NONE;
+
+    /** @param isDiskBusy whether the disk that a step needs is busy */
+    ClientProbe(Predicate<Fault> isDiskBusy) {
+        this.isDiskBusy = isDiskBusy;
+    }
 
     /** Whether the probe should have made progress by now. */
     boolean isLate() {
@@ -46,7 +55,8 @@ final class ClientProbe {
     Fault check(Probe probe, long plannedMillis, long nowNanos) {
         final long counted =
                 Math.min(nowNanos - lastNanos, Math.max(ROUND_NANOS, TimeUnit.MILLISECONDS.toNanos(plannedMillis)));
-        waitedNanos += counted;
+        final boolean waits = isLate() && probe.progressNanos() == progressNanos && probe.next() != Fault.SPACE;
+        waitedNanos = BusyDisk.count(waitedNanos, counted, () -> waits && isDiskBusy.test(probe.next()));
         lastNanos = nowNanos;
         // Before the first success, the reason can be an unusual configuration, for example of a firewall.
         if (probe.progressNanos() != progressNanos || progressNanos == 0) {

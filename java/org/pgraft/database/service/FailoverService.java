@@ -99,7 +99,7 @@ public final class FailoverService {
     private final LeaderPlacement placement;
     private final StandbyFreshness freshness = new StandbyFreshness();
     private final OutageMeter outages = new OutageMeter();
-    private final ClientProbe probe = new ClientProbe();
+    private final ClientProbe probe;
     private final Rounds rounds;
     private final ReportSender reports;
     private final PrimaryHost primaryHost;
@@ -148,6 +148,7 @@ public final class FailoverService {
         this.lease = group.lease();
         this.group = group;
         this.clock = clock;
+        probe = new ClientProbe(local.isDiskBusy());
         rounds = new Rounds(this::round, clock);
         final PrimaryLease.Timeouts timeouts = PrimaryLease.Timeouts.ofMillis(
                 options.leaseMillis(), options.electionMillis(), settings.fenceWaitMillis());
@@ -515,6 +516,14 @@ public final class FailoverService {
     /** Replaces the replicated state, if nobody else has changed it. */
     public CompletableFuture<ByteBuffer> record(FailoverState next, long timeoutNanos) {
         return group.propose(ReplaceRecord.failover(next.version(), next.encode()), timeoutNanos);
+    }
+
+    /** Whether the last round has found this server to be the primary, and without a fault. */
+    public boolean isWorkingPrimary() {
+        final Observed last = observed;
+        return last != null
+                && last.server().leads(state.epoch())
+                && last.server().serving().fault() == Fault.NONE;
     }
 
     /** The health of this server, as the last round has found it. */

@@ -1,10 +1,12 @@
 package org.pgraft.database.service;
 
+import java.util.function.Predicate;
 import org.pgraft.database.config.ServerConfig;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.rules.PostgresServer;
+import org.pgraft.database.rules.ServerReport.Fault;
 
 /**
  * The PostgreSQL server of this node, and everything else that failover uses on its machine.
@@ -13,6 +15,7 @@ import org.pgraft.database.rules.PostgresServer;
  * @param connections tests the connections to the other members
  * @param archive finds the timelines in the WAL archive
  * @param restores finds out whether the files of the server went back in time
+ * @param isDiskBusy whether a fault can be due to a disk that is only busy
  */
 public record LocalServer(
         PostgresServer postgres,
@@ -21,4 +24,5 @@ public record LocalServer(
         CutoverService cutovers,
         ConnectionWatch connections,
         ArchivedTimelines archive,
-        RestoreWatch restores) {}
+        RestoreWatch restores,
+        Predicate<Fault> isDiskBusy) {}

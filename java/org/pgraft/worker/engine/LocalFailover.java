@@ -26,6 +26,7 @@ import org.pgraft.database.cutover.restore.StandbyBackup;
 import org.pgraft.database.datadir.ServerRebuild;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.service.ArchivedTimelines;
 import org.pgraft.database.service.ClusterAccess;
 import org.pgraft.database.service.FailoverService;
@@ -37,6 +38,7 @@ import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.node.settings.Settings;
+import org.pgraft.shared.os.BusyDisk;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.store.Store;
 import org.pgraft.store.VersionedRecord;
@@ -106,10 +108,20 @@ record LocalFailover(
                 settings.nodeId(),
                 HostPort.format(settings.advertisedHost(), failover.serverPort()),
                 failover.priority());
+        final BusyDisk data = new BusyDisk(settings.pgdata());
+        final BusyDisk wal = new BusyDisk(settings.pgdata().resolve("pg_wal"));
         final FailoverService service = new FailoverService(
                 new FailoverService.Options(
                         self, failover, settings.leaseMillis(), settings.electionTimeoutMillis(), rules),
-                new LocalServer(parts.host().server(), rebuild, config, cutovers, connections, archive, restores),
+                new LocalServer(
+                        parts.host().server(),
+                        rebuild,
+                        config,
+                        cutovers,
+                        connections,
+                        archive,
+                        restores,
+                        fault -> (fault == Fault.WAL ? wal : data).getAsBoolean()),
                 group,
                 parts.host().clock(),
                 System::currentTimeMillis,

@@ -40,6 +40,7 @@ import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.Latencies;
 import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.node.settings.Settings;
+import org.pgraft.shared.os.BusyDisk;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DiskSpeed;
 import org.pgraft.store.MemberRecord;
@@ -261,7 +262,9 @@ final class Replica {
                 members,
                 access.requestCounters(),
                 access.lease());
-        watchdog = new Watchdog(clock, settings.hangTimeoutMillis());
+        final BusyDisk busyDisk = new BusyDisk(parts.files().root());
+        access.stall().observe(failover.service()::isWorkingPrimary, busyDisk);
+        watchdog = new Watchdog(clock, settings.hangTimeoutMillis(), busyDisk);
         events = new EngineEvents(
                 parts,
                 raft,

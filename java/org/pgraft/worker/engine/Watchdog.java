@@ -9,6 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.pgraft.node.runtime.BootClock;
+import org.pgraft.shared.os.BusyDisk;
 
 /**
  * Detects an engine that hangs without an error, for example because a thread is blocked or died in a library. The
@@ -16,7 +17,7 @@ import org.pgraft.node.runtime.BootClock;
  *
  * <p>A health check passes if there is nothing to do, or if there was progress since the last call. A check that does
  * not pass for longer than the limit is overdue. A gap between two calls counts as one second at most, so a process
- * that was suspended is not mistaken for one that hangs.
+ * that was suspended is not mistaken for one that hangs. Nor is one that waits for a {@link BusyDisk}.
  *
  * <p>Called by one thread, the worker's main thread, several times a second. The checks run about once a second.
  */
@@ -29,17 +30,18 @@ final class Watchdog {
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final BootClock clock;
+    private final BooleanSupplier isDiskBusy;
     private final List<Check> checks = new ArrayList<>();
     private volatile long limitNanos;
     private long calledNanos;
     private long watchedNanos;
     private Optional<String> lastResult = Optional.empty();
 
-    /** A health check, and when it last passed, in watched time. */
+    /** A health check, and how long it has not passed. */
     private static final class Check {
         private final String message;
         private final BooleanSupplier passes;
-        private long passedAt;
+        private long failedNanos;
 
         Check(String message, BooleanSupplier passes) {
             this.message = message;
@@ -51,7 +53,8 @@ final class Watchdog {
      * @param clock measures the time
      * @param limitMillis how long a check may fail
      */
-    Watchdog(BootClock clock, long limitMillis) {
+    Watchdog(BootClock clock, long limitMillis, BooleanSupplier isDiskBusy) {
+        this.isDiskBusy = isDiskBusy;
         this.clock = clock;
         setLimit(limitMillis);
         calledNanos = clock.nanos();
@@ -88,13 +91,13 @@ final class Watchdog {
         if (now - calledNanos < CHECK_NANOS) {
             return lastResult;
         }
-        watchedNanos += Math.min(now - calledNanos, STEP_MAX_NANOS);
+        final long step = Math.min(now - calledNanos, STEP_MAX_NANOS);
+        watchedNanos += step;
         calledNanos = now;
         final List<String> overdue = new ArrayList<>();
         for (Check check : checks) {
-            if (check.passes.getAsBoolean()) {
-                check.passedAt = watchedNanos;
-            } else if (watchedNanos - check.passedAt > limitNanos) {
+            check.failedNanos = check.passes.getAsBoolean() ? 0 : BusyDisk.count(check.failedNanos, step, isDiskBusy);
+            if (check.failedNanos > limitNanos) {
                 overdue.add(check.message);
             }
         }

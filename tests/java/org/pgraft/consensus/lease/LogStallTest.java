@@ -76,4 +76,23 @@ final class LogStallTest {
     void when_the_disk_hangs_then_the_leader_loses_its_lease() {
         assertTrue(losesLease(6000, NEVER, NEVER));
     }
+
+    @Test
+    void when_the_leader_is_on_the_primary_then_it_hands_over_only_if_its_disk_seems_to_hang() {
+        stall.observe(() -> true, () -> false);
+
+        assertFalse(losesLease(3500, 5, 5));
+        assertEquals(List.of(), transfers);
+        assertFalse(losesLease(4500, 5, 5));
+        assertEquals(1, transfers.size());
+    }
+
+    @Test
+    void when_the_disk_of_the_primary_is_busy_then_its_node_leads_for_minutes_but_not_for_ever() {
+        stall.observe(() -> true, () -> true);
+
+        assertFalse(losesLease(120_000, 5, 5));
+        assertEquals(List.of(), transfers);
+        assertTrue(losesLease(200_000, 5, 5));
+    }
 }

@@ -70,7 +70,8 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
                         new CutoverService(cluster.rules, this, this::cancel, restarts -> {}),
                         connections,
                         new ArchivedTimelines(NO_FILES, ""),
-                        new RestoreWatch(NO_FILES, flushed, known -> flushed = known)));
+                        new RestoreWatch(NO_FILES, flushed, known -> flushed = known),
+                        fault -> false));
         return engine;
     }
 

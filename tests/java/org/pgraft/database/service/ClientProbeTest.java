@@ -17,7 +17,8 @@ final class ClientProbeTest {
     private static final long PAUSE = 2000;
     private static final long START = 1_000_000;
 
-    private final ClientProbe probe = new ClientProbe();
+    private boolean busy;
+    private final ClientProbe probe = new ClientProbe(step -> busy);
     private long now = START;
     private Pace pace = Pace.FAST;
 
@@ -82,5 +83,22 @@ final class ClientProbeTest {
         pace = Pace.FAST;
         passUntilFault(LIMIT, pace.millis, succeeded, Fault.WAL);
         assertEquals(LIMIT + 50, now - succeeded);
+    }
+
+    @Test
+    void when_the_disk_is_busy_then_a_step_may_take_more_than_a_minute_but_not_for_ever() {
+        busy = true;
+        check(START, Fault.CONNECTIONS);
+
+        assertEquals(100_000, passUntilFault(100_000, 50, START, Fault.WAL));
+        assertTrue(passUntilFault(20_000, 50, START, Fault.WAL) < 20_000);
+    }
+
+    @Test
+    void when_a_busy_disk_is_full_then_it_gets_no_more_time() {
+        busy = true;
+        check(START, Fault.CONNECTIONS);
+
+        assertEquals(LIMIT + 50, passUntilFault(2 * LIMIT, 50, START, Fault.SPACE));
     }
 }

@@ -15,7 +15,7 @@ final class WatchdogTest {
     private static final long STEP_MILLIS = 1_000;
 
     private final AtomicLong now = new AtomicLong(1);
-    private final Watchdog watch = new Watchdog(now::get, LIMIT_MILLIS);
+    private final Watchdog watch = new Watchdog(now::get, LIMIT_MILLIS, () -> false);
 
     @Test
     void when_an_executor_hangs_then_it_is_overdue() {
