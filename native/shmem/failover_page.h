@@ -272,6 +272,10 @@ typedef struct PgraftFailover
 	int64 evicting; /* a standby admits no sessions, because they block replay */
 	int64 closing;	/* no new transactions, because another server takes over */
 
+	/* See quick_shutdown.c. */
+	int64 quick_shutdown; /* written by the worker: the shutdown writes no checkpoint */
+	int64 shutting_down;  /* written by the postmaster: a fast shutdown has begun */
+
 	/* Written by the WAL receiver. */
 	int64 heard_ns;		/* BOOTTIME of the last message, 0: no stream */
 	int64 waited_epoch; /* highest epoch for which it has waited after

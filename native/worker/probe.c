@@ -47,6 +47,7 @@
 #include "utils/memutils.h"
 #include "utils/varlena.h"
 
+#include "failover/restart/quick_shutdown.h"
 #include "shmem/shared.h"
 #include "worker/log_progress.h"
 #include "worker/probe.h"
@@ -134,7 +135,10 @@ wait_for(int events, pgsocket socket, long timeout_ms)
 							 PG_WAIT_EXTENSION);
 	ResetLatch(MyLatch);
 	if (ShutdownRequestPending)
+	{
+		pgraft_quick_shutdown();
 		proc_exit(1);
+	}
 }
 
 static void

@@ -3,7 +3,8 @@
  *	  Prepares the primary for a switchover or a shutdown.
  *
  * A shutdown writes a checkpoint while nobody can write.  So the server writes
- * most of it before, while sessions continue.  Next, poolers finish their transactions
+ * most of it before, while sessions continue.  With many dirty buffers, it writes no
+ * checkpoint at all (quick_shutdown.c).  Next, poolers finish their transactions
  * (poolers.c).  Then the server admits no new transactions, waits until the clients of
  * the commits in progress have their answers, and restarts as a standby.  If somebody
  * has requested a shutdown, it stops instead.
@@ -21,7 +22,6 @@
 #include "prelude.h"
 
 #include "access/xlog.h"
-#include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "postmaster/bgwriter.h"
@@ -31,6 +31,7 @@
 
 #include "failover/restart/hand_over.h"
 #include "failover/fence/poolers.h"
+#include "failover/restart/quick_shutdown.h"
 #include "failover/restart/restart.h"
 #include "failover/fence/sessions.h"
 #include "failover/fence/stalled.h"
@@ -80,6 +81,7 @@ static void
 reopen(void)
 {
 	pgraft_failover()->closing = 0;
+	pgraft_failover()->quick_shutdown = 0;
 	pgraft_poolers_resume();
 }
 
@@ -116,20 +118,6 @@ is_complete(XLogRecPtr requested)
 
 	pfree(control);
 	return recorded && is_awaited(WAIT_EVENT_CHECKPOINTER_MAIN);
-}
-
-/*
- * A shutdown waits until the standbys have all WAL, and there is no primary meanwhile.
- * Without commits, only a new record shows whether they still respond.
- */
-static void
-write_record(void)
-{
-	char nothing = 0;
-
-	XLogBeginInsert();
-	XLogRegisterData(&nothing, sizeof(nothing));
-	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
 }
 
 /* Returns the end of the WAL on the most advanced standby. */
@@ -228,13 +216,19 @@ pgraft_hand_over(void)
 							  errmsg("another server is going to take over as the primary")));
 			reopen();
 			checkpoint_start = GetXLogInsertRecPtr();
-			RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
+			failover->quick_shutdown = pgraft_quick_shutdown_is_needed();
+			if (failover->quick_shutdown == 0)
+				RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
 			begin(CHECKPOINT, failover->stopping != 0 ? STOPPING_LIMIT_NS : CHECKPOINT_LIMIT_NS);
 			break;
 		case CHECKPOINT:
-			if ((!is_complete(checkpoint_start) && !expired) || pgraft_start_check_is_pending())
+			if ((failover->quick_shutdown == 0 && !is_complete(checkpoint_start) && !expired) ||
+				pgraft_start_check_is_pending())
 				break;
-			if (expired)
+			/* Sessions can have dirtied many buffers during the checkpoint. */
+			if (pgraft_quick_shutdown_is_needed())
+				failover->quick_shutdown = 1;
+			if (expired && failover->quick_shutdown == 0)
 				ereport(LOG, (errmsg("handing over before the checkpoint is complete"),
 							  errdetail("The shutdown will take longer.")));
 			step = POOLERS;
@@ -247,8 +241,9 @@ pgraft_hand_over(void)
 			pg_memory_barrier();
 			flushed_before = flushed_by_standbys(failover);
 			closed_ns = pgraft_boottime();
+			/* The shutdown waits for the standbys.  Without commits, only a new record shows that they respond. */
 			if (failover->stopping == 0)
-				write_record();
+				pgraft_flush_new_record();
 			begin(COMMITS, COMMITS_LIMIT_NS);
 			yield_due = closed_ns + YIELD_AFTER_NS;
 			/* FALLTHROUGH */

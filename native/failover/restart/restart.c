@@ -45,6 +45,9 @@
 #define RESTART_REQUEST 0x70677266
 #define DEMOTE_REQUEST	0x70677267
 
+/* Makes a shutdown immediate, whether the server stops or restarts. */
+#define END_REQUEST 0x70677268
+
 /* After this time, an unresponsive standby no longer delays the restart. */
 #define SHUTDOWN_LIMIT_S 30
 
@@ -92,6 +95,8 @@ call_original(int signal_number, siginfo_t *info, void *context)
 {
 	const struct sigaction *original = &original_actions[signal_number];
 
+	if (signal_number == SIGINT && pgraft_shared != NULL)
+		pgraft_failover()->shutting_down = 1;
 	if (original->sa_flags & SA_SIGINFO)
 		original->sa_sigaction(signal_number, info, context);
 	else if (original->sa_handler != SIG_DFL && original->sa_handler != SIG_IGN)
@@ -145,6 +150,8 @@ handle_restart(int signal_number, siginfo_t *info, void *context)
 {
 	bool demote = info->si_value.sival_int == DEMOTE_REQUEST;
 
+	if (info->si_code == SI_QUEUE && info->si_value.sival_int == END_REQUEST)
+		call_original(SIGQUIT, info, context);
 	if (info->si_code != SI_QUEUE || (info->si_value.sival_int != RESTART_REQUEST && !demote))
 		return;
 	/* If the postmaster could not run for a while, the switchover was canceled, and sessions work again. */
@@ -407,4 +414,11 @@ void
 pgraft_restart_demote(void)
 {
 	request(DEMOTE_REQUEST);
+}
+
+/* Ends a shutdown without a checkpoint; see quick_shutdown.c. */
+void
+pgraft_restart_end_shutdown(void)
+{
+	request(END_REQUEST);
 }
