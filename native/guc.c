@@ -143,6 +143,8 @@ define_failover(void)
 				  &pgraft_fence_wait_ms, 5000, 0, 3600000, PGC_POSTMASTER, GUC_UNIT_MS);
 	define_number("pgraft.pooler_timeout", "How long a switchover or a shutdown waits for the transactions of poolers.",
 				  NULL, &pgraft_pooler_timeout_ms, 2000, 0, 30000, PGC_SIGHUP, GUC_UNIT_MS);
+	define_number("pgraft.prewarm_rate", "How much of the primary's cached data a standby loads per second.",
+				  "0 turns this off.", NULL, 40, 0, 10000, PGC_SIGHUP, GUC_UNIT_MB);
 	define_choice(
 		"pgraft.durability", "How many standbys must have a commit.",
 		"\"quorum\" counts the available servers, \"strict\" all members. With \"async\", commits do not wait.", NULL,

@@ -64,7 +64,8 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     replay_held boolean,
     last_restart text,
     pause text,
-    cutover text)
+    cutover text,
+    warm_percent integer)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';
@@ -119,12 +120,14 @@ COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this ser
 
 CREATE VIEW pgraft.failover_status AS
 SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint,
-       s.restart
+       s.restart, s.warm_percent
   FROM pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
     'running, streaming, delayed, voting, starting, connecting, waiting, promoting, stopping, '
     'rewinding, copying, failed or unreachable';
+COMMENT ON COLUMN pgraft.failover_status.warm_percent IS
+    'how much of the data in the shared buffers of the primary this standby has in memory, 0 to 100; null if unknown';
 COMMENT ON COLUMN pgraft.failover_status.since IS 'since when the server has this state';
 COMMENT ON COLUMN pgraft.failover_status.detail IS 'explanation of the state; null if there is nothing to report';
 COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if there is nothing to do';

@@ -61,6 +61,17 @@ typedef struct PgraftMaintenance
 	int64 limits_wal; /* primary: see limits.c; PG_INT64_MAX: not known yet */
 } PgraftMaintenance;
 
+/* Where the engine finds the blocks in shared buffers; see worker/protect_buffers.c. */
+typedef struct PgraftBuffers
+{
+	int64 descriptors; /* address of the first one */
+	int64 descriptor_size;
+	int64 count;
+	int64 block_size;
+	int64 segment_blocks;
+	char tablespace_directory[64]; /* TABLESPACE_VERSION_DIRECTORY */
+} PgraftBuffers;
+
 /* What the server shall do.  Java: org.pgraft.database.rules.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
@@ -263,6 +274,7 @@ typedef struct PgraftFailover
 	/* Written by the worker, as a part of the report; see status_columns.c. */
 	char status_columns[PGRAFT_STATUS_COLUMNS_SIZE];
 
+	PgraftBuffers buffers;
 	PgraftDoctor doctor;
 	PgraftDatabaseCheck database_check;
 	PgraftMaintenance maintenance;

@@ -54,6 +54,7 @@ final class ArchitectureTest {
             "consensus.ratis",
             "database.requirements",
             "database.condition",
+            "database.prewarm",
             "database.rules",
             "database.status",
             "database.datadir",

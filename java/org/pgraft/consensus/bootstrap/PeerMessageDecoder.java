@@ -55,6 +55,11 @@ public final class PeerMessageDecoder implements PeerPort.Handler {
         /** Carries out another node's request as the leader. */
         CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos);
 
+        /** Tells a standby which blocks this server has in its buffers. */
+        default Answer buffers(int from, ByteBuffer body) throws PgraftException {
+            return Answer.refused("it is starting");
+        }
+
         /** Passes a message to the Raft group. */
         default Answer raft(PeerMessage message) {
             return Answer.refused("it is starting");
@@ -143,6 +148,7 @@ public final class PeerMessageDecoder implements PeerPort.Handler {
             case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
             case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
             case CATALOG -> receiver.catalog(message.from(), body);
+            case BUFFERS -> CompletableFuture.completedFuture(receiver.buffers(message.from(), body));
             case CONFIG -> receiver.config(message.from(), body);
             case VOTE, SNAPSHOT, START_ELECTION -> CompletableFuture.completedFuture(receiver.raft(message));
             case SLOW_DISK -> {

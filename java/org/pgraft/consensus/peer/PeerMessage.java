@@ -1,8 +1,11 @@
 package org.pgraft.consensus.peer;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import org.pgraft.node.proto.PeerProtos.RefusalProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
@@ -55,7 +58,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         /** InstallSnapshot in the Raft paper. */
         SNAPSHOT(12),
         /** Asks the receiver to start an election, for a leadership transfer. */
-        START_ELECTION(13);
+        START_ELECTION(13),
+        /** Asks for the blocks in the shared buffers; see {@code prewarm.proto}. */
+        BUFFERS(14);
 
         private final byte code;
 
@@ -140,6 +145,24 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
                 return refusal().getReason();
             } catch (MalformedException e) {
                 throw new IllegalStateException(e);
+            }
+        }
+
+        /**
+         * Waits for the response to a call, and returns its result.
+         *
+         * @throws IOException if the call has failed, or was rejected
+         */
+        public static ByteBuffer await(Future<byte[]> call) throws IOException, InterruptedException {
+            try {
+                final Answer answer = decode(call.get());
+                if (answer.verdict() != Verdict.ANSWERED) {
+                    throw new IOException("the member rejected the request: "
+                            + answer.refusal().getReason());
+                }
+                return answer.body();
+            } catch (ExecutionException | MalformedException e) {
+                throw new IOException(e.getMessage(), e);
             }
         }
 

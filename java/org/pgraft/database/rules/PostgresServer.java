@@ -8,6 +8,7 @@ import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
+import org.pgraft.database.prewarm.BufferPool;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -154,6 +155,11 @@ public interface PostgresServer {
     /** Problems that have no effect yet, such as a certificate that expires soon. */
     default List<Obstacle> warnings() {
         return List.of();
+    }
+
+    /** The shared buffers of the server. */
+    default BufferPool buffers() {
+        return BufferPool.NONE;
     }
 
     /**

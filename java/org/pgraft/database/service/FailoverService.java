@@ -16,6 +16,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.FailoverState;
@@ -82,6 +83,7 @@ public final class FailoverService {
     private final ConnectionWatch connections;
     private final ArchivedTimelines archive;
     private final RestoreWatch restores;
+    private final Prewarmer prewarmer;
     private final LeaderLease lease;
     private final ClusterAccess group;
     private final BootClock clock;
@@ -143,6 +145,7 @@ public final class FailoverService {
         this.rebuild = local.rebuild();
         this.archive = local.archive();
         this.restores = local.restores();
+        this.prewarmer = local.prewarmer();
         this.cutovers = local.cutovers();
         this.connections = local.connections();
         this.lease = group.lease();
@@ -163,7 +166,7 @@ public final class FailoverService {
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
-                node -> !server.isStopping() && isBehind(node),
+                node -> !server.isStopping() && (isBehind(node) || prewarmer.awaits(node)),
                 group::transferLeadership,
                 clock);
         control = new ServerControl(
@@ -283,6 +286,7 @@ public final class FailoverService {
         reporter.rebuilt(rebuild.copied());
         outages.see(seen, state, group.heardNanos(clock.nanos()), clock.nanos());
         archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
+        prewarmer.round(mayPrewarm(own) ? state.primary() : 0, state.orders().successor(), state.version());
         // After a restart, the node may not have applied the latest epoch, which it may already have promised. While a
         // snapshot is being installed, the names of the standbys are unknown.
         if (group.isRemoved()) {
@@ -296,7 +300,7 @@ public final class FailoverService {
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
         final ServerReport described = own.withCondition(
                 explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state))));
-        report(described.withColumn("cutover", cutovers.column()).withColumn("connections", connections.column()));
+        report(withColumns(described));
         coordinate(own);
         if (knowsServers()) {
             servers(state);
@@ -305,6 +309,22 @@ public final class FailoverService {
         }
         // Last, because the primary lease does not depend on it.
         reporter.obstacles(explainer.explain(described, seen), clock.nanos());
+    }
+
+    /** Only a standby that can take over needs the blocks of the primary. Replay has the first claim on its disk. */
+    private boolean mayPrewarm(ServerReport own) {
+        return control.desired().action() == Desired.Action.FOLLOW
+                && own.member().priority() > 0
+                && !isBehind(self.node());
+    }
+
+    private ServerReport withColumns(ServerReport own) {
+        final ServerReport report =
+                own.withColumn("cutover", cutovers.column()).withColumn("connections", connections.column());
+        return prewarmer
+                .percent()
+                .map(percent -> report.withColumn("warm_percent", percent.toString()))
+                .orElse(report);
     }
 
     /** Why no primary is elected. */

@@ -48,7 +48,7 @@ final class HandOver {
      * @param afterShutdown whether another server takes over after a shutdown
      * @param othersSuffice whether the members that respond remain a majority without this node, or all of them respond
      * @param ledElsewhere whether another node is the Raft leader and can act as such
-     * @param isBehind whether the server of a node has too much WAL left to replay
+     * @param isBehind whether the server of a node has too much WAL left to replay, or blocks left to load
      * @param transferLeadership transfers the Raft leadership to a node
      */
     HandOver(

@@ -5,6 +5,7 @@ import org.pgraft.database.config.ServerConfig;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.PostgresServer;
 import org.pgraft.database.rules.ServerReport.Fault;
 
@@ -25,4 +26,5 @@ public record LocalServer(
         ConnectionWatch connections,
         ArchivedTimelines archive,
         RestoreWatch restores,
+        Prewarmer prewarmer,
         Predicate<Fault> isDiskBusy) {}

@@ -111,6 +111,11 @@ public final class Settings {
         return FailoverSettings.of(raw);
     }
 
+    /** How much of the primary's cached data a standby loads, in bytes per second; 0 for nothing. */
+    public long prewarmRate() {
+        return raw.number("prewarm_rate");
+    }
+
     /** Shell command that runs when the role of the server changes; may be empty. */
     public String roleCommand() {
         return raw.text("role_command");

@@ -24,6 +24,7 @@ import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.cutover.TaskRunner;
 import org.pgraft.database.cutover.restore.StandbyBackup;
 import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
@@ -57,6 +58,7 @@ record LocalFailover(
         ArchivedTimelines archive,
         FlushedWalFile flushed,
         TaskRunner tasks,
+        Prewarmer prewarmer,
         ClusterAccess group)
         implements AutoCloseable {
     /** Sends a request that the leader answers, which may be this node. */
@@ -108,6 +110,16 @@ record LocalFailover(
                 settings.nodeId(),
                 HostPort.format(settings.advertisedHost(), failover.serverPort()),
                 failover.priority());
+        final Prewarmer prewarmer = new Prewarmer(
+                self.node(),
+                settings.pgdata(),
+                parts.host().server().buffers(),
+                new BufferPeers(
+                        self.node(),
+                        RaftGroup.idOf(settings.clusterId()),
+                        raft,
+                        parts.network().clients()),
+                parts.host().clock());
         final BusyDisk data = new BusyDisk(settings.pgdata());
         final BusyDisk wal = new BusyDisk(settings.pgdata().resolve("pg_wal"));
         final FailoverService service = new FailoverService(
@@ -121,12 +133,13 @@ record LocalFailover(
                         connections,
                         archive,
                         restores,
+                        prewarmer,
                         fault -> (fault == Fault.WAL ? wal : data).getAsBoolean()),
                 group,
                 parts.host().clock(),
                 System::currentTimeMillis,
                 parts.host().eventSink());
-        return new LocalFailover(service, names, rebuild, connections, archive, flushed, tasks, group);
+        return new LocalFailover(service, names, rebuild, connections, archive, flushed, tasks, prewarmer, group);
     }
 
     private static ConnectionWatch watchConnections(Replica.Parts parts, RaftGroup raft, ClusterAccess group) {
@@ -257,5 +270,6 @@ record LocalFailover(
         archive.close();
         flushed.close();
         tasks.close();
+        prewarmer.close();
     }
 }

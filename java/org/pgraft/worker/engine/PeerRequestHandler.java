@@ -22,9 +22,12 @@ import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.peer.SlowDisks;
 import org.pgraft.consensus.ratis.RatisServer;
 import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.identity.KnownDirectory;
 import org.pgraft.node.identity.PresentedDirectory;
+import org.pgraft.node.proto.PrewarmProtos.BuffersRequestProto;
+import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Requests;
@@ -59,6 +62,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private final CredentialExchange credentials;
     private final ConfigKeeper config;
     private final CatalogPeers catalogs;
+    private final Prewarmer prewarmer;
 
     /** The response to the last join request that started this node's Raft group, which takes a moment. */
     private CompletableFuture<Answer> joining = CompletableFuture.completedFuture(null);
@@ -74,7 +78,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
             MemberRegistration memberRegistration,
             CredentialExchange credentials,
             ConfigKeeper config,
-            CatalogPeers catalogs) {
+            CatalogPeers catalogs,
+            Prewarmer prewarmer) {
         this.self = parts.settings().nodeId();
         this.clusterId = parts.settings().clusterId();
         this.clock = parts.host().clock();
@@ -92,6 +97,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         this.credentials = credentials;
         this.config = config;
         this.catalogs = catalogs;
+        this.prewarmer = prewarmer;
     }
 
     @Override
@@ -232,6 +238,16 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     @Override
     public CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
         return isMember(from) ? catalogs.answer(body) : answered(Answer.refused("the sender is not a member"));
+    }
+
+    @Override
+    public Answer buffers(int from, ByteBuffer body) throws PgraftException {
+        final BuffersRequestProto request = Messages.decode(body, BuffersRequestProto.parser(), "request");
+        return isMember(from)
+                ? new Answer(
+                        Verdict.ANSWERED,
+                        ByteBuffer.wrap(prewarmer.answer(from, request).toByteArray()))
+                : Answer.refused("the sender is not a member");
     }
 
     /** Rejects removed nodes, which may not know yet that they were removed. */

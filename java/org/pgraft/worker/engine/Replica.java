@@ -250,7 +250,8 @@ final class Replica {
                 memberRegistration,
                 credentials,
                 config,
-                catalogs);
+                catalogs,
+                failover.prewarmer());
         final NodeLabels labels = new NodeLabels(this::nameOf);
         leaders = new LeaderEvents(host.eventSink(), labels);
         reporter = new StatusReporter(
@@ -436,6 +437,7 @@ final class Replica {
         access.lease().setInterval(changed.heartbeatIntervalMillis());
         autoCompactor.setHistory(changed.compactionThreshold(), changed.compactionAgeMillis());
         failover.archive().setCommand(changed.restoreCommand());
+        failover.prewarmer().setRate(changed.prewarmRate());
         config.reload(changed);
     }
 

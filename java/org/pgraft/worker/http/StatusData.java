@@ -141,7 +141,8 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                                 "release",
                                 "connections",
                                 "lacks",
-                                "replay_held")
+                                "replay_held",
+                                "warm_percent")
                         .contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(

@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.prewarm.BufferPool;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PostgresServer;
@@ -21,6 +22,7 @@ import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.status.UnusedSlot;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
+import org.pgraft.worker.shmem.Headers.PgraftBuffers;
 import org.pgraft.worker.shmem.Headers.PgraftFailover;
 import org.pgraft.worker.shmem.Headers.PgraftFailoverAction;
 import org.pgraft.worker.shmem.Headers.PgraftGuard;
@@ -101,6 +103,19 @@ public final class FailoverPage implements PostgresServer {
     @Override
     public ServerMaintenance maintenance() {
         return new MaintenancePage(memory, page + PgraftFailover.MAINTENANCE, wakeWorker);
+    }
+
+    @Override
+    public BufferPool buffers() {
+        final int at = PgraftFailover.BUFFERS;
+        return new BufferPool(
+                read(at + PgraftBuffers.DESCRIPTORS),
+                (int) read(at + PgraftBuffers.DESCRIPTOR_SIZE),
+                (int) read(at + PgraftBuffers.COUNT),
+                (int) read(at + PgraftBuffers.BLOCK_SIZE),
+                (int) read(at + PgraftBuffers.SEGMENT_BLOCKS),
+                memory.readText(
+                        page + at + PgraftBuffers.TABLESPACE_DIRECTORY, PgraftBuffers.TABLESPACE_DIRECTORY_LENGTH));
     }
 
     /** The part with the findings of the doctor. Any thread may call this. */

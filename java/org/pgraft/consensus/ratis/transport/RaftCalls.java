@@ -7,7 +7,6 @@ import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -28,7 +27,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
-import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.shared.os.HostPort;
 
 /**
@@ -94,15 +92,7 @@ public final class RaftCalls implements RaftServerRpc {
                 Integer.parseInt(header.getRequestorId().toStringUtf8()),
                 ByteBuffer.wrap(request.toByteArray()));
         try {
-            final Answer answer = Answer.decode(clients.call(HostPort.parse(address), message.encode(), timeoutNanos)
-                    .get());
-            if (answer.verdict() != Verdict.ANSWERED) {
-                throw new IOException(
-                        address + " rejected the request: " + answer.refusal().getReason());
-            }
-            return answer.body();
-        } catch (ExecutionException | PeerMessage.MalformedException e) {
-            throw new IOException("could not call " + address, e);
+            return Answer.await(clients.call(HostPort.parse(address), message.encode(), timeoutNanos));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();

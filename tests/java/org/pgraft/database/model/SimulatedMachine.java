@@ -17,6 +17,8 @@ import org.pgraft.database.cutover.CutoverWork;
 import org.pgraft.database.cutover.Task;
 import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.prewarm.BufferPool;
+import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.ServerReport;
@@ -71,6 +73,7 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
                         connections,
                         new ArchivedTimelines(NO_FILES, ""),
                         new RestoreWatch(NO_FILES, flushed, known -> flushed = known),
+                        new Prewarmer(0, NO_FILES, BufferPool.NONE, null, () -> 0),
                         fault -> false));
         return engine;
     }

@@ -168,7 +168,9 @@ final class DoctorTest {
     """, examine("n1", "n3"));
     }
 
-    /** The others may differ: a state, a priority, the witness, and settings that can name files of one machine. */
+    /**
+     * The others may differ: a state, a priority, a rate, the witness, and settings that can name files of one machine.
+     */
     @Test
     void when_a_setting_must_be_the_same_on_all_members_then_the_doctor_compares_it() throws Exception {
         String section = Files.readString(Path.of("docs/reference/settings.md"))
@@ -178,6 +180,7 @@ final class DoctorTest {
                         "pgraft.config_version",
                         "pgraft.problem",
                         "pgraft.failover_priority",
+                        "pgraft.prewarm_rate",
                         "pgraft.witness",
                         "pgraft.replication_options",
                         "pgraft.tablespace_mapping",
