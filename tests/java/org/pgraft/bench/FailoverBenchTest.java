@@ -9,6 +9,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.LogsOnFailure;
 
 /** "make bench": measures failover for tests/bench/README.md. Missed targets do not fail the test. */
@@ -18,7 +19,7 @@ final class FailoverBenchTest {
     private static final String FENCING = "fencing";
 
     /** The parts of this class. Each has its own report. */
-    static final Set<String> PARTS = Set.of(Failovers.PART, FENCING, UpgradePauses.PART);
+    static final Set<String> PARTS = Set.of(Failovers.PART, FENCING, UpgradePauses.PART, CloudDatabase.PART);
 
     private static Options options(String part) {
         Options options = Options.given();
@@ -66,5 +67,19 @@ final class FailoverBenchTest {
         UpgradePauses pauses = new UpgradePauses(bench);
         pauses.run();
         Report.write(UpgradePauses.PART, bench.conditions() + " " + pauses.runs(), bench.rows(), List.of(), List.of());
+    }
+
+    @Test
+    void when_a_database_on_cloud_disks_is_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(CloudDatabase.PART, options(CloudDatabase.PART));
+        assumeTrue(CloudDisk.obstacle().isEmpty(), () -> CloudDisk.obstacle().orElseThrow());
+        int runs = bench.options().repetitions(CloudDatabase.RUNS);
+        CloudDatabase.run(bench, runs);
+        Report.write(
+                CloudDatabase.PART,
+                bench.conditions() + " Runs of each event: " + runs + ".",
+                bench.rows(),
+                List.of(),
+                List.of());
     }
 }

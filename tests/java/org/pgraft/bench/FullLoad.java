@@ -26,8 +26,6 @@ final class FullLoad {
     /** Creates the tables, and waits until the standbys have them. */
     static void createTables(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
-        // a slow machine must not cause a failover
-        primary.rows("SELECT pgraft_failover_pause()");
         // the server generates the rows; that can take longer than a command may run
         launch(primary, "-i", "-I", "dtGvp", "-s", Integer.toString(SCALE));
         while (status(primary).isEmpty()) {
@@ -41,7 +39,6 @@ final class FullLoad {
         primary.rows("CHECKPOINT");
         cluster.awaitReplay();
         TestCluster.inParallel(cluster.standbys(), standby -> standby.rows("CHECKPOINT"));
-        primary.rows("SELECT pgraft_failover_resume()");
     }
 
     /** Starts the clients, and waits until they have worked for some time. */

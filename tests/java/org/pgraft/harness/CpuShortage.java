@@ -1,17 +1,10 @@
 package org.pgraft.harness;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
 /** Limits the CPU of a server while its sessions compute without pauses. */
 final class CpuShortage {
-    private static final Path CGROUPS = Path.of("/sys/fs/cgroup/cpu");
-    private static final String QUOTA = "cpu.cfs_quota_us";
-
     /** The default period of a quota, also in containers. */
     private static final int PERIOD_MICROS = 100_000;
 
@@ -34,48 +27,21 @@ final class CpuShortage {
 
     /** The reason why {@link #withQuota} does not work; empty if it does. */
     static Optional<String> quotaObstacle() {
-        if ("containers".equals(System.getProperty("pgraft.test.backend"))) {
-            return Optional.of("a CPU quota needs PGRAFT_TEST_BACKEND=processes");
-        }
-        return Files.isWritable(CGROUPS.resolve(QUOTA))
-                ? Optional.empty()
-                : Optional.of("a CPU quota needs root, and cgroup v1 in " + CGROUPS);
+        return ControlGroup.obstacle("cpu");
     }
 
     /** Limits the server, but not its clients, to a part of a core for some time. */
     static void withQuota(TestNode node, double cores, int sessions, Duration length) throws Exception {
-        // the server has inherited the cgroup of the test
-        Path parent = Path.of(CGROUPS
-                + Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
-                        .map(line -> line.split(":", 3))
-                        .filter(fields -> List.of(fields[1].split(",")).contains("cpu"))
-                        .findFirst()
-                        .orElseThrow()[2]);
-        Path group = Files.createDirectory(parent.resolve("pgraft-" + Owner.self()));
+        ControlGroup group = ControlGroup.create("cpu", node);
         try {
-            Files.writeString(group.resolve(QUOTA), Long.toString(Math.round(cores * PERIOD_MICROS)));
-            move(node.processes(), group);
+            group.set("cpu.cfs_quota_us", Math.round(cores * PERIOD_MICROS));
+            group.add(node.processes());
             keepBusy(node, sessions, cores(node), length);
-            if (Files.readAllLines(group.resolve("cpu.stat")).contains("nr_throttled 0")) {
+            if (group.read("cpu.stat").contains("nr_throttled 0")) {
                 throw new IllegalStateException(node + " has not reached its CPU quota");
             }
         } finally {
-            Await.until(group + " is removed", () -> {
-                move(Files.readAllLines(group.resolve("cgroup.procs")), parent);
-                return group.toFile().delete();
-            });
-        }
-    }
-
-    private static void move(List<?> pids, Path group) throws IOException {
-        for (Object pid : pids) {
-            try {
-                Files.writeString(group.resolve("cgroup.procs"), pid.toString());
-            } catch (IOException e) {
-                if (Files.exists(Path.of("/proc/" + pid))) {
-                    throw e;
-                }
-            }
+            group.remove();
         }
     }
 
