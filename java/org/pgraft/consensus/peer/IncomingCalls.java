@@ -1,5 +1,6 @@
 package org.pgraft.consensus.peer;
 
+import java.util.Arrays;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
@@ -46,9 +47,12 @@ final class IncomingCalls extends SimpleChannelInboundHandler<CallProto> {
             return;
         }
         final long id = call.getId();
-        final int size = request.length;
+        // The header is enough to reject a request. The rest would use memory until then, also after a disconnect.
+        final byte[] kept =
+                isIdentified ? request : Arrays.copyOf(request, Math.min(request.length, PeerMessage.HEADER_BYTES));
+        final int size = kept.length;
         count(context, 1, size);
-        port.handle(request, call.getTimeoutNanos())
+        port.handle(kept, call.getTimeoutNanos())
                 .whenCompleteAsync(
                         (response, failure) -> context.writeAndFlush(response(id, response, failure))
                                 .addListener(sent -> {

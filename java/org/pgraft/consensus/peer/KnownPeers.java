@@ -128,7 +128,8 @@ public final class KnownPeers {
     /** Connects to all members, so that an election needs no TLS handshake first. Called regularly. */
     public void keepConnected() {
         members.get().forEach((id, address) -> {
-            if (id != self && !clients.connected(address)) {
+            if (id != self
+                    && (!clients.connected(address) || clients.failure(address).isPresent())) {
                 // The member closes a connection on which it receives nothing.
                 clients.call(address, request(cluster, self), CALL_NANOS);
             }

@@ -17,10 +17,10 @@ import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.SimpleChannelInboundHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.ByteToMessageDecoder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.pgraft.node.proto.PeerProtos.CallProto;
-import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.runtime.EngineThreads;
 
 /**
@@ -34,6 +34,9 @@ final class OutgoingCalls extends SimpleChannelInboundHandler<CallProto> {
 
     /** The kernel also accepts connections for a process that hangs. */
     private static final long PREFACE_SECONDS = 10;
+
+    /** TCP gives up data after this time. Otherwise it would deliver old requests when the network works again. */
+    private static final int UNACKNOWLEDGED_MILLIS = 5000;
 
     private final CompletableFuture<OutgoingCalls> opened = new CompletableFuture<>();
     private final Map<Long, CompletableFuture<byte[]>> responses = new HashMap<>();
@@ -66,8 +69,9 @@ final class OutgoingCalls extends SimpleChannelInboundHandler<CallProto> {
 
     private void addHandlers(Channel created) {
         channel = created;
+        channel.config().setOption(EpollChannelOption.TCP_USER_TIMEOUT, UNACKNOWLEDGED_MILLIS);
         channel.pipeline().addLast(new PrefaceDecoder());
-        PeerChannels.addCodec(channel, Limits.MESSAGE_BYTES_MAX, CallProto.getDefaultInstance(), this);
+        PeerChannels.addCallCodec(channel, this);
     }
 
     @Override
@@ -126,9 +130,15 @@ final class OutgoingCalls extends SimpleChannelInboundHandler<CallProto> {
     /** Counts a call that has waited in vain for this connection. */
     void timedOut() {
         if (++timeouts == TIMEOUTS_MAX) {
-            isUsable = false;
-            changed.run();
+            retire();
         }
+        closeIfReplaced();
+    }
+
+    /** Takes no more calls. */
+    void retire() {
+        isUsable = false;
+        changed.run();
         closeIfReplaced();
     }
 

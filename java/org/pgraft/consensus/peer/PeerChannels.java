@@ -30,6 +30,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldBasedFrameD
 import org.apache.ratis.thirdparty.io.netty.handler.codec.MessageToByteEncoder;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufDecoder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.pgraft.node.proto.PeerProtos.CallProto;
+import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.runtime.EngineThreads;
 
 /**
@@ -124,6 +126,10 @@ public final class PeerChannels {
                         new ProtobufDecoder(received),
                         new Encoder(),
                         handler);
+    }
+
+    static void addCallCodec(Channel channel, ChannelHandler handler) {
+        addCodec(channel, Limits.MESSAGE_BYTES_MAX, CallProto.getDefaultInstance(), handler);
     }
 
     /** Writes a message after its length. Netty's encoders would need three buffers for that. */

@@ -24,7 +24,7 @@ import org.pgraft.node.runtime.HostNames;
 
 /**
  * Calls one member. It connects when there is something to send, and keeps the connection. A request is sent once at
- * most, and not after its timeout.
+ * most.
  *
  * <p>Runs on the event loop of the {@link PeerClients}. Any thread may call {@link #isConnected} and {@link #failure}.
  */
@@ -40,6 +40,7 @@ final class PeerClient {
     private final EventLoopGroup loop;
     private final InetSocketAddress address;
     private final Optional<SslContext> tls;
+    private final Runnable lost;
 
     /** The calls that are not sent yet, by their responses, oldest first. */
     private final Map<CompletableFuture<byte[]>, Call> unsent = new LinkedHashMap<>();
@@ -55,10 +56,12 @@ final class PeerClient {
     /** Why the last call has failed. Found out on demand and only once, because that can take milliseconds. */
     private volatile Supplier<ConnectionFailure> failure = () -> null;
 
-    PeerClient(EventLoopGroup loop, InetSocketAddress address, Optional<SslContext> tls) {
+    /** @param lost called when a connection has to be replaced */
+    PeerClient(EventLoopGroup loop, InetSocketAddress address, Optional<SslContext> tls, Runnable lost) {
         this.loop = loop;
         this.address = address;
         this.tls = tls;
+        this.lost = lost;
     }
 
     boolean isConnected() {
@@ -116,12 +119,22 @@ final class PeerClient {
         }
     }
 
+    /** Uses a new connection for the next call. */
+    void retireConnection() {
+        if (isConnected()) {
+            connection.retire();
+        }
+    }
+
     /** Starts to connect, unless that is not necessary. */
     void connect() {
         if (isConnecting || isConnected()) {
             return;
         }
         isConnecting = true;
+        if (connection != null) {
+            lost.run();
+        }
         retry.cancel(false);
         final long beginNanos = System.nanoTime();
         final String host = address.getHostString();

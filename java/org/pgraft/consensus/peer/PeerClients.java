@@ -92,7 +92,10 @@ public final class PeerClients implements AutoCloseable {
     }
 
     private PeerClient client(InetSocketAddress address) {
-        return clients.computeIfAbsent(address, key -> new PeerClient(loop, key, tls));
+        // The connection for bulk messages can be idle, so only the other one shows that the member has failed.
+        return clients.computeIfAbsent(
+                address,
+                key -> new PeerClient(loop, key, tls, () -> bulk.client(key).retireConnection()));
     }
 
     /** Runs a task on the event loop. Returns false if that has ended. */

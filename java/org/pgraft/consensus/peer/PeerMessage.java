@@ -27,7 +27,7 @@ import org.pgraft.node.protocol.PgraftException;
  */
 public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
     static final byte VERSION = 1;
-    private static final int HEADER_BYTES = 1 + 1 + 16 + 4;
+    static final int HEADER_BYTES = 1 + 1 + 16 + 4;
 
     /** Type of a request. */
     public enum Kind {

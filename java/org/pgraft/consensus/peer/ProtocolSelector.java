@@ -7,8 +7,6 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.ByteToMessageDecoder;
-import org.pgraft.node.proto.PeerProtos.CallProto;
-import org.pgraft.node.protocol.Limits;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,11 +40,8 @@ final class ProtocolSelector extends ByteToMessageDecoder {
             // Any client receives it. So a member that expects TLS learns that this port has none.
             final ChannelFuture sent = context.writeAndFlush(PeerChannels.preface());
             if (PeerChannels.readPreface(data)) {
-                PeerChannels.addCodec(
-                        context.channel(),
-                        Limits.MESSAGE_BYTES_MAX,
-                        CallProto.getDefaultInstance(),
-                        new IncomingCalls(port));
+                PeerChannels.addCallCodec(context.channel(), new IncomingCalls(port));
+
                 remove(context);
             } else {
                 sent.addListener(ChannelFutureListener.CLOSE);

@@ -407,7 +407,6 @@ public final class RatisServer implements AutoCloseable {
             final boolean grouped = division().isPresent();
             EngineThreads.within(CLOSE_MILLIS, "pgraft-close", started::close, () -> !grouped || health.isClosed());
             RaftMetrics.forget(memberId());
-            // Before the connections for the log, see LeaderProcess.
             port.close();
         }
         transport.close();

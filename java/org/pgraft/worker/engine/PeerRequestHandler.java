@@ -244,9 +244,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     public Answer buffers(int from, ByteBuffer body) throws PgraftException {
         final BuffersRequestProto request = Messages.decode(body, BuffersRequestProto.parser(), "request");
         return isMember(from)
-                ? new Answer(
-                        Verdict.ANSWERED,
-                        ByteBuffer.wrap(prewarmer.answer(from, request).toByteArray()))
+                ? new Answer(Verdict.ANSWERED, Messages.encode(prewarmer.answer(from, request).toBuilder()))
                 : Answer.refused("the sender is not a member");
     }
 

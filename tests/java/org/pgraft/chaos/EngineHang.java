@@ -11,7 +11,9 @@ record EngineHang(String name) implements Fault {
     private static final List<String> ESSENTIAL = List.of(
             "main",
             "pgraft-lease",
-            "pgraft-log--thread1",
+            "pgraft-log",
+            "pgraft-port",
+            "pgraft-calls",
             "pgraft-router",
             "StateMachineUpdater",
             "SegmentedRaftLogWorker");

@@ -185,4 +185,16 @@ final class PeerClientsTest {
                 "the host name \"not..valid\" cannot be resolved",
                 reason(clients.call(InetSocketAddress.createUnresolved("not..valid", 1), REQUEST, LONG)));
     }
+
+    @Test
+    void when_the_usual_connection_is_replaced_then_the_idle_one_for_bulk_messages_is_too() throws Exception {
+        CompletableFuture<byte[]> first = clients.bulk().call(server.address(), REQUEST, LONG);
+        received.take().complete(REQUEST);
+        first.get();
+
+        Await.until("the connection is given up", () -> {
+            reason(call(SHORT));
+            return !clients.bulk().connected(server.address());
+        });
+    }
 }
