@@ -49,6 +49,9 @@ public interface ClusterAccess {
     /** The role for connections to the other servers; empty if {@code pgraft.replication_options} names it. */
     String replicationRole();
 
+    /** For a node that is not a member: what else an operator can do if it has found a cluster; otherwise empty. */
+    String foundClusterHint();
+
     /** Whether this node was removed from the cluster. */
     boolean isRemoved();
 

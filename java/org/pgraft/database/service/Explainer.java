@@ -112,8 +112,11 @@ final class Explainer {
         final int leader = group.leader();
         final Map<Integer, Obstacle> silent =
                 group.silent().stream().collect(Collectors.toMap(node -> node, group::silence));
-        return withSlowDisks(NoLeader.explain(
-                leader == self.node() ? 0 : leader, silent, group.members().size(), names));
+        final Obstacle found = NoLeader.explain(
+                leader == self.node() ? 0 : leader, silent, group.members().size(), names);
+        return group.members().isEmpty()
+                ? new Obstacle(found.cause(), (found.hint() + " " + group.foundClusterHint()).strip())
+                : withSlowDisks(found);
     }
 
     /** Each step of an election waits for the disks of a majority. */

@@ -391,8 +391,11 @@ public final class Engine {
     /** What an operator can do about {@link #waitReason}; empty if that says it. */
     public String waitHint() {
         final Run current = run;
-        if (phase != Phase.WAITING || current == null) {
+        if (current == null) {
             return "";
+        }
+        if (phase != Phase.WAITING) {
+            return current.isMember() ? "" : network.existing().hint();
         }
         return current.joinVerifier().waitReason().isPresent()
                 ? current.joinVerifier().waitHint()

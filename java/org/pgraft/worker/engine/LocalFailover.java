@@ -12,7 +12,6 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
-import org.pgraft.consensus.membership.CredentialKeeper;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.SlowDisks;
@@ -98,7 +97,7 @@ record LocalFailover(
                 slowDisks,
                 members,
                 leader,
-                parts.network().keeper(),
+                parts.network(),
                 store,
                 names,
                 transferLeadership);
@@ -163,7 +162,7 @@ record LocalFailover(
             SlowDisks disks,
             MemberView memberView,
             Leader leaderNode,
-            CredentialKeeper keeper,
+            Network network,
             Supplier<Optional<Store>> store,
             NodeNames names,
             IntConsumer transfer)
@@ -221,7 +220,12 @@ record LocalFailover(
 
         @Override
         public String replicationRole() {
-            return keeper.role();
+            return network.keeper().role();
+        }
+
+        @Override
+        public String foundClusterHint() {
+            return network.existing().hint();
         }
 
         @Override

@@ -214,6 +214,11 @@ final class SimulatedEngine implements ClusterAccess, SimulatedMember.Listener {
     }
 
     @Override
+    public String foundClusterHint() {
+        return "";
+    }
+
+    @Override
     public boolean isRemoved() {
         return false;
     }
