@@ -81,7 +81,7 @@ public final class PatroniCluster extends FailoverCluster {
     public static Optional<String> obstacle() {
         return Boolean.getBoolean("pgraft.bench.patroni")
                 ? Optional.empty()
-                : Optional.of("it needs containers (PGRAFT_TEST_BACKEND=containers), and PATRONI=0 skips it");
+                : Optional.of("it needs containers, or Patroni 4 and etcd on this machine; PATRONI=0 skips it");
     }
 
     /** Starts three servers, and waits until each of them may fail. The other settings are those of PostgreSQL. */

@@ -30,6 +30,8 @@ final class ConfigOperators {
         NONE,
         /** Changes that need no restart. */
         RELOADS,
+        /** The same while a new server joins. It lacks the functions until it has copied the primary. */
+        RELOADS_WITH_NEW_SERVER,
         /** Also changes of {@code max_connections}, and rolling restarts. */
         RESTARTS
     }
@@ -37,11 +39,8 @@ final class ConfigOperators {
     /** The history of the cluster keeps 100 changes. */
     private static final int CHANGES_MAX = 90;
 
-    /**
-     * Not accepted, wrong state, or a failed check of a member, for example with a full disk. A server that joins lacks
-     * the functions until it has copied the primary.
-     */
-    private static final Set<String> REFUSED = Set.of("PGR01", "55000", "22023", "42883");
+    /** Not accepted, wrong state, or a failed check of a member, for example with a full disk. */
+    private static final Set<String> REFUSED = Set.of("PGR01", "55000", "22023");
 
     /** Lost connection or unknown outcome, shutdown, conflict with recovery, full disk. */
     private static final Pattern UNKNOWN = Pattern.compile("0800.|57P0[123]|40001|53100");
@@ -154,7 +153,7 @@ final class ConfigOperators {
             return true;
         } catch (SQLException e) {
             checkError(e);
-            boolean refused = !sent || REFUSED.contains(String.valueOf(e.getSQLState()));
+            boolean refused = !sent || isRefusal(String.valueOf(e.getSQLState()));
             calls.add(new Call(change, refused ? Outcome.FAILED : Outcome.UNKNOWN, e.toString()));
             return false;
         }
@@ -172,9 +171,13 @@ final class ConfigOperators {
         return cluster.nodes().get(random.nextInt(cluster.nodes().size())).connect("postgres", 2, 20);
     }
 
+    private boolean isRefusal(String state) {
+        return REFUSED.contains(state) || (work == Work.RELOADS_WITH_NEW_SERVER && state.equals("42883"));
+    }
+
     private void checkError(SQLException e) {
         String state = String.valueOf(e.getSQLState());
-        if (!REFUSED.contains(state) && !UNKNOWN.matcher(state).matches()) {
+        if (!isRefusal(state) && !UNKNOWN.matcher(state).matches()) {
             problems.add("unexpected error: " + state + " " + e.getMessage());
         }
     }

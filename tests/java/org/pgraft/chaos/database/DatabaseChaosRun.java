@@ -140,6 +140,9 @@ public final class DatabaseChaosRun {
             return ConfigOperators.Work.NONE;
         }
         restarts = !restarts && fault.allowsRestarts();
+        if (fault.fault() == DatabaseFault.REPLACE) {
+            return ConfigOperators.Work.RELOADS_WITH_NEW_SERVER;
+        }
         return restarts ? ConfigOperators.Work.RESTARTS : ConfigOperators.Work.RELOADS;
     }
 

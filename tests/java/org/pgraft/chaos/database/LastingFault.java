@@ -12,6 +12,7 @@ import java.util.Random;
 import org.pgraft.chaos.Options;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.faults.SlowLink;
+import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.IdleConnections;
 import org.pgraft.harness.NodeHost;
@@ -26,6 +27,24 @@ import org.pgraft.harness.TestNode;
 enum LastingFault {
     SLOW_DISK((cluster, random) -> slowDisks(List.of(any(cluster.nodes(), random)), random)),
     SLOW_DISKS((cluster, random) -> slowDisks(cluster.nodes(), random)),
+    /** The primary has many dirty buffers. In half of the rounds, a checkpoint has filled the queue of its disk. */
+    SATURATED_DISK((cluster, random) -> {
+        TestNode primary = cluster.primary();
+        primary.rows("CREATE TABLE IF NOT EXISTS pages WITH (fillfactor = 10)"
+                + " AS SELECT n, ''::char(800) FROM generate_series(1, 2400) n");
+        primary.rows("CREATE INDEX IF NOT EXISTS even ON pages (n) WHERE n % 2 = 0");
+        primary.rows("CHECKPOINT");
+        // A sequential scan would use only a few buffers.
+        primary.rows("SET enable_seqscan = off; UPDATE pages SET n = n WHERE n % 2 = 0");
+        CloudDisk disk = new CloudDisk(primary, 150);
+        boolean checkpoint = random.nextBoolean();
+        if (checkpoint) {
+            FaultSteps.inBackground(() -> primary.rows("CHECKPOINT"));
+            Thread.sleep(random.nextInt(8_000));
+        }
+        return new Active(
+                "150 writes per second on " + primary + (checkpoint ? ", with a checkpoint" : ""), disk::remove);
+    }),
     SLOW_NETWORK((cluster, random) -> {
         int millis = random.nextInt(10, 60);
         cluster.nodes().forEach(node -> SlowLink.of(node).delay(millis, millis / 4));
@@ -112,9 +131,12 @@ enum LastingFault {
 
     /** Why the fault cannot be injected on a host; empty if it can. */
     Optional<String> obstacle(NodeHost host) {
-        return needsRelays()
-                ? SlowLink.obstacle(host)
-                : this == LOSSY_NETWORK ? host.isolationObstacle() : Optional.empty();
+        return switch (this) {
+            case SLOW_NETWORK -> SlowLink.obstacle(host);
+            case LOSSY_NETWORK -> host.isolationObstacle();
+            case SATURATED_DISK -> CloudDisk.obstacle();
+            default -> Optional.empty();
+        };
     }
 
     /** Prepares servers that have not been started yet. */

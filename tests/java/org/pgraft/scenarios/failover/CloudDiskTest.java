@@ -129,8 +129,8 @@ final class CloudDiskTest extends ClusterTest {
         long skipped = primary.logged(NO_CHECKPOINT);
         long rewinds = primary.logged(Activity.REWINDING.text());
         long epoch = cluster.epoch();
-        primary.rows(
-                "CREATE TABLE load (number int PRIMARY KEY, wal text DEFAULT pg_walfile_name(pg_current_wal_insert_lsn()))");
+        primary.rows("CREATE TABLE load (number int PRIMARY KEY,"
+                + " wal text DEFAULT pg_walfile_name(pg_current_wal_insert_lsn()))");
 
         TableLoad load = TableLoad.during(cluster, 2, 10, PATIENT, running -> {
             running.awaitMore(10);
