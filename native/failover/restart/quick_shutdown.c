@@ -12,9 +12,6 @@
  * requests an immediate shutdown.  The next start replays the WAL since the last checkpoint.
  * That ends where the next timeline begins, so nothing has to be rewound.
  *
- * A checkpoint in progress continues meanwhile.  If it writes its record in the last moment,
- * this server is rewound as after a crash.  No commit can follow the end of the streams.
- *
  * Threads: the worker's main thread decides.  The process of probe.c takes the steps, because
  * it has no JVM; if it is missing, the shutdown is a normal one.  Locks: those for writing WAL.
  */
@@ -49,12 +46,14 @@
 #define SAVE_SLOTS() CheckPointReplicationSlots()
 #endif
 
-/* Whether the commits of the next primary would wait until this server has replayed its WAL. */
+/* Whether the others have enough copies of new commits while this server replays its WAL. */
 static bool
-is_needed_for_commits(void)
+others_suffice(void)
 {
-	return strcmp(GetConfigOption("pgraft.durability", false, false), "strict") == 0 &&
-		   (SyncRepConfig == NULL || SyncRepConfig->nmembers <= SyncRepConfig->num_sync);
+	if (strcmp(GetConfigOption("pgraft.durability", false, false), "async") == 0)
+		return pgraft_failover()->standbys_count > 0;
+	return SyncRepConfig != NULL &&
+		   Min(SyncRepConfig->nmembers, pgraft_failover()->standbys_count) > SyncRepConfig->num_sync;
 }
 
 /*
@@ -66,7 +65,7 @@ pgraft_quick_shutdown_is_needed(void)
 {
 	int dirty = 0;
 
-	if (pgraft_failover()->maintenance.restart_wanted != 0 || is_needed_for_commits())
+	if (pgraft_failover()->maintenance.restart_wanted != 0 || !others_suffice())
 		return false;
 	/* An estimate is enough, so this takes no locks.  The width of the state depends on the release. */
 	for (int i = 0; i < NBuffers && dirty <= DIRTY_BUFFERS_MAX; i++)
@@ -153,6 +152,8 @@ pgraft_quick_shutdown(void)
 	if (XLogArchivingActive())
 		(void) RequestXLogSwitch(false);
 	pgraft_flush_new_record();
+	/* Never released.  A checkpoint in progress would add a record that the next primary lacks. */
+	LWLockAcquire(WALWriteLock, LW_EXCLUSIVE);
 
 	archiver = pgraft_sessions_find(B_ARCHIVER);
 	request_last_round(archiver);

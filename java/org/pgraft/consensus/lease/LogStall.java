@@ -37,6 +37,9 @@ public final class LogStall {
     /** How much of the wait counts as a hang. */
     private long hungNanos;
 
+    /** After which wait the next attempt to hand over is due. */
+    private long nextTransferNanos;
+
     /** The followers that had the waiting entry after half of the timeout; null before that. */
     private List<Follower> faster;
 
@@ -70,6 +73,7 @@ public final class LogStall {
             sinceNanos = nowNanos;
             calledNanos = nowNanos;
             hungNanos = 0;
+            nextTransferNanos = slowNanos;
             faster = null;
             return false;
         }
@@ -79,13 +83,14 @@ public final class LogStall {
         if (faster == null && waited > slowNanos / 2) {
             faster = votersAhead(raft, flushed);
         }
-        if (faster != null
-                && waited > slowNanos
-                && (hungNanos > hangNanos - slowNanos || !servesClients.getAsBoolean())) {
-            faster.stream()
-                    .max(Comparator.comparingLong(Follower::matchIndex))
-                    .ifPresent(next -> handOver.accept(next.member().node()));
-            faster = List.of();
+        final long almostHung = hangNanos - slowNanos;
+        if (waited > nextTransferNanos && faster != null && (hungNanos > almostHung || !servesClients.getAsBoolean())) {
+            // After a long wait, each member that has the entry by now is faster.
+            (waited > Math.max(almostHung, 2 * slowNanos) ? votersAhead(raft, flushed) : faster)
+                    .stream()
+                            .max(Comparator.comparingLong(Follower::matchIndex))
+                            .ifPresent(next -> handOver.accept(next.member().node()));
+            nextTransferNanos = waited + hangNanos;
         }
         return hungNanos > hangNanos;
     }

@@ -38,7 +38,10 @@ public final class Prewarmer implements AutoCloseable {
     private static final long CHECKED_BYTES_PER_SECOND = 100 << 20;
 
     /** How long a switchover waits for its target. */
-    static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(60);
+    static final long SWITCHOVER_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Other programs can displace the blocks, so they are checked again even if the primary keeps the same. */
+    static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** Clients read so much within a second or two, so it is not worth a wait. */
     private static final long SMALL_BYTES = 32 << 20;
@@ -60,6 +63,7 @@ public final class Prewarmer implements AutoCloseable {
     private volatile long rate;
     private volatile Thread thread;
     private volatile long dueNanos;
+    private volatile long checkedNanos;
     private volatile int percent = UNKNOWN;
 
     /** That of the primary's buffers before the last complete pass. */
@@ -108,7 +112,7 @@ public final class Prewarmer implements AutoCloseable {
         }
         lastVersion = version;
         if (running) {
-            if (primary != source || (rate == 0 && target != self)) {
+            if (primary != source || rate == 0) {
                 thread.interrupt();
             }
             return;
@@ -135,19 +139,20 @@ public final class Prewarmer implements AutoCloseable {
         return node == successor && rate > 0 && !isWarm(node) && clock.nanos() < waitEndNanos;
     }
 
-    /** Before a switchover, it checks all blocks, because other programs can have displaced them. */
     private void pass(int primary, boolean awaited, long version) {
         try {
-            final OptionalInt current = OptionalInt.of(members.ask(primary, BuffersRequestProto.getDefaultInstance())
-                    .getFingerprint());
-            if (rate > 0 && (awaited || !current.equals(fingerprint))) {
-                new Pass(data, pool, roomBytes(), () -> rate, found -> percent = found).run(members, primary);
-                fingerprint = current;
-            }
-            if (awaited) {
-                members.ask(
-                        primary,
-                        BuffersRequestProto.newBuilder().setWarmVersion(version).build());
+            try {
+                load(primary, awaited || clock.nanos() - checkedNanos > RECHECK_NANOS);
+            } finally {
+                // Also after an error, because a longer wait would not help.
+                if (awaited) {
+                    warmVersions.put(self, version);
+                    members.ask(
+                            primary,
+                            BuffersRequestProto.newBuilder()
+                                    .setWarmVersion(version)
+                                    .build());
+                }
             }
         } catch (IOException e) {
             LOG.info("could not load the blocks that the primary uses: {}", e.getMessage());
@@ -157,9 +162,18 @@ public final class Prewarmer implements AutoCloseable {
             // The next round decides whether to begin again.
             return;
         }
-        warmVersions.put(self, version);
         dueNanos = clock.nanos()
                 + Math.max(INTERVAL_NANOS_MIN, TimeUnit.SECONDS.toNanos(pool.bytes() / CHECKED_BYTES_PER_SECOND));
+    }
+
+    private void load(int primary, boolean evenIfUnchanged) throws IOException, InterruptedException {
+        final OptionalInt current = OptionalInt.of(
+                members.ask(primary, BuffersRequestProto.getDefaultInstance()).getFingerprint());
+        if (rate > 0 && (evenIfUnchanged || !current.equals(fingerprint))) {
+            new Pass(data, pool, roomBytes(), () -> rate, found -> percent = found).run(members, primary);
+            fingerprint = current;
+            checkedNanos = clock.nanos();
+        }
     }
 
     /** Half of the memory of the machine or container, without the shared buffers. The rest is for its readers. */

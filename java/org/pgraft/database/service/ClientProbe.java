@@ -55,7 +55,9 @@ final class ClientProbe {
     Fault check(Probe probe, long plannedMillis, long nowNanos) {
         final long counted =
                 Math.min(nowNanos - lastNanos, Math.max(ROUND_NANOS, TimeUnit.MILLISECONDS.toNanos(plannedMillis)));
-        final boolean waits = isLate() && probe.progressNanos() == progressNanos && probe.next() != Fault.SPACE;
+        final boolean waits = isLate()
+                && probe.progressNanos() == progressNanos
+                && (probe.next() == Fault.WAL || probe.next() == Fault.DATA);
         waitedNanos = BusyDisk.count(waitedNanos, counted, () -> waits && isDiskBusy.test(probe.next()));
         lastNanos = nowNanos;
         // Before the first success, the reason can be an unusual configuration, for example of a firewall.

@@ -166,7 +166,7 @@ public final class FailoverService {
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
-                node -> !server.isStopping() && (isBehind(node) || prewarmer.awaits(node)),
+                node -> !server.isStopping() && (isBehind(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
                 group::transferLeadership,
                 clock);
         control = new ServerControl(
