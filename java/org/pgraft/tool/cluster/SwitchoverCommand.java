@@ -94,8 +94,7 @@ public final class SwitchoverCommand implements Action {
                 successor,
                 limit.or(USUAL_LIMIT),
                 "After 90 seconds, the switchover is canceled. Then the server log of " + old + " says so.");
-        if (!progress.await(
-                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is(State.STREAMING))) {
+        if (!awaitStreaming(progress, old)) {
             throw ToolException.failed(
                     successor + " is the primary, but " + old + " does not stream yet",
                     "Its state is: " + progress.servers().named(old).condition()
@@ -106,6 +105,20 @@ public final class SwitchoverCommand implements Action {
                 + outage.map(seconds -> "; there was no primary for " + seconds + " seconds")
                         .orElse(""));
         out.field("outage_seconds", outage.orElse(null));
+    }
+
+    /** The old primary can have minutes of WAL to replay. So the time limit begins again if it has made progress. */
+    private boolean awaitStreaming(Progress progress, String old) throws IOException, InterruptedException {
+        String replayed = null;
+        while (!progress.await(
+                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is(State.STREAMING))) {
+            final String now = progress.servers().named(old).row().text("lsn");
+            if (now == null || now.equals(replayed)) {
+                return false;
+            }
+            replayed = now;
+        }
+        return true;
     }
 
     private Optional<Double> outageSeconds() throws IOException, InterruptedException {
