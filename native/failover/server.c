@@ -46,6 +46,7 @@
 #include "failover/restart/standby.h"
 #include "failover/restart/start_check.h"
 #include "failover/status_columns.h"
+#include "failover/wal/spare_segments.h"
 #include "failover/wal/timeline.h"
 #include "failover/wal/unused_slots.h"
 #include "failover/user_data.h"
@@ -515,6 +516,8 @@ pgraft_server_round(void)
 		pgraft_restart_stop((int) failover->stopping);
 	pending |= standby && (failover->stopping != 0 || pgraft_maintenance_restart_standby(planned));
 	pgraft_poolers_round();
+	if (!pending)
+		pgraft_spare_segments_remove_one();
 	/* From the moment at which poolers pause, clients wait. */
 	return is_urgent(pending, word ^ failover->closing ^ pgraft_pooler_page()->closing_ns);
 }

@@ -24,6 +24,7 @@
 
 #include "failover/settings/limits.h"
 #include "failover/restart/restart.h"
+#include "failover/wal/spare_segments.h"
 #include "failover/wal/timeline.h"
 #include "failover/wal/two_phase.h"
 #include "shmem/shared.h"
@@ -112,6 +113,7 @@ end_of_recovery(void)
 	(void) GetXLogReplayRecPtr(&replayed);
 	recoveryTargetTLI = replayed;
 	pgraft_limits_end_of_recovery();
+	pgraft_spare_segments_set_aside();
 }
 
 /*

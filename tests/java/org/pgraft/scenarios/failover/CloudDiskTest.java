@@ -1,6 +1,7 @@
 package org.pgraft.scenarios.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.sql.SQLException;
@@ -207,5 +208,23 @@ final class CloudDiskTest extends ClusterTest {
         assertEquals(3000, cluster.successorOf(primary).number("SELECT count(*) FROM page WHERE number < 0"));
         assertEquals(skipped + 1, primary.logged(NO_CHECKPOINT));
         assertEquals(completed, primary.logged("checkpoint complete"));
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_standby_has_many_unused_wal_files_then_it_removes_them_after_its_promotion() throws Exception {
+        TestNode target = cluster.standbys().get(0);
+        String wal = target.data() + "/pg_wal";
+        String future = "%08X0000001000000".formatted(cluster.epoch());
+        target.host()
+                .run("sh", "-c", "cd $0 && truncate -s 16M $(seq -f $1%g 100 299)", wal, future)
+                .orFail("truncate");
+
+        cluster.makePrimary(target);
+
+        assertTrue(target.host().run("ls", wal).text().contains("xlogtemp.spare." + future));
+        Await.until(
+                "the files are removed",
+                () -> !target.host().run("ls", wal).text().contains(future));
     }
 }
