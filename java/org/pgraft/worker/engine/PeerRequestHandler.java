@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.pgraft.consensus.bootstrap.ExistingCluster;
 import org.pgraft.consensus.bootstrap.HandshakeServer;
 import org.pgraft.consensus.bootstrap.PeerMessageDecoder;
@@ -20,7 +21,6 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.peer.SlowDisks;
-import org.pgraft.consensus.ratis.RatisServer;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.node.identity.IdentityFiles;
@@ -51,7 +51,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private final ExistingCluster existing;
     private final IdentityFiles identity;
     private final HandshakeServer handshakeServer;
-    private final RatisServer server;
+    private final Function<PeerMessage, Answer> raftMessages;
     private final RaftGroup raft;
     private final CurrentStore store;
     private final KnownPeers knownPeers;
@@ -69,7 +69,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
 
     PeerRequestHandler(
             Replica.Parts parts,
-            RatisServer server,
+            RaftGroup raft,
+            Function<PeerMessage, Answer> raftMessages,
             CurrentStore store,
             KnownPeers knownPeers,
             SlowDisks slowDisks,
@@ -86,8 +87,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         this.existing = parts.network().existing();
         this.identity = parts.run().identity();
         this.handshakeServer = new HandshakeServer(self, identity, parts.run().joinVerifier());
-        this.server = server;
-        this.raft = server.group();
+        this.raftMessages = raftMessages;
+        this.raft = raft;
         this.store = store;
         this.knownPeers = knownPeers;
         this.slowDisks = slowDisks;
@@ -210,7 +211,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
 
     @Override
     public Answer raft(PeerMessage message) {
-        return server.answer(message);
+        return raftMessages.apply(message);
     }
 
     @Override

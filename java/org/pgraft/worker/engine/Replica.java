@@ -241,7 +241,8 @@ final class Replica {
                 barrier);
         peerRequests = new PeerRequestHandler(
                 parts,
-                server,
+                raft,
+                server::answer,
                 store,
                 knownPeers,
                 slowDisks,
