@@ -85,6 +85,10 @@ record OtherSystems(Job job) {
     }
 
     private List<String> enabledSubscriptions() throws InterruptedException {
+        // Such a server also lacks the role of the members, so a login would wait in vain.
+        if (!job.state().isCopy(job.own())) {
+            return List.of();
+        }
         try {
             return job
                     .server()
