@@ -171,11 +171,11 @@ final class CloudDiskTest extends ClusterTest {
         CloudDisk.evict(restarted);
         assumeTrue(cachedBytes(restarted, table) < bytes, "the files are in memory");
         cluster.start(restarted);
+        Await.value("the table is in memory", () -> cachedBytes(restarted, table), cached -> cached == bytes);
         Await.until(
                 "the status shows a warm standby",
                 () -> primary.truth(
                         "SELECT warm_percent = 100 FROM pgraft.failover_status WHERE name = ?", restarted.name()));
-        assertEquals(bytes, cachedBytes(restarted, table));
 
         CloudDisk.evict(target);
         cluster.makePrimary(target);
