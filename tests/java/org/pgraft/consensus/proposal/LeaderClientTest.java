@@ -7,12 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
+import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
@@ -25,6 +28,12 @@ class LeaderClientTest {
     private static final UUID CLUSTER = new UUID(0, 1);
 
     private final LeaderClient.Policy change = LeaderClient.Policy.change(true);
+    private final PeerClients clients = new PeerClients(Optional.empty());
+
+    @AfterEach
+    void close() {
+        clients.close();
+    }
 
     @Test
     void when_the_sender_no_longer_waits_then_the_request_is_not_repeated() {
@@ -32,7 +41,7 @@ class LeaderClientTest {
         final RaftGroup withoutLeader = Fake.of(RaftGroup.class, (method, arguments) -> 0);
         final LeaderLease lease =
                 new LeaderLease(1, null, null, () -> 0, () -> 0, scheduler, 800, 100, (kind, detail) -> {});
-        final LeaderLog log = new LeaderLog(1, CLUSTER, withoutLeader, lease, null, () -> 0);
+        final LeaderLog log = new LeaderLog(1, CLUSTER, withoutLeader, lease, clients, () -> 0);
         final LeaderClient client = new LeaderClient(log, lease, () -> 0, scheduler, null);
 
         final CompletableFuture<ByteBuffer> response =
