@@ -28,6 +28,7 @@ import org.pgraft.node.runtime.HostNames;
  *
  * <p>Runs on the event loop of the {@link PeerClients}. Any thread may call {@link #isConnected} and {@link #failure}.
  */
+@SuppressWarnings("CollectionUndefinedEquality") // each call has its own future, so identity is right
 final class PeerClient {
     private static final long RETRY_MILLIS = 200;
 

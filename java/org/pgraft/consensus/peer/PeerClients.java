@@ -17,6 +17,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
  *
  * <p>Thread-safe, never blocks. Futures complete on one event loop, so what depends on them must not block.
  */
+@SuppressWarnings("CollectionUndefinedEquality") // each call has its own future, so identity is right
 public final class PeerClients implements AutoCloseable {
     private final EventLoopGroup loop;
     private final Optional<SslContext> tls;

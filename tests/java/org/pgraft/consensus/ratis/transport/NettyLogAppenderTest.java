@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.consensus.ratis.RatisPeers;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Ports;
@@ -55,7 +56,7 @@ final class NettyLogAppenderTest {
             relays.add(new Relay(ports.get(node - 1)));
             peers.add(RatisPeers.peer(node, "127.0.0.1:" + relays.get(node - 1).port()));
         }
-        group = RaftGroup.valueOf(RaftGroupId.randomId(), peers);
+        group = RaftGroup.valueOf(RaftGroupId.valueOf(TestPort.CLUSTER), peers);
         // Node 1 starts the first election, so the others are there before.
         for (int node = size; node >= 1; node--) {
             members.add(0, member(node, credentials));
