@@ -46,7 +46,8 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
             "priority",
             "detail",
             "hint",
-            "restart");
+            "restart",
+            "warm_percent");
 
     String json() {
         final EngineStatus status = engine.status();
@@ -141,8 +142,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                                 "release",
                                 "connections",
                                 "lacks",
-                                "replay_held",
-                                "warm_percent")
+                                "replay_held")
                         .contains(column))
                 .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         fields.computeIfPresent(
