@@ -91,16 +91,17 @@ final class AddNodeTest extends ClusterTest {
                 assertEquals("PGR01", busy.getSQLState(), busy::getMessage);
                 assertTrue(busy.getMessage().contains("node 4 is catching up"), busy::getMessage);
             }
+            // A login to the stopped server would take so long that the addition fails.
+            TestNode leader = TestCluster.leaderAmong(cluster.others(added));
             assertEquals(
                     "false true",
-                    cluster.leader()
-                            .text("SELECT isleader || ' ' || islearner FROM pgraft.cluster_health WHERE member = 4"));
+                    leader.text("SELECT isleader || ' ' || islearner FROM pgraft.cluster_health WHERE member = 4"));
             SQLException first = addition.join();
             assertEquals("08007", first.getSQLState(), first::getMessage);
             assertTrue(
                     first.getMessage().contains("node 4 is not a member yet: it is still catching up"),
                     first::getMessage);
-            assertMembers(cluster.leader(), List.of(1, 2, 3));
+            assertMembers(leader, List.of(1, 2, 3));
             repair(cluster, added, Fault.STOPPED);
             Await.until("a repeated call adds the node", () -> add(follower, added));
             assertTrue(add(cluster.node(1), added), "adding a member again succeeds");
