@@ -8,7 +8,7 @@
  *
  * The postmaster orders the last checkpoint when all background workers have exited.  So one
  * of them stays, and takes the other steps of a shutdown in PostgreSQL's order: it waits until
- * nobody can write, lets subscribers, standbys and the archive receive all WAL, and then
+ * no process can write, lets subscribers, standbys and the archive receive all WAL, and then
  * requests an immediate shutdown.  The next start replays the WAL since the last checkpoint.
  * That ends where the next timeline begins, so nothing has to be rewound.
  *

@@ -55,7 +55,7 @@ public final class PeerMessageDecoder implements PeerPort.Handler {
         /** Carries out another node's request as the leader. */
         CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos);
 
-        /** Tells a standby which blocks this server has in its buffers. */
+        /** Returns the blocks that this server has in its buffers. */
         default Answer buffers(int from, ByteBuffer body) throws PgraftException {
             return Answer.refused("it is starting");
         }

@@ -37,7 +37,7 @@ public final class LogStall {
     /** How much of the wait counts as a hang. */
     private long hungNanos;
 
-    /** After which wait the next attempt to hand over is due. */
+    /** The length of the wait at which the next transfer is attempted. */
     private long nextTransferNanos;
 
     /** The followers that had the waiting entry after half of the timeout; null before that. */

@@ -24,7 +24,7 @@ import org.pgraft.node.proto.PeerProtos.CallProto;
 import org.pgraft.node.runtime.EngineThreads;
 
 /**
- * The client's side of a connection for calls. After several timeouts in a row, it takes no more calls, and closes
+ * The client's side of a connection for calls. After several timeouts in a row, it stops accepting calls, and closes
  * after the last one. After a network failure, TCP would wait longer and longer between retransmissions.
  *
  * <p>Runs on the event loop of the {@link PeerClients}. Any thread may call {@link #isUsable}.
@@ -127,7 +127,7 @@ final class OutgoingCalls extends SimpleChannelInboundHandler<CallProto> {
                 channel.voidPromise());
     }
 
-    /** Counts a call that has waited in vain for this connection. */
+    /** Counts a call that has timed out on this connection. */
     void timedOut() {
         if (++timeouts == TIMEOUTS_MAX) {
             retire();
@@ -135,7 +135,7 @@ final class OutgoingCalls extends SimpleChannelInboundHandler<CallProto> {
         closeIfReplaced();
     }
 
-    /** Takes no more calls. */
+    /** Stops accepting calls. */
     void retire() {
         isUsable = false;
         changed.run();

@@ -136,6 +136,8 @@ final class Pass {
     }
 
     private void report() {
-        progress.accept(wanted == 0 ? 100 : (int) (100 * (wanted - missing) / wanted));
+        if (wanted > 0) {
+            progress.accept((int) (100 * (wanted - missing) / wanted));
+        }
     }
 }

@@ -311,7 +311,7 @@ public final class FailoverService {
         reporter.obstacles(explainer.explain(described, seen), clock.nanos());
     }
 
-    /** Only a standby that can take over needs the blocks of the primary. Replay has the first claim on its disk. */
+    /** Only a standby that can take over needs the blocks of the primary. Loading them must not delay replay. */
     private boolean mayPrewarm(ServerReport own) {
         return control.desired().action() == Desired.Action.FOLLOW
                 && own.member().priority() > 0

@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells a busy disk from one that hangs. On both, an fsync can take many seconds. A disk is busy if a process of the
- * server waits in a system call while the device completes many other writes. Another server would not help then,
- * because it would have the same work.
+ * Distinguishes a busy disk from one that hangs. On both, an fsync can take many seconds. A disk is busy if a process
+ * of the server waits in a system call while the device completes many other writes. Another server would not help
+ * then, because it would have the same work.
  *
  * <p>Linux has these statistics only for file systems on a block device. Others, such as NFS, never count as busy.
  *

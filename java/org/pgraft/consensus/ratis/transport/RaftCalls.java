@@ -30,8 +30,8 @@ import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.shared.os.HostPort;
 
 /**
- * Sends the vote requests, snapshots and leadership transfers of Ratis as calls to the peer port of a member. Ratis has
- * no port of its own, so nobody can reach its services for clients and administrators.
+ * Sends the vote requests, snapshots and leadership transfers of Ratis as calls to the peer port of a member. Ratis
+ * opens no port, so its services for clients and administrators are not reachable.
  *
  * <p>Thread-safe. The calls block, as Ratis expects.
  */

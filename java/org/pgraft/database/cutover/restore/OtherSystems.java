@@ -85,7 +85,7 @@ record OtherSystems(Job job) {
     }
 
     private List<String> enabledSubscriptions() throws InterruptedException {
-        // Such a server also lacks the role of the members, so a login would wait in vain.
+        // Such a server also lacks the role of the members, so a login would time out.
         if (!job.state().isCopy(job.own())) {
             return List.of();
         }

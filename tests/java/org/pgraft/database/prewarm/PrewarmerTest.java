@@ -75,6 +75,7 @@ final class PrewarmerTest {
     void when_the_buffers_do_not_change_then_the_blocks_are_checked_only_rarely() throws Exception {
         awaitThreePolls();
         assertEquals(1, passes.get());
+        assertEquals(Optional.empty(), standby.percent(), "this standby has none of the files");
 
         now.addAndGet(Prewarmer.RECHECK_NANOS);
         awaitThreePolls();
