@@ -19,6 +19,7 @@
 #include "postmaster/bgworker.h"
 #include "utils/snapmgr.h"
 
+#include "failover/background/short_worker.h"
 #include "failover/settings/own_settings.h"
 #include "failover/user_data.h"
 #include "shmem/shared.h"
@@ -68,16 +69,7 @@ PGDLLEXPORT void pgraft_user_data_main(Datum argument);
 static void
 start_worker(Oid database)
 {
-	BackgroundWorker worker = {.bgw_name = "pgraft user data check",
-							   .bgw_type = "pgraft user data check",
-							   .bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-							   .bgw_start_time = BgWorkerStart_ConsistentState,
-							   .bgw_restart_time = BGW_NEVER_RESTART,
-							   .bgw_library_name = "pgraft",
-							   .bgw_function_name = "pgraft_user_data_main",
-							   .bgw_main_arg = ObjectIdGetDatum(database)};
-
-	RegisterDynamicBackgroundWorker(&worker, NULL);
+	pgraft_short_worker_start("pgraft user data check", "pgraft_user_data_main", ObjectIdGetDatum(database), NULL);
 }
 
 /* Runs a query with at most one value.  Returns NULL if there is none. */

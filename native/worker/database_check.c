@@ -20,12 +20,12 @@
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
 
+#include "failover/background/short_worker.h"
 #include "failover/settings/own_settings.h"
 #include "failover/fence/postmaster_status.h"
 #include "shmem/shared.h"
 #include "worker/database_check.h"
 #include "worker/library_check.h"
-#include "worker/short_worker.h"
 
 /* A process that still runs after this time hangs, for example on a disk. */
 #define HANG_NS (30 * PGRAFT_NS_PER_S)

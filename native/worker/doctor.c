@@ -18,13 +18,13 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "failover/background/short_worker.h"
 #include "failover/settings/own_settings.h"
 #include "failover/fence/postmaster_status.h"
 #include "guc.h"
 #include "shmem/shared.h"
 #include "shmem/text.h"
 #include "worker/doctor.h"
-#include "worker/short_worker.h"
 
 #define INTERVAL_NS (60 * PGRAFT_NS_PER_S)
 

@@ -27,12 +27,12 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "failover/background/short_worker.h"
 #include "failover/fence/commit.h"
 #include "failover/settings/own_settings.h"
 #include "guc.h"
 #include "shmem/shared.h"
 #include "worker/role_repair.h"
-#include "worker/short_worker.h"
 
 #define INTERVAL_NS (60 * PGRAFT_NS_PER_S)
 #define RETRY_NS	(5 * PGRAFT_NS_PER_S)

@@ -26,6 +26,7 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
+#include "failover/background/checkpoint.h"
 #include "failover/restart/fallback.h"
 #include "failover/settings/guard.h"
 #include "failover/restart/hand_over.h"
@@ -342,6 +343,7 @@ serve(void)
 		{
 			pgraft_catalog_locks_round();
 			pgraft_reserved_worker_round();
+			pgraft_checkpoint_round();
 		}
 		pgraft_role_repair_start_if_due();
 		pgraft_doctor_start_if_wanted();

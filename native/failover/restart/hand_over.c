@@ -24,11 +24,11 @@
 #include "access/xlog.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
-#include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
+#include "failover/background/checkpoint.h"
 #include "failover/restart/hand_over.h"
 #include "failover/fence/poolers.h"
 #include "failover/restart/quick_shutdown.h"
@@ -38,14 +38,16 @@
 #include "failover/restart/start_check.h"
 #include "shmem/shared.h"
 
-#define CHECKPOINT_LIMIT_NS (60 * PGRAFT_NS_PER_S)
-#define STOPPING_LIMIT_NS	(3 * PGRAFT_NS_PER_S)
-#define COMMITS_LIMIT_NS	(2 * PGRAFT_NS_PER_S)
-#define YIELD_AFTER_NS		PGRAFT_NS_PER_S
-#define YIELD_AGAIN_NS		(200 * PGRAFT_NS_PER_MS)
-#define ANSWERS_LIMIT_NS	PGRAFT_NS_PER_S
-#define RESTART_LIMIT_NS	(5 * PGRAFT_NS_PER_S)
-#define POSTPONE_NS			(5 * PGRAFT_NS_PER_S)
+/* The leader cancels a switchover after 90 s, and a cold target can take 30 s of these. */
+#define CHECKPOINT_LIMIT_NS (45 * PGRAFT_NS_PER_S)
+
+#define STOPPING_LIMIT_NS (3 * PGRAFT_NS_PER_S)
+#define COMMITS_LIMIT_NS  (2 * PGRAFT_NS_PER_S)
+#define YIELD_AFTER_NS	  PGRAFT_NS_PER_S
+#define YIELD_AGAIN_NS	  (200 * PGRAFT_NS_PER_MS)
+#define ANSWERS_LIMIT_NS  PGRAFT_NS_PER_S
+#define RESTART_LIMIT_NS  (5 * PGRAFT_NS_PER_S)
+#define POSTPONE_NS		  (5 * PGRAFT_NS_PER_S)
 
 /* While WAL is flushed, a switchover waits up to this time for commits. */
 #define SLOW_COMMITS_NS (10 * PGRAFT_NS_PER_S)
@@ -218,7 +220,7 @@ pgraft_hand_over(void)
 			checkpoint_start = GetXLogInsertRecPtr();
 			failover->quick_shutdown = pgraft_quick_shutdown_is_needed();
 			if (failover->quick_shutdown == 0)
-				RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
+				pgraft_checkpoint_request();
 			begin(CHECKPOINT, failover->stopping != 0 ? STOPPING_LIMIT_NS : CHECKPOINT_LIMIT_NS);
 			break;
 		case CHECKPOINT:

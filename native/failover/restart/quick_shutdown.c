@@ -3,7 +3,7 @@
  *	  Shuts the primary down without a checkpoint, when another server takes over.
  *
  * A normal shutdown writes all dirty buffers before the standbys receive the end of the WAL.
- * A checkpoint in advance does not help under load: it fills the queue of the disk, and
+ * A checkpoint in advance helps only in part: it keeps the disk busy for a long time, and
  * sessions dirty the buffers again.  The next primary needs only the WAL.
  *
  * The postmaster orders the last checkpoint when all background workers have exited.  So one
@@ -27,16 +27,13 @@
 #include "replication/syncrep.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
-#include "storage/buf_internals.h"
 #include "utils/guc.h"
 
+#include "failover/background/checkpoint.h"
 #include "failover/fence/sessions.h"
 #include "failover/restart/quick_shutdown.h"
 #include "failover/restart/restart.h"
 #include "shmem/shared.h"
-
-/* A basic cloud disk writes so many buffers in a third of a second. */
-#define DIRTY_BUFFERS_MAX 1000
 
 #define POLL_MS 2
 
@@ -63,14 +60,7 @@ others_suffice(void)
 bool
 pgraft_quick_shutdown_is_needed(void)
 {
-	int dirty = 0;
-
-	if (pgraft_failover()->maintenance.restart_wanted != 0 || !others_suffice())
-		return false;
-	/* An estimate is enough, so this takes no locks.  The width of the state depends on the release. */
-	for (int i = 0; i < NBuffers && dirty <= DIRTY_BUFFERS_MAX; i++)
-		dirty += (GetBufferDescriptor(i)->state.value & BM_DIRTY) != 0;
-	return dirty > DIRTY_BUFFERS_MAX;
+	return pgraft_failover()->maintenance.restart_wanted == 0 && others_suffice() && pgraft_checkpoint_is_large();
 }
 
 /* Writes a record without an effect, and flushes it together with all earlier ones. */

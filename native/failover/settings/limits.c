@@ -26,10 +26,10 @@
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
-#include "postmaster/bgwriter.h"
 #include "replication/walsender.h"
 #include "storage/fd.h"
 
+#include "failover/background/checkpoint.h"
 #include "failover/settings/config_files.h"
 #include "failover/settings/limits.h"
 #include "failover/settings/overrides.h"
@@ -234,7 +234,7 @@ publish_position(const ControlFileData *control, bool lowered, bool changed)
 	if (changed || (lowered && requested == InvalidXLogRecPtr))
 	{
 		requested = GetXLogInsertRecPtr();
-		RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
+		pgraft_checkpoint_request();
 	}
 	pgraft_failover()->maintenance.limits_wal = !lowered ? 0 :
 												control->checkPointCopy.redo >= requested ?

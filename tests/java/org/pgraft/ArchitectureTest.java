@@ -88,6 +88,7 @@ final class ArchitectureTest {
     private static final List<String> FOLDERS = List.of(
             "shmem",
             "store",
+            "failover/background",
             "failover/settings",
             "failover/fence",
             "failover/restart",

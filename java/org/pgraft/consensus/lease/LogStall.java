@@ -86,10 +86,11 @@ public final class LogStall {
         final long almostHung = hangNanos - slowNanos;
         if (waited > nextTransferNanos && faster != null && (hungNanos > almostHung || !servesClients.getAsBoolean())) {
             // After a long wait, each member that has the entry by now is faster.
-            (waited > Math.max(almostHung, 2 * slowNanos) ? votersAhead(raft, flushed) : faster)
-                    .stream()
-                            .max(Comparator.comparingLong(Follower::matchIndex))
-                            .ifPresent(next -> handOver.accept(next.member().node()));
+            final List<Follower> candidates =
+                    waited > Math.max(almostHung, 2 * slowNanos) ? votersAhead(raft, flushed) : faster;
+            candidates.stream()
+                    .max(Comparator.comparingLong(Follower::matchIndex))
+                    .ifPresent(next -> handOver.accept(next.member().node()));
             nextTransferNanos = waited + hangNanos;
         }
         return hungNanos > hangNanos;

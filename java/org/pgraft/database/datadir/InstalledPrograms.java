@@ -62,9 +62,12 @@ final class InstalledPrograms implements ServerPrograms {
         begin();
         try {
             // This was also checked when the rewind was planned. But the primary may have changed since then.
-            RewindCheck.run(new SourceServer(directory, primary), data);
-            return !Rewind15.applies(data)
-                    || Rewind15.checkpoint(directory, primary).run(Offline::log) == 0;
+            final SourceServer source = new SourceServer(directory, primary);
+            RewindCheck.run(source, data);
+            if (Rewind15.applies(data)) {
+                Rewind15.checkpoint(source);
+            }
+            return true;
         } catch (IOException e) {
             Offline.log(e.getMessage());
             return false;

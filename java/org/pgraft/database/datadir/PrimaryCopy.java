@@ -27,6 +27,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
             "SELECT (1.05 * coalesce(pg_tablespace_size(oid), 0))::bigint, pg_tablespace_location(oid) FROM"
                     + " pg_tablespace UNION ALL SELECT 3 * pg_size_bytes(current_setting('wal_segment_size')), ''";
 
+    private static final String MAY_CHECKPOINT = "SELECT pg_has_role('pg_checkpoint', 'USAGE')";
     private static final Pattern PROGRESS = Pattern.compile("\\((\\d+)%\\)");
 
     /**
@@ -49,7 +50,12 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
                 "--checkpoint=fast",
                 "--progress",
                 "--no-password"));
-        command.addAll(check(primary, name));
+        final SourceServer source = SourceServer.of(programs, primary);
+        command.addAll(check(source, name));
+        // The server writes this checkpoint at the pace of its disk. That of pg_basebackup then has little to do.
+        if (source.query(MAY_CHECKPOINT).equals("t")) {
+            source.query("CHECKPOINT");
+        }
         Files.createDirectories(files.folders());
         Files.createDirectories(files.walFolders());
         try {
@@ -89,7 +95,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
             return Optional.empty();
         }
         if (Rewind15.applies(files.data())) {
-            Rewind15.checkpoint(programs, source.connection()).runOrFail();
+            Rewind15.checkpoint(source);
         }
         return Optional.of(source.connection());
     }
@@ -113,8 +119,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
     }
 
     /** Returns further arguments for pg_basebackup. */
-    private List<String> check(String primary, String name) throws IOException, InterruptedException {
-        final SourceServer source = SourceServer.of(programs, primary);
+    private List<String> check(SourceServer source, String name) throws IOException, InterruptedException {
         final String version = source.query(VERSION);
         if (!version.equals(files.version())) {
             throw new IOException(

@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
-import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.Release;
 
 /**
@@ -19,6 +18,11 @@ public final class Rewind15 {
     private static final int RECOVERY_TIMELINE = 144;
     private static final int CRC = 288;
 
+    /** The name of a WAL file begins with its timeline. */
+    private static final String HAS_CHECKPOINT =
+            "SELECT left(redo_wal_file, 8) = left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+                    + " FROM pg_control_checkpoint()";
+
     private Rewind15() {}
 
     /** Whether a server has this version. */
@@ -27,14 +31,15 @@ public final class Rewind15 {
     }
 
     /**
-     * The command that writes a checkpoint on the primary. It fails during recovery, because that checkpoint would have
-     * the timeline from before the promotion.
+     * Writes a checkpoint on the primary, unless the last one has its timeline.
      *
-     * @param programs the directory of PostgreSQL's programs
-     * @param primary connection string with a database
+     * @throws IOException also during recovery, because that checkpoint would have the timeline from before the
+     *     promotion
      */
-    public static Program checkpoint(Path programs, String primary) {
-        return new SourceServer(programs, primary).psql("SELECT WHERE pg_current_wal_lsn() IS NULL; CHECKPOINT");
+    public static void checkpoint(SourceServer primary) throws IOException, InterruptedException {
+        if (!primary.query(HAS_CHECKPOINT).equals("t")) {
+            primary.query("CHECKPOINT");
+        }
     }
 
     /**

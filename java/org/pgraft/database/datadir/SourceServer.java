@@ -97,7 +97,7 @@ public record SourceServer(Path programs, String connection) {
     /**
      * The command for all queries. The server also replaces the defaults of the database; see {@code own_settings.c}.
      */
-    Program psql(String sql) {
+    private Program psql(String sql) {
         return new Psql(programs, connection).command("SET search_path = pg_catalog", "SET statement_timeout = 0", sql);
     }
 

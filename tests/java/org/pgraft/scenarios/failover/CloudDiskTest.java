@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.sql.SQLException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +22,7 @@ import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
+import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The primary has much data in its buffers, and its disk would need a long time to write or read it. */
@@ -158,6 +161,46 @@ final class CloudDiskTest extends ClusterTest {
         assertEquals(rewinds, primary.logged(Activity.REWINDING.text()));
         primary.rows(
                 "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'changes'");
+    }
+
+    @Test
+    void when_one_standby_remains_then_a_switchover_writes_the_buffers_while_clients_commit() throws Exception {
+        TestNode target = cluster.standbys().get(0);
+        cluster.stop(cluster.standbys().get(1), "fast");
+        cluster.awaitQuorumOf(primary, target);
+
+        assertCheckpointLeavesRoom(() -> cluster.switchOver(primary));
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_standby_copies_the_primary_then_the_buffers_are_written_while_clients_commit() throws Exception {
+        TestNode standby = cluster.standbys().get(0);
+        cluster.stop(standby, "fast");
+        cluster.recreate(standby);
+
+        assertCheckpointLeavesRoom(() -> {
+            cluster.start(standby);
+            cluster.awaitStreaming();
+        });
+    }
+
+    /** Only the checkpointer can fill the queue of the disk. It logs how many buffers were left for it. */
+    private void assertCheckpointLeavesRoom(EngineThreads.Action event) throws Exception {
+        int before = primary.log().length();
+
+        TableLoad.during(cluster, 2, 100, PATIENT, running -> {
+                    event.run();
+                    running.awaitMore(2);
+                })
+                .assertKept();
+
+        List<Integer> written = Pattern.compile("checkpoint complete: wrote (\\d+)")
+                .matcher(primary.log().substring(before))
+                .results()
+                .map(found -> Integer.valueOf(found.group(1)))
+                .toList();
+        assertTrue(Collections.max(written) <= 1000, written::toString);
     }
 
     @Test

@@ -2,14 +2,14 @@
  * short_worker.c
  *	  Background workers that use a database for a moment, because the engine cannot run SQL.
  *
- * Threads: the worker's main thread starts them.  Locks: BackgroundWorkerLock for that.
+ * Threads: the main thread of the process that starts them.  Locks: BackgroundWorkerLock for that.
  */
 #include "prelude.h"
 
 #include "tcop/tcopprot.h"
 #include "utils/timeout.h"
 
-#include "worker/short_worker.h"
+#include "failover/background/short_worker.h"
 
 /* Returns false if all of max_worker_processes are in use.  "handle" can be NULL. */
 bool
