@@ -34,8 +34,7 @@ final class CloudDiskTest extends ClusterTest {
     /** A checkpoint of the dirty buffers takes about 15 seconds. */
     private static final int OPERATIONS = 200;
 
-    @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
+    private static final Map<String, String> SETTINGS = Map.of(
             "fsync",
             "on",
             "shared_buffers",
@@ -49,7 +48,10 @@ final class CloudDiskTest extends ClusterTest {
             "archive_command",
             "touch ../archived_%f",
             "pgraft.log_level",
-            "info"));
+            "info");
+
+    @RegisterExtension
+    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(SETTINGS);
 
     private FailoverCluster cluster;
     private TestNode primary;
@@ -178,6 +180,7 @@ final class CloudDiskTest extends ClusterTest {
         TestNode standby = cluster.standbys().get(0);
         cluster.stop(standby, "fast");
         cluster.recreate(standby);
+        SETTINGS.forEach(standby::set);
 
         assertCheckpointLeavesRoom(() -> {
             cluster.start(standby);
