@@ -82,7 +82,7 @@ public record Upgrades(FailoverCluster cluster) {
         return findings;
     }
 
-    /** Waits until only these members lack the new data. */
+    /** Waits until all other members have checked the new data. */
     public void awaitAllExcept(TestNode... late) throws InterruptedException {
         String names = Stream.of(late).map(TestNode::name).collect(Collectors.joining(", "));
         Await.value(
@@ -90,6 +90,16 @@ public record Upgrades(FailoverCluster cluster) {
                 Await.SLOW_DEADLINE,
                 () -> ask("SELECT coalesce(waiting_for, '') FROM pgraft_cutover()"),
                 names::equals);
+    }
+
+    /** As above, but does not wait for the server that is the primary by then. */
+    public void awaitAllExceptPrimary() throws InterruptedException {
+        Await.value(
+                "the upgrade waits for no standby",
+                Await.SLOW_DEADLINE,
+                () -> ask("SELECT coalesce(nullif(waiting_for, '"
+                        + cluster.primary().name() + "'), '') FROM pgraft_cutover()"),
+                String::isEmpty);
     }
 
     /** The server that runs pg_upgrade. */

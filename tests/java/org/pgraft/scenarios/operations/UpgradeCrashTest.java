@@ -171,7 +171,8 @@ final class UpgradeCrashTest extends UpgradeFixture {
             release();
             down.forEach(TestNode::launch);
             upgrades.await("finishing");
-            upgrades.awaitAllExcept();
+            // The primary checks its data after ANALYZE, which is held.
+            upgrades.awaitAllExceptPrimary();
             load.awaitMore(5);
             crash(victim, power).forEach(TestNode::launch);
             Await.until(
