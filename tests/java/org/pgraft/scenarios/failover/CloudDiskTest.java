@@ -211,13 +211,14 @@ final class CloudDiskTest extends ClusterTest {
         TestNode target = cluster.standbys().get(0);
         TestNode restarted = cluster.standbys().get(1);
         String table = primary.text("SELECT pg_relation_filepath('page')");
-        long bytes = primary.number("SELECT pg_relation_size('page')");
+        // Some kernels drop a few pages from their cache within seconds, although memory is free.
+        long bytes = primary.number("SELECT pg_relation_size('page')") * 99 / 100;
 
         cluster.stop(restarted, "fast");
         CloudDisk.evict(restarted);
         assumeTrue(cachedBytes(restarted, table) < bytes, "the files are in memory");
         cluster.start(restarted);
-        Await.value("the table is in memory", () -> cachedBytes(restarted, table), cached -> cached == bytes);
+        Await.value("the table is in memory", () -> cachedBytes(restarted, table), cached -> cached >= bytes);
         Await.until(
                 "the status shows a warm standby",
                 () -> primary.truth(
@@ -225,7 +226,8 @@ final class CloudDiskTest extends ClusterTest {
 
         CloudDisk.evict(target);
         cluster.makePrimary(target);
-        assertEquals(bytes, cachedBytes(target, table));
+        long cached = cachedBytes(target, table);
+        assertTrue(cached >= bytes, cached + " bytes are in memory");
     }
 
     private static long cachedBytes(TestNode node, String file) {
