@@ -19,7 +19,8 @@ final class FailoverBenchTest {
     private static final String FENCING = "fencing";
 
     /** The parts of this class. Each has its own report. */
-    static final Set<String> PARTS = Set.of(Failovers.PART, FENCING, UpgradePauses.PART, CloudDatabase.PART);
+    static final Set<String> PARTS =
+            Set.of(Failovers.PART, FENCING, UpgradePauses.PART, CloudDatabase.PART, LargeClusters.PART);
 
     private static Options options(String part) {
         Options options = Options.given();
@@ -81,5 +82,17 @@ final class FailoverBenchTest {
                 bench.rows(),
                 List.of(),
                 List.of());
+    }
+
+    @Test
+    void when_large_clusters_are_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(LargeClusters.PART, options(LargeClusters.PART));
+        List<Plot> plots = new LargeClusters(bench).run();
+        Report.write(
+                LargeClusters.PART,
+                bench.conditions() + " Runs of each event: " + bench.options().repetitions() + ".",
+                bench.rows(),
+                List.of(),
+                plots);
     }
 }
