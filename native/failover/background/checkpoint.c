@@ -255,7 +255,8 @@ pgraft_checkpoint_request(void)
 {
 	MemoryContext previous = MemoryContextSwitchTo(TopMemoryContext);
 
-	if (writer == NULL && pgraft_checkpoint_is_large())
+	/* A server that is being stopped has only seconds. */
+	if (writer == NULL && pgraft_failover()->stopping == 0 && pgraft_checkpoint_is_large())
 		(void) pgraft_short_worker_start("pgraft checkpoint", "pgraft_checkpoint_main", 0, &writer);
 	if (writer == NULL)
 		RequestCheckpoint(PGRAFT_CHECKPOINT_AT_ONCE);
