@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -34,6 +35,9 @@ public final class Program {
     private static final Duration SILENCE = Duration.ofMinutes(10);
 
     private static final long END_SECONDS = 5;
+
+    /** How long programs may take to notice that their children were killed. */
+    private static final long REAP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** A program that writes without a pause must not prevent the check of its time limit. */
     private static final int READ_CHARS_MAX = 1 << 16;
@@ -341,7 +345,7 @@ public final class Program {
             final boolean interrupted = Thread.interrupted();
             try {
                 // A shell waits for the end of its programs, and then ends itself.
-                process.descendants().forEach(ProcessHandle::destroyForcibly);
+                endChildren(process.toHandle(), System.nanoTime() + REAP_NANOS);
                 process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
                 // Process.destroyForcibly() would discard the last output.
                 process.toHandle().destroyForcibly();
@@ -352,6 +356,20 @@ public final class Program {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
+        }
+    }
+
+    /** Kills the innermost programs first, and lets their parents wait for them. An interrupt must not skip any. */
+    private static void endChildren(ProcessHandle parent, long deadlineNanos) {
+        final List<ProcessHandle> children = parent.children().toList();
+        for (ProcessHandle child : children) {
+            endChildren(child, deadlineNanos);
+            final List<ProcessHandle> startedMeanwhile = child.descendants().toList();
+            child.destroyForcibly();
+            startedMeanwhile.forEach(ProcessHandle::destroyForcibly);
+        }
+        while (children.stream().anyMatch(ProcessHandle::isAlive) && System.nanoTime() - deadlineNanos < 0) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 }

@@ -3,6 +3,7 @@ package org.pgraft.shared.os;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -105,5 +106,23 @@ final class ProgramTest {
         assertThrows(
                 IOException.class,
                 () -> Program.shell("exec yes >&2").withoutWarnings().run());
+    }
+
+    /** The postmaster of a container would inherit an orphan, and take its end for a crash. */
+    @Test
+    void when_nested_programs_are_ended_then_none_becomes_an_orphan(@TempDir Path directory) throws Exception {
+        final String script = """
+                cd %s
+                perl -e '$| = 1; open(CHILD, "touch started; exec sleep 1000 |"); <CHILD>; print "reaping\\n"; wait'
+                true
+                """.formatted(directory);
+        final List<String> output = new CopyOnWriteArrayList<>();
+        final Thread caller = new Thread(() -> assertThrows(
+                InterruptedException.class, () -> Program.of("sh", "-c", script).run(output::add)));
+        caller.start();
+        Await.until("the program runs", () -> Files.exists(directory.resolve("started")));
+        caller.interrupt();
+        caller.join();
+        assertTrue(output.contains("reaping"), output::toString);
     }
 }
