@@ -33,6 +33,7 @@ public final class Worker {
         final SharedLayout layout = SharedLayout.of(shared);
         host = new EngineHost(new SharedMemory(shared), layout, new NativeCalls());
         host.boot(lines(settings));
+        ResidentCode.keep();
     }
 
     /** Deletes the native libraries that a killed worker has unpacked. */
