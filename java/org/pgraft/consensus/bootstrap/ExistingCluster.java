@@ -101,8 +101,8 @@ public final class ExistingCluster {
         }
         final Contact last = contact;
         return isContacted()
-                ? Optional.of(
-                        exists("Node " + last.node() + " is a member of it, and contacts this node as another member."))
+                ? Optional.of(exists("Its member " + new NodeLabels(settings::nameOf).of(last.node())
+                        + " contacts this node as another member."))
                 : Optional.empty();
     }
 

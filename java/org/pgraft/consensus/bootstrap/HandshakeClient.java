@@ -57,7 +57,7 @@ public final class HandshakeClient {
         members.forEach((id, address) -> calls.put(id, clients.call(HostPort.parse(address), hello, CALL_NANOS)));
         final Map<Integer, Handshake> handshakes = new HashMap<>();
         for (Map.Entry<Integer, CompletableFuture<byte[]>> call : calls.entrySet()) {
-            final Optional<Handshake> handshake = answer(call.getKey(), call.getValue());
+            final Optional<Handshake> handshake = answer(members.get(call.getKey()), call.getValue());
             if (handshake.isPresent()) {
                 handshake.get().check(self, mine, !member);
                 // Two addresses may belong to the same server.
@@ -84,23 +84,24 @@ public final class HandshakeClient {
         return new PeerMessage(PeerMessage.Kind.HELLO, cluster, self, Messages.encode(out)).encode();
     }
 
-    private Optional<Handshake> answer(int member, CompletableFuture<byte[]> call) throws EngineException {
+    /** The names of the members are not known before the start. */
+    private Optional<Handshake> answer(String address, CompletableFuture<byte[]> call) throws EngineException {
         try {
             final PeerMessage.Answer answer = PeerMessage.Answer.decode(call.get(2 * CALL_NANOS, TimeUnit.NANOSECONDS));
             if (answer.verdict() == PeerMessage.Verdict.REFUSED) {
                 throw new EngineException(
-                        "member " + member + " rejected this node: " + answer.reason(),
+                        "the member at " + address + " rejected this node: " + answer.reason(),
                         "Compare the settings of both servers.");
             }
             if (answer.verdict() != PeerMessage.Verdict.ANSWERED) {
-                LOG.debug("member {} is not ready for a handshake", member);
+                LOG.debug("the member at {} is not ready for a handshake", address);
                 return Optional.empty();
             }
             return Optional.of(Handshake.decode(answer.body()));
         } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("no handshake with member {}: {}", member, e.toString());
+            LOG.debug("no handshake with the member at {}: {}", address, e.toString());
         } catch (PeerMessage.MalformedException | PgraftException e) {
-            LOG.warn("member {} sent a malformed handshake", member);
+            LOG.warn("the member at {} sent a malformed handshake", address);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -112,9 +112,7 @@ final class ElectionTimer {
     }
 
     private static void elect(RaftServer.Division member) {
-        LOG.info(
-                "no message from the leader {} for an election timeout",
-                member.getInfo().getLeaderId());
+        LOG.info("no message from the leader for an election timeout");
         try {
             RatisInternals.startElection(member);
         } catch (IllegalStateException e) {

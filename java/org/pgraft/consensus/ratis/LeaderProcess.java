@@ -73,7 +73,7 @@ final class LeaderProcess {
         awaitWrites(member, leader);
         synchronized (member) {
             if (follows(member, leader)) {
-                LOG.info("the process of the leader {} has ended", leader);
+                LOG.info("the process of the leader has ended");
                 RatisInternals.setLastMessage(member, Timestamp.currentTime().addTimeMs(-silenceMillis));
             }
         }
