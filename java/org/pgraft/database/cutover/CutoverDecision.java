@@ -42,6 +42,9 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
     /** For checks and checkpoints, while clients work. */
     private static final long STEP_MILLIS_MAX = 600_000;
 
+    /** A primary with few dirty buffers does not need longer. */
+    private static final long IDLE_FLUSH_MILLIS = 2000;
+
     private static final long PREPARED_MILLIS_MAX = 3_600_000;
 
     /** If the first servers have no primary after this time, they may need the others. */
@@ -77,6 +80,20 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
 
     /** What this server has to do now. */
     public Task task() {
+        final Task step = step();
+        return step == Task.NONE && awaitsBusyPrimary() ? Task.WRITE_BUFFERS : step;
+    }
+
+    /** While the primary writes its buffers for an upgrade, replay dirties those of the standbys. */
+    private boolean awaitsBusyPrimary() {
+        return cutover().kind() == Kind.UPGRADE
+                && (cutover().phase() == Phase.FLUSHING || cutover().phase() == Phase.CONVERTING)
+                && state.primary() != 0
+                && own.upstream().receiving()
+                && local.stepMillis() > IDLE_FLUSH_MILLIS;
+    }
+
+    private Task step() {
         final Cutover cutover = cutover();
         if (cutover.phase().isOpen() && cutover.pending().contains(own.node())) {
             return beforeCommit();
@@ -232,6 +249,9 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
         final Cutover cutover = cutover().with(result.findings());
         final Roles roles = cutover.roles();
         final Task task = task();
+        if (task == Task.WRITE_BUFFERS) {
+            return Optional.empty();
+        }
         if (result.hasFailed() && cutover.phase().isOpen() && task != Task.CHECK) {
             return Optional.of(abandon(state, cutover.in(Phase.FAILED)));
         }
@@ -322,7 +342,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             if (phase == Phase.LINKING && !rules.mayCommit(state.quorums(), roles.first())) {
                 return error(roles.primary(), "other standbys count for commits than before");
             }
-            if (phase == Phase.LINKING && cutover.pending().contains(own.node()) && isReady() && task() != Task.LINK) {
+            if (phase == Phase.LINKING && cutover.pending().contains(own.node()) && isReady() && step() != Task.LINK) {
                 return error(own.node(), "does not have the WAL from which the new catalog was made");
             }
         }

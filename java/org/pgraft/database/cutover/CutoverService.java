@@ -26,6 +26,7 @@ import org.pgraft.database.rules.ServerReport;
  */
 public final class CutoverService {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long WRITE_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Clients do not wait longer for the statistics, whatever hangs. */
     private static final long ANALYZING_MILLIS_MAX = 60_000;
@@ -147,9 +148,7 @@ public final class CutoverService {
         final long id = state.orders().cutover().id();
         if (attempt != null && attempt.cutover() == id && attempt.task() == task) {
             final Optional<Result> result = Optional.ofNullable(attempt.result().getNow(null));
-            if (task.isRepeated()
-                    && result.filter(Result::hasFailed).isPresent()
-                    && nowNanos - attempt.begunNanos() > RETRY_NANOS) {
+            if (result.isPresent() && isDueAgain(task, result.get(), nowNanos - attempt.begunNanos())) {
                 attempt = null;
             }
             return result;
@@ -160,6 +159,12 @@ public final class CutoverService {
         attempt = new Attempt(id, task, work.begin(task, state, own), nowNanos);
         attempt.result().thenRun(changed);
         return Optional.empty();
+    }
+
+    private static boolean isDueAgain(Task task, Result result, long elapsedNanos) {
+        return task == Task.WRITE_BUFFERS
+                ? elapsedNanos > (result.hasFailed() ? RETRY_NANOS : WRITE_AGAIN_NANOS)
+                : task.isRepeated() && result.hasFailed() && elapsedNanos > RETRY_NANOS;
     }
 
     /** The code for what {@link #explain} adds, as the column {@code cutover} of the status; can be empty. */

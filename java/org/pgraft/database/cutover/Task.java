@@ -6,6 +6,8 @@ public enum Task {
     CHECK,
     PREPARE,
     FLUSH,
+    /** A standby writes its dirty buffers again and again, so that few remain for the pause. Has no result. */
+    WRITE_BUFFERS,
     CONVERT,
     /** Combine the new catalog with the tables of this server, in a separate folder. */
     LINK,

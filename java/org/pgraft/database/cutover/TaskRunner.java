@@ -92,7 +92,10 @@ public final class TaskRunner implements CutoverWork, AutoCloseable {
         } catch (IOException | RuntimeException e) {
             job.failed(e);
         } catch (InterruptedException e) {
-            job.error("was interrupted", "");
+            // That is the usual end of this task.
+            if (task != Task.WRITE_BUFFERS) {
+                job.error("was interrupted", "");
+            }
         }
         final String name = task.name().toLowerCase(Locale.ROOT);
         LOG.info(
@@ -126,6 +129,7 @@ public final class TaskRunner implements CutoverWork, AutoCloseable {
                 SpaceWatch.forClients(job.folders().files())
                         .run("the " + job.cutover().kind().word(), () -> procedure.prepare(job));
             case FLUSH -> upgrade.flush(job);
+            case WRITE_BUFFERS -> job.server().checkpoint();
             case CONVERT -> procedure.convert(job);
             case LINK -> upgrade.link(job);
             case SWITCH -> procedure.switchFiles(job);

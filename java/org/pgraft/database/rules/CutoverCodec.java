@@ -35,6 +35,7 @@ final class CutoverCodec {
                     .setLevel(FindingProto.Level.valueOf(finding.level().name()))
                     .setMessage(finding.message())
                     .setHint(finding.hint())
+                    .setSubject(finding.subject())
                     .setCode(FindingProto.Code.valueOf(finding.code().name())));
         }
         return out;
@@ -61,7 +62,8 @@ final class CutoverCodec {
                 Finding.Level.valueOf(in.getLevel().name()),
                 in.getMessage(),
                 in.getHint(),
-                Finding.Code.valueOf(in.getCode().name()));
+                Finding.Code.valueOf(in.getCode().name()),
+                in.getSubject());
     }
 
     static OriginProto.Builder write(Origin origin) {

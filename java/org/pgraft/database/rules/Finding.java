@@ -7,8 +7,9 @@ import java.util.Locale;
  *
  * @param message a clause without a period
  * @param hint full sentences; can be empty
+ * @param subject what the code refers to, if it needs that; otherwise empty
  */
-public record Finding(int node, Level level, String message, String hint, Code code) {
+public record Finding(int node, Level level, String message, String hint, Code code, String subject) {
 
     private static final int LENGTH_MAX = 800;
 
@@ -29,7 +30,11 @@ public record Finding(int node, Level level, String message, String hint, Code c
         /** The member has the new data, but fails to read its tables. */
         UNVERIFIED,
         /** The new release has another version of ICU on this member. */
-        OTHER_ICU;
+        OTHER_ICU,
+        /**
+         * A restored database refuses logins, and the operator accepts that. The subject is its name in hexadecimal.
+         */
+        UNUSABLE_DATABASE;
 
         /** Empty for {@link #NONE}. */
         public String word() {
@@ -39,6 +44,10 @@ public record Finding(int node, Level level, String message, String hint, Code c
 
     public Finding(int node, Level level, String message, String hint) {
         this(node, level, message, hint, Code.NONE);
+    }
+
+    public Finding(int node, Level level, String message, String hint, Code code) {
+        this(node, level, message, hint, code, "");
     }
 
     /** Users choose the names in the texts, which appear in the terminal of an operator. */

@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import org.pgraft.database.cutover.work.Job;
+import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.cutover.work.TableSample;
+import org.pgraft.database.rules.Finding;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -80,7 +81,12 @@ record Examination(Job job, Recovery recovery) {
                         .forEach(found -> incomplete("in " + name + ", " + found.get(0), found.get(1)));
             } catch (Refusal e) {
                 if (acceptsLess()) {
-                    job.warning(TableSample.givenUp(database.get(0)), "The reason: " + e.getMessage() + ".");
+                    job.add(
+                            Finding.Level.WARNING,
+                            Finding.Code.UNUSABLE_DATABASE,
+                            database.get(0),
+                            "database \"" + OwnServer.text(database.get(0)) + "\" cannot be used",
+                            "The reason: " + e.getMessage() + ".");
                 } else {
                     incomplete(
                             name + " cannot be used: " + e.getMessage(),

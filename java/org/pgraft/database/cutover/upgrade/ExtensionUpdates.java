@@ -52,7 +52,7 @@ record ExtensionUpdates(Job job) {
         } catch (IOException e) {
             final String update = "the update of extension " + extension + " in " + database.name();
             final String reason = e.getMessage().replaceAll("\nHINT: .*", "");
-            if (reason.equals(OwnServer.EXPIRED) || findsCorruption(database, extension)) {
+            if (e instanceof OwnServer.ExpiredException || findsCorruption(database, extension)) {
                 job.warning(
                         "could not rehearse " + update + " on a copy without the rows of your tables: " + reason,
                         "Test it with the new release.");

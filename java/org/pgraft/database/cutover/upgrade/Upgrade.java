@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.pgraft.database.cutover.work.Folders;
 import org.pgraft.database.cutover.work.Job;
+import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Procedure;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.datadir.Plan;
@@ -32,8 +33,17 @@ public final class Upgrade implements Procedure {
     /** What remains of the old data: its catalog, and links to tables that the new release changes. */
     private static final String REST = "rest";
 
-    /** About as long as the shutdown, the transfer of the catalog, the start and the election take. */
-    private static final long RESTART_MILLIS = 3000;
+    /**
+     * The shutdown, the transfer of the catalog, the start and the election mostly need CPU time: about so many times
+     * as much as initdb.
+     */
+    private static final int RESTART_FACTOR = 6;
+
+    /** A short overload during initdb must not prevent the upgrade. */
+    private static final long RESTART_MILLIS_MAX = 10_000;
+
+    /** Under load, clients continue for about this time after the servers have written their buffers. */
+    private static final long HAND_OVER_MILLIS = 2000;
 
     /** The first statistics take about this part of the time of pg_upgrade. */
     private static final int STATISTICS_DIVISOR = 5;
@@ -80,7 +90,7 @@ public final class Upgrade implements Procedure {
             new Checks(job, next).run();
         }
         if (job.own().role() == ServerReport.Role.PRIMARY) {
-            job.server().rows("CHECKPOINT");
+            job.server().checkpoint();
         }
     }
 
@@ -94,19 +104,29 @@ public final class Upgrade implements Procedure {
         final LoginTriggers logins = new LoginTriggers(job);
         logins.tryBefore(skeleton);
         skeleton.imitateSlots();
-        next.copyEmptyServer(scratch.resolve(NEW));
+        final long beforeInitdb = System.nanoTime();
+        next.initdb(scratch.resolve(NEW));
         final long begun = System.nanoTime();
         makeCatalog(job, next, skeleton, scratch.resolve(NEW));
         final long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
-        job.expectPause(RESTART_MILLIS
-                + millis
-                + (next.release().number() < Aftercare.KEEPS_STATISTICS ? millis / STATISTICS_DIVISOR : 0));
+        job.expectPause(
+                Math.min(RESTART_FACTOR * TimeUnit.NANOSECONDS.toMillis(begun - beforeInitdb), RESTART_MILLIS_MAX)
+                        + lastWritesMillis(job.server())
+                        + millis
+                        + (next.release().number() < Aftercare.KEEPS_STATISTICS ? millis / STATISTICS_DIVISOR : 0));
         new StaleIndexes(job, next.release()).report();
         TemporaryServer.run(job, next.release(), scratch.resolve(NEW), converted -> {
             logins.tryAfter(converted);
             new ExtensionUpdates(job).rehearse(converted);
         });
         job.folders().deleteScratch();
+    }
+
+    /** Measures how long the disk needs for the buffers that the present load dirties just before the shutdown. */
+    private static long lastWritesMillis(OwnServer server) throws IOException, InterruptedException {
+        // Without load, there is nothing to wait for.
+        TimeUnit.MILLISECONDS.sleep(Math.min(server.checkpoint(), HAND_OVER_MILLIS));
+        return server.checkpoint();
     }
 
     /** Returns the checksum of the {@link CatalogFile}. */
@@ -126,7 +146,9 @@ public final class Upgrade implements Procedure {
         check(job);
         requireSlotsConverted(job);
         NewRelease.ordered(job).launcher().install();
-        job.server().rows("CHECKPOINT");
+        if (job.own().role() != ServerReport.Role.PRIMARY) {
+            job.server().checkpoint();
+        }
         if (job.own().node() == job.cutover().roles().source()) {
             workplace = job.folders().fastScratch(Checks.spaceNeeded(job));
             NewRelease.ordered(job).copyEmptyServer(workplace.resolve(NEW));
@@ -168,7 +190,7 @@ public final class Upgrade implements Procedure {
      */
     private static void requireFinalFiles(Job job) throws IOException, InterruptedException {
         if (!hasFinalCheckpoint(job)) {
-            job.server().rows("CHECKPOINT");
+            job.server().checkpoint();
             if (!hasFinalCheckpoint(job)) {
                 throw new IOException("its WAL does not end with a clean shutdown of the primary");
             }

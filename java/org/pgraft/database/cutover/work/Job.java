@@ -110,12 +110,17 @@ public final class Job {
 
     /** Reports a finding that a program must recognize. */
     public void add(Finding.Level level, Finding.Code code, String message, String hint) {
+        add(level, code, "", message, hint);
+    }
+
+    /** As above, for a code that has a subject. */
+    public void add(Finding.Level level, Finding.Code code, String subject, String message, String hint) {
         final long count =
                 findings.stream().filter(finding -> finding.level() == level).count();
         if (count <= FINDINGS_MAX) {
             findings.add(
                     count < FINDINGS_MAX
-                            ? new Finding(own.node(), level, message, hint, code)
+                            ? new Finding(own.node(), level, message, hint, code, subject)
                             : new Finding(own.node(), level, "there are more findings than these", ""));
         }
     }

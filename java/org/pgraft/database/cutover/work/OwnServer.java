@@ -26,7 +26,13 @@ public record OwnServer(Release release, String connection, String database, lon
     private static final Logger LOG = LoggerFactory.getLogger(OwnServer.class);
 
     /** The error of a call that takes too long. */
-    public static final String EXPIRED = "the time limit has expired";
+    public static final class ExpiredException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private ExpiredException() {
+            super("the time limit has expired");
+        }
+    }
 
     /** The remedy for a refused login. */
     static final String ADMIT =
@@ -134,6 +140,13 @@ public record OwnServer(Release release, String connection, String database, lon
         return new OwnServer(release, connection, database, millis);
     }
 
+    /** Writes the dirty buffers at a pace that commits survive; see {@code checkpoint.c}. Returns the time in ms. */
+    public long checkpoint() throws IOException, InterruptedException {
+        final long begun = System.nanoTime();
+        rows("CHECKPOINT");
+        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
+    }
+
     /** Runs statements in one session, and returns all rows. "|" separates the columns. */
     public List<String> rows(String... statements) throws IOException, InterruptedException {
         // The time limit also holds if the worker ends.
@@ -150,8 +163,9 @@ public record OwnServer(Release release, String connection, String database, lon
             throw new IOException("the result of a query is too large");
         }
         if (status != 0) {
-            throw new IOException(
-                    status == TIMED_OUT ? EXPIRED : output.toString().strip());
+            throw status == TIMED_OUT
+                    ? new ExpiredException()
+                    : new IOException(output.toString().strip());
         }
         return output.toString().lines().toList();
     }

@@ -57,15 +57,10 @@ public record TableSample(Job job) {
         }
     }
 
-    /** The warning for a restored database that refuses logins, if the operator accepts that. */
-    public static String givenUp(String hexName) {
-        return "database \"" + OwnServer.text(hexName) + "\" cannot be used";
-    }
-
     private boolean isGivenUp(OwnServer database) {
-        // A finding replaces some characters.
-        final String warning = new Finding(0, Finding.Level.WARNING, givenUp(database.database()), "").message();
-        return job.cutover().findings().stream().map(Finding::message).anyMatch(warning::equals);
+        return job.cutover().findings().stream()
+                .anyMatch(finding -> finding.code() == Finding.Code.UNUSABLE_DATABASE
+                        && finding.subject().equals(database.database()));
     }
 
     private void report(String subject, IOException cause) {
