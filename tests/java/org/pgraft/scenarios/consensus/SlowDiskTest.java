@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.faults.FaultyDisk;
@@ -226,5 +227,33 @@ final class SlowDiskTest extends ClusterTest {
 
         FaultyDisk.of(primary).repair();
         Await.until("the primary is the leader again", primary::leads);
+    }
+
+    @Test
+    @Tag("long")
+    void when_puts_wait_for_the_very_slow_disk_of_the_primary_then_reads_wait_much_less() throws Exception {
+        TestNode primary = start();
+        slowDown(List.of(primary), VERY_SLOW);
+        int count = 8;
+        FutureTask<Long> puts = new FutureTask<>(() -> {
+            long begun = System.nanoTime();
+            for (int i = 0; i < count; i++) {
+                primary.put("key", "value");
+            }
+            return (System.nanoTime() - begun) / count;
+        });
+
+        long longestRead = 0;
+        try (Session reader = primary.connect()) {
+            new Thread(puts).start();
+            while (!puts.isDone()) {
+                long begun = System.nanoTime();
+                reader.run("SELECT pgraft_kv_get('key'), pg_sleep(0.01) FROM item");
+                longestRead = Math.max(longestRead, System.nanoTime() - begun);
+            }
+        }
+
+        System.out.printf("longest read: %.2f s, average put: %.2f s%n", longestRead / 1e9, puts.get() / 1e9);
+        assertTrue(longestRead < puts.get() / 2);
     }
 }

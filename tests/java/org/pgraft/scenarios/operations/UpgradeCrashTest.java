@@ -310,6 +310,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
             String reason = upgrades.await("failed");
             assertTrue(
                     reason.lines().filter(line -> line.contains(": error: ")).allMatch(EXPECTED.asPredicate()), reason);
+            System.out.println("second attempt to reach " + step + ", after: " + reason);
             attempt(step, victim);
             if (!proceedsTo(step, victim)) {
                 throw new AssertionError(upgrades.await("failed"));

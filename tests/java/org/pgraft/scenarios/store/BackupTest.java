@@ -312,17 +312,14 @@ final class BackupTest extends ClusterTest {
         }
     }
 
-    /** Adds a node. Retries if the node was not reached in time. */
     private static void add(TestNode on, TestNode node) throws Exception {
         try (Session session = on.connect()) {
             session.run("SET pgraft.command_timeout = '60s'");
-            Await.until(
-                    node + " is added",
-                    () -> session.truth(
-                            "SELECT pgraft_add_node(?, ?, ?)",
-                            node.number(),
-                            node.host().address(),
-                            node.host().raftPort()));
+            assertTrue(session.truth(
+                    "SELECT pgraft_add_node(?, ?, ?)",
+                    node.number(),
+                    node.host().address(),
+                    node.host().raftPort()));
         }
     }
 }
