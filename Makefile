@@ -150,7 +150,8 @@ mutations: all ## check that the fault tests detect known bugs (MUTATION=name, s
 	@PGRAFT_TEST_BACKEND=namespaces tests/with_servers $(MAVEN) test -Dtest.groups=mutations \
 		-Dtest.excludedGroups= $(if $(MUTATION),-Dpgraft.mutation=$(MUTATION))
 
-# Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,cloud,large,fencing
+# Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,cloud,work,large,fencing,idle,
+# upgrades,debian
 # RUN_SECONDS=5 RUNS=3 OUTAGES=30 SETTINGS="name=value;…" WRITE_DOCS=1
 # For PARTS=failovers: CAUSES=kill,lowest_ttl,loaded_kill,switchover,
 # pooled_switchover,isolation,freeze,backend_crash,engine_crash,standbys_restart,pause,disk_stall,connection_reset,

@@ -4,6 +4,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -12,235 +13,197 @@ import java.util.concurrent.TimeUnit;
 import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PatroniCluster;
+import org.pgraft.harness.ProcessUsage;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.TestPooler;
 import org.pgraft.node.runtime.EngineThreads;
 
-/**
- * Measures a database of 1.5 GB on basic cloud disks. Before each event, the primary has the table in its buffers, and
- * the standbys restart without it in their caches. Then clients update random rows for 45 seconds.
- */
+/** Measures switchovers, crashes and checkpoints in a {@link CloudCluster}, with pgraft and with Patroni. */
 final class CloudDatabase {
     static final String PART = "cloud";
     static final int RUNS = 10;
     static final int PATRONI_RUNS = 3;
 
-    private static final int LOAD_SECONDS = 45;
     private static final int AFTER_SECONDS = 60;
     private static final int READ_SECONDS = 10;
     private static final int READ_SECONDS_MAX = 120;
-    private static final TableLoad.Timeouts PATIENT = new TableLoad.Timeouts(2, 120);
-    private static final Map<String, String> SETTINGS = Map.of(
-            "shared_buffers",
-            "2GB",
-            "max_wal_size",
-            "16GB",
-            "checkpoint_timeout",
-            "15min",
-            "pgraft.log_level",
-            "info",
-            "log_timezone",
-            "GMT");
+
+    /** On a slow machine, an outage may be so many times as long as with the tiny database, instead of 1 s. */
+    private static final double TINY_FACTOR = 1.3;
 
     /** A row of the report. For a limit of 0, the worst run counts; otherwise the median. */
-    private record Figure(String name, double limit, String unit) {
-        double of(List<Double> values) {
-            return limit == 0 ? Collections.max(values) : Sample.median(values);
+    private record Figure(double limit, String unit, List<Double> runs) {
+        double value() {
+            return limit == 0 ? Collections.max(runs) : Sample.median(runs);
         }
     }
 
     private final FailoverBench bench;
     private final FailoverCluster cluster;
-    private final Map<Figure, List<Double>> results;
-    private final Map<TestNode, CloudDisk> disks = new HashMap<>();
+    private final Map<String, Figure> figures;
+    private final Map<Cause, Double> limits = new EnumMap<>(Cause.class);
 
-    private CloudDatabase(FailoverBench bench, FailoverCluster cluster, Map<Figure, List<Double>> results) {
+    private CloudDatabase(FailoverBench bench, FailoverCluster cluster, Map<String, Figure> figures) {
         this.bench = bench;
         this.cluster = cluster;
-        this.results = results;
+        this.figures = figures;
     }
 
     /** Measures, and adds the rows. */
     static void run(FailoverBench bench, int runs) throws Exception {
-        Map<Figure, List<Double>> ours = new LinkedHashMap<>();
-        Map<Figure, List<Double>> patroni = new HashMap<>();
-        bench.measure(SETTINGS, cluster -> new CloudDatabase(bench, cluster, ours).measure(runs));
+        Map<String, Figure> ours = new LinkedHashMap<>();
+        Map<String, Figure> patroni = new HashMap<>();
+        bench.measure(CloudCluster.SETTINGS, cluster -> {
+            CloudDatabase database = new CloudDatabase(bench, cluster, ours);
+            database.measureTiny(runs);
+            try (TestPooler pooler = TestPooler.started(cluster)) {
+                database.measure(runs, () -> database.switchOverWith(pooler));
+            }
+        });
         if (PatroniCluster.obstacle().isEmpty()) {
-            bench.measurePatroni(
-                    1,
-                    PatroniCluster.Timeouts.DEFAULT,
-                    SETTINGS,
-                    clusters ->
-                            new CloudDatabase(bench, clusters.get(0), patroni).measure(Math.min(runs, PATRONI_RUNS)));
+            bench.measurePatroni(1, PatroniCluster.Timeouts.DEFAULT, CloudCluster.SETTINGS, clusters -> {
+                CloudDatabase database = new CloudDatabase(bench, clusters.get(0), patroni);
+                database.measure(Math.min(runs, PATRONI_RUNS), database::switchOver);
+            });
         }
-        ours.forEach((figure, values) -> {
-            Row row = Row.limited(figure.name(), figure.limit(), figure.of(values), figure.unit());
+        ours.forEach((name, figure) -> {
+            Row row = Row.limited(name, figure.limit(), figure.value(), figure.unit());
             bench.add(
-                    patroni.containsKey(figure)
-                            ? row.comparedWith(
-                                    figure.of(values), figure.of(patroni.get(figure)), figure.unit(), "Patroni")
+                    patroni.containsKey(name)
+                            ? row.comparedWith(figure.value(), patroni.get(name).value(), figure.unit(), "Patroni")
                             : row);
         });
     }
 
-    private void measure(int runs) throws Exception {
-        try {
-            for (TestNode node : cluster.nodes()) {
-                disks.put(node, new CloudDisk(node, 0));
-            }
-            for (Cause cause : List.of(Cause.SWITCHOVER, Cause.KILL)) {
-                for (int run = 0; run < runs; run++) {
-                    add(
-                            cause.label + ", tiny database on a fast disk: time without commits",
-                            Row.NO_LIMIT,
-                            "s",
-                            outage(cause, 0));
-                    repair();
-                }
-            }
-            FullLoad.createTables(cluster);
-            cluster.primary().rows("CREATE EXTENSION pg_prewarm");
+    private void measureTiny(int runs) throws Exception {
+        for (Cause cause : List.of(Cause.SWITCHOVER, Cause.KILL)) {
+            String name = cause.label + ", tiny database on a fast disk: time without commits";
             for (int run = 0; run < runs; run++) {
-                underLoad(() -> add(
-                        "Switchover under load: longest time without commits, until a minute later",
-                        1,
-                        "s",
-                        outage(Cause.SWITCHOVER, AFTER_SECONDS)));
-                underLoad(() -> add("Primary killed under load: time without commits", 1, "s", outage(Cause.KILL, 0)));
-                underLoad(this::checkpoint);
-                readsAfter(Cause.SWITCHOVER);
-                readsAfter(Cause.KILL);
+                cluster.awaitRecordedQuorum();
+                TableLoad load = Writers.during(cluster, running -> cause.end.run(cluster, cluster.primary()));
+                add(name, Row.NO_LIMIT, "s", bench.outage(cluster, load));
+                CloudCluster.startAll(cluster);
             }
-        } finally {
-            for (CloudDisk disk : disks.values()) {
-                disk.remove();
-            }
+            limits.put(cause, Math.max(1, TINY_FACTOR * figures.get(name).value()));
         }
+    }
+
+    private void measure(int runs, EngineThreads.Action switchover) throws Exception {
+        CloudCluster.measure(cluster, cloud -> {
+            for (int run = 0; run < runs; run++) {
+                double rate = cloud.underLoad(updates -> {
+                    switchover.run();
+                    // The new primary has had the load for a minute.
+                    checkpoint();
+                });
+                add("load before the events", Row.NO_LIMIT, "updates/s", rate);
+                cloud.underLoad(updates -> withReads(cloud, updates, Cause.SWITCHOVER));
+                cloud.underLoad(updates -> withReads(cloud, updates, Cause.KILL));
+            }
+        });
     }
 
     private void add(String name, double limit, String unit, double value) {
         System.out.printf("%tT %s, %s: %.2f %s%n", new Date(), cluster.software(), name, value, unit);
-        results.computeIfAbsent(new Figure(name, limit, unit), figure -> new ArrayList<>())
+        figures.computeIfAbsent(name, key -> new Figure(limit, unit, new ArrayList<>()))
+                .runs()
                 .add(value);
     }
 
-    private void repair() throws Exception {
-        for (TestNode node : cluster.nodes()) {
-            disks.get(node).limit(0);
-            if (!node.hasProcesses()) {
-                cluster.start(node);
-            }
-        }
-        cluster.awaitStreaming();
+    private void addOutage(Cause cause, String what, double seconds) {
+        add(cause.label + " under load: " + what, limits.getOrDefault(cause, Row.NO_LIMIT), "s", seconds);
     }
 
-    private void prepare() throws Exception {
-        repair();
-        TestNode primary = cluster.primary();
-        primary.rows("CHECKPOINT");
-        primary.rows("SELECT pg_prewarm('pgbench_accounts'), pg_prewarm('pgbench_accounts_pkey')");
-        cluster.awaitReplay();
-        for (TestNode standby : cluster.standbys()) {
-            standby.rows("CHECKPOINT");
-            cluster.kill(standby);
-            CloudDisk.evict(standby);
-            repair();
-        }
-        for (CloudDisk disk : disks.values()) {
-            disk.attach();
-            disk.limit(CloudDisk.BASIC_OPERATIONS);
-        }
-    }
-
-    private void underLoad(EngineThreads.Action event) throws Exception {
-        prepare();
-        RandomRows updates = RandomRows.update(cluster);
-        try {
-            add("Load before the events", Row.NO_LIMIT, "updates/s", updates.rate(LOAD_SECONDS));
-            event.run();
-        } finally {
-            updates.stop();
-        }
-    }
-
-    private TableLoad observe(EngineThreads.Action event, int secondsAfter) throws Exception {
-        if (!(cluster instanceof PatroniCluster)) {
-            cluster.makeLeader(cluster.primary());
-        }
-        cluster.primary().rows("DROP TABLE IF EXISTS load");
-        TableLoad load = TableLoad.during(cluster, Failovers.CLIENTS, Failovers.PAUSE_MILLIS, PATIENT, running -> {
-            running.awaitMore(Failovers.ROWS);
-            running.resetGap();
-            event.run();
-            running.awaitMore(Failovers.ROWS);
-            TimeUnit.SECONDS.sleep(secondsAfter);
+    private void switchOver() throws Exception {
+        TableLoad load = Writers.during(cluster, running -> {
+            cluster.switchOver(cluster.primary());
+            TimeUnit.SECONDS.sleep(AFTER_SECONDS);
         });
-        load.assertKept();
-        TableLoad.Gap gap = load.longestGap();
-        bench.saveLog(cluster, gap.begin().toString(), gap.begin(), gap.begin().plus(gap.length()));
-        return load;
+        addOutage(Cause.SWITCHOVER, "longest time without commits, until a minute later", bench.outage(cluster, load));
     }
 
-    private double outage(Cause cause, int secondsAfter) throws Exception {
-        TestNode old = cluster.primary();
-        return observe(() -> cause.end.run(cluster, old), secondsAfter)
-                .longestGap()
-                .seconds();
+    private void switchOverWith(TestPooler pooler) throws Exception {
+        TableLoad load = Writers.through(pooler, running -> switchOver());
+        addOutage(Cause.SWITCHOVER, "longest wait in the pooler, until a minute later", load.longestWaitSeconds());
+        load.errors().forEach(System.out::println);
+        add(
+                "switchover under load: errors through the pooler, worst run",
+                0,
+                "",
+                load.errors().size());
     }
 
     private void checkpoint() throws Exception {
         TestNode primary = cluster.primary();
-        TableLoad load = observe(
-                () -> {
-                    try (Session session = cluster.connect(300)) {
-                        session.run("CHECKPOINT");
-                    } catch (SQLException e) {
-                        System.out.println("CHECKPOINT has failed: " + e.getMessage());
-                    }
-                },
-                0);
+        TableLoad load = Writers.during(cluster, running -> {
+            try (Session session = cluster.connect(300)) {
+                session.run("CHECKPOINT");
+            } catch (SQLException e) {
+                System.out.println("CHECKPOINT has failed: " + e.getMessage());
+            }
+        });
         add("CHECKPOINT under load: new primaries, worst run", 0, "", primary.equals(cluster.primary()) ? 0 : 1);
         add("CHECKPOINT under load: ended sessions, worst run", 0, "", load.endedSessions());
-        add(
-                "CHECKPOINT under load: time without commits",
-                Row.NO_LIMIT,
-                "s",
-                load.longestGap().seconds());
+        add("CHECKPOINT under load: time without commits", Row.NO_LIMIT, "s", bench.outage(cluster, load));
     }
 
-    private void readsAfter(Cause cause) throws Exception {
-        underLoad(() -> {});
-        TestNode old = cluster.primary();
+    /** Reads take all CPU time that they get. So they replace the updates shortly before the event, and after it. */
+    private void withReads(CloudCluster cloud, RandomRows updates, Cause cause) throws Exception {
+        TestNode primary = cluster.primary();
+        ProcessUsage old = ProcessUsage.ofPostmaster(primary);
+        updates.setPaused(true);
+        double before = readRate();
+        updates.setPaused(false);
+        updates.rate(2);
+        TableLoad load = Writers.during(cluster, running -> cause.end.run(cluster, primary));
+        updates.setPaused(true);
+
+        CloudDisk disk = cloud.disk(cluster.primary());
+        readAfter(cause.label, before, disk, old);
+        addOutage(cause, "time without commits", bench.outage(cluster, load));
+    }
+
+    private double readRate() throws InterruptedException {
         RandomRows reads = RandomRows.read(cluster);
         try {
             reads.rate(2);
-            double before = reads.rate(3);
-            cause.end.run(cluster, old);
-            cluster.successorOf(old);
-            List<Double> percent = new ArrayList<>();
-            while (percent.size() < READ_SECONDS
-                    || (Collections.max(percent) < 80 && percent.size() < READ_SECONDS_MAX)) {
-                percent.add(100 * reads.rate(1) / before);
-            }
-            System.out.println(Row.figure(before) + " reads/s, then in percent: "
-                    + percent.stream().map(Math::round).toList());
-            add(
-                    cause.label + ": random reads in the first 10 s, of the earlier rate",
-                    Row.NO_LIMIT,
-                    "%",
-                    percent.stream()
-                                    .limit(READ_SECONDS)
-                                    .mapToDouble(each -> each)
-                                    .sum()
-                            / READ_SECONDS);
-            add(
-                    cause.label + ": until random reads have 80 % of the earlier rate",
-                    3,
-                    "s",
-                    1 + percent.stream().takeWhile(each -> each < 80).count());
+            return reads.rate(3);
         } finally {
             reads.stop();
         }
+    }
+
+    /** Reads can be slow because the cache is cold, or because the old primary uses the cores of the same machine. */
+    private void readAfter(String event, double before, CloudDisk disk, ProcessUsage old) throws Exception {
+        long diskReads = disk.reads();
+        double cpuSeconds = old.familyCpuSeconds();
+        List<Double> percent = new ArrayList<>();
+        RandomRows reads = RandomRows.read(cluster);
+        try {
+            while (percent.size() < READ_SECONDS) {
+                percent.add(100 * reads.rate(1) / before);
+            }
+            double mean = percent.stream().mapToDouble(each -> each).sum() / READ_SECONDS;
+            String first = event + ", first 10 s: ";
+            add(first + "random reads, of the earlier rate", Row.NO_LIMIT, "%", mean);
+            add(first + "reads of the new primary's disk", Row.NO_LIMIT, "", disk.reads() - diskReads);
+            if (cpuSeconds > 0) {
+                add(first + "CPU time of the old primary", Row.NO_LIMIT, "s", old.familyCpuSeconds() - cpuSeconds);
+            }
+            while (Collections.max(percent) < 80 && percent.size() < READ_SECONDS_MAX) {
+                percent.add(100 * reads.rate(1) / before);
+            }
+        } finally {
+            reads.stop();
+        }
+        System.out.println(Row.figure(before) + " reads/s, then in percent: "
+                + percent.stream().map(Math::round).toList());
+        add(
+                event + ": until random reads have 80 % of the earlier rate",
+                3,
+                "s",
+                1 + percent.stream().takeWhile(each -> each < 80).count());
     }
 }

@@ -15,6 +15,7 @@ import org.pgraft.harness.JoinedCluster;
 import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.MergedLog;
 import org.pgraft.harness.PatroniCluster;
+import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestCluster;
 
 /** The environment of a failover measurement: options, clusters, and results. */
@@ -105,6 +106,13 @@ final class FailoverBench {
                 Files.createDirectories(directory()).resolve(cluster.software() + "-" + name + ".log"),
                 MergedLog.between(
                         cluster.cluster(), begin.minusSeconds(MARGIN_SECONDS), end.plusSeconds(MARGIN_SECONDS)));
+    }
+
+    /** Returns the longest time without commits in seconds, and saves what the servers have logged in it. */
+    double outage(FailoverCluster cluster, TableLoad load) throws IOException {
+        TableLoad.Gap gap = load.longestGap();
+        saveLog(cluster, gap.begin().toString(), gap.begin(), gap.begin().plus(gap.length()));
+        return gap.seconds();
     }
 
     void add(Row row) {

@@ -5,22 +5,32 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.LogsOnFailure;
+import org.pgraft.releases.TimedUpgrades;
 
 /** "make bench": measures failover for tests/bench/README.md. Missed targets do not fail the test. */
 @Tag("bench")
 @ExtendWith(LogsOnFailure.class)
 final class FailoverBenchTest {
     private static final String FENCING = "fencing";
+    private static final String DEBIAN = "debian";
 
     /** The parts of this class. Each has its own report. */
-    static final Set<String> PARTS =
-            Set.of(Failovers.PART, FENCING, UpgradePauses.PART, CloudDatabase.PART, LargeClusters.PART);
+    static final Set<String> PARTS = Set.of(
+            Failovers.PART,
+            FENCING,
+            UpgradePauses.PART,
+            DEBIAN,
+            CloudDatabase.PART,
+            HeavyWork.PART,
+            IdleDatabase.PART,
+            LargeClusters.PART);
 
     private static Options options(String part) {
         Options options = Options.given();
@@ -82,6 +92,33 @@ final class FailoverBenchTest {
                 bench.rows(),
                 List.of(),
                 List.of());
+    }
+
+    @Test
+    void when_heavy_work_on_cloud_disks_is_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(HeavyWork.PART, options(HeavyWork.PART));
+        assumeTrue(CloudDisk.obstacle().isEmpty(), () -> CloudDisk.obstacle().orElseThrow());
+        bench.measure(CloudCluster.SETTINGS, cluster -> new HeavyWork(bench, cluster).run());
+        Report.write(HeavyWork.PART, bench.conditions() + " Single runs.", bench.rows(), List.of(), List.of());
+    }
+
+    @Test
+    void when_upgrades_of_debian_machines_are_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(DEBIAN, options(DEBIAN));
+        for (TimedUpgrades.Times times : TimedUpgrades.measure()) {
+            String upgrade = "upgrade to " + times.release() + ": ";
+            bench.add(Row.limited(upgrade + "pause", 6, times.pause(), "s")
+                    .comparedWith(times.pause(), times.expected(), "s", "estimate"));
+            bench.add(Row.figure(upgrade + "longest wait during the renaming", times.renaming(), "s"));
+        }
+        Report.write(DEBIAN, "Single runs.", bench.rows(), List.of(), List.of());
+    }
+
+    @Test
+    void when_idle_servers_are_measured_then_the_report_is_written() throws Exception {
+        FailoverBench bench = new FailoverBench(IdleDatabase.PART, options(IdleDatabase.PART));
+        bench.measure(Map.of(), cluster -> new IdleDatabase(bench, cluster).run());
+        Report.write(IdleDatabase.PART, bench.conditions(), bench.rows(), List.of(), List.of());
     }
 
     @Test

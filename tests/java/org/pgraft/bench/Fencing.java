@@ -149,8 +149,7 @@ final class Fencing {
         Server(FailoverCluster cluster, TestNode primary) {
             this.cluster = cluster;
             this.primary = primary;
-            this.postmaster =
-                    new ProcessUsage(primary.host(), primary.processes().get(0));
+            this.postmaster = ProcessUsage.ofPostmaster(primary);
         }
 
         /** Creates the tables, and fills the caches. */

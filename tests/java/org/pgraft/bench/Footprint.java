@@ -10,8 +10,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.FailoverCluster;
-import org.pgraft.harness.JoinedCluster;
 import org.pgraft.harness.ProcessUsage;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
@@ -37,15 +35,10 @@ final class Footprint {
     Plot run() throws Exception {
         Map<String, List<double[]>> memory = new LinkedHashMap<>();
         try (TestCluster cluster = TestCluster.started(3, bench.settings())) {
-            FailoverCluster database = JoinedCluster.formed(bench.settings());
             Sampling ours = new Sampling(() -> largest(workers(cluster)));
             // The JVM compiles periodic tasks only after about two hundred runs.
-            try (TestCluster servers = database.cluster()) {
-                Thread.sleep(WARM_UP_MILLIS);
-                idleCpu(cluster, servers, database.primary());
-                idleMemory("primary", database.primary());
-                idleMemory("standby", database.standbys().get(0));
-            }
+            Thread.sleep(WARM_UP_MILLIS);
+            idleCpu(cluster);
             bench.add(Row.limited("worker memory, idle", 85, largest(workers(cluster)), "MB"));
             cpuOfPuts(cluster);
             Thread.sleep(SETTLE_MILLIS);
@@ -60,11 +53,6 @@ final class Footprint {
                 "memory, MB",
                 false,
                 memory);
-    }
-
-    private void idleMemory(String role, TestNode node) throws InterruptedException {
-        double anonymous = ProcessUsage.ofWorker(node).memory().anonymous() / KB_PER_MB;
-        bench.add(Row.limited("anonymous memory of an idle " + role + " with failover", 50, anonymous, "MB"));
     }
 
     /** Samples a value every few seconds in its own thread. */
@@ -110,21 +98,16 @@ final class Footprint {
     }
 
     /** Measures etcd at the same time, because the speed of the machine changes. */
-    private void idleCpu(TestCluster cluster, TestCluster database, TestNode primary) throws Exception {
+    private void idleCpu(TestCluster cluster) throws Exception {
         List<ProcessUsage> processes = workers(cluster);
-        processes.add(ProcessUsage.ofWorker(primary));
-        processes.add(ProcessUsage.ofWorker(database.others(primary).get(0)));
         bench.etcd().ifPresent(etcd -> processes.addAll(servers(etcd)));
         List<Double> percent = idlePercent(processes);
         List<Double> ours = percent.subList(0, cluster.nodes().size());
         double ofLeader = ours.get(cluster.leader().number() - 1);
         bench.add(Row.limited("CPU of an idle leader", 1, ofLeader, "% of a core"));
         bench.add(Row.limited("CPU of an idle follower", 1, (sum(ours) - ofLeader) / (ours.size() - 1), "% of a core"));
-        bench.add(Row.limited("CPU of an idle primary with failover", 1, percent.get(ours.size()), "% of a core"));
-        bench.add(
-                Row.limited("CPU of an idle standby with failover", 0.7, percent.get(ours.size() + 1), "% of a core"));
         if (bench.etcd().isPresent()) {
-            double theirs = sum(percent.subList(ours.size() + 2, percent.size()));
+            double theirs = sum(percent.subList(ours.size(), percent.size()));
             bench.add(Row.atMost("CPU of three idle nodes", 1, sum(ours), theirs, "% of a core", "etcd"));
         }
     }

@@ -16,7 +16,6 @@ final class FullLoad {
     private static final int SCALE = 100;
     private static final int CLIENTS = 16;
     private static final long WARM_UP_MILLIS = 2000;
-    private static final long CHECK_MILLIS = 500;
 
     /** Ends pgbench if the primary is never killed. */
     private static final int LIMIT_SECONDS = 300;
@@ -26,14 +25,7 @@ final class FullLoad {
     /** Creates the tables, and waits until the standbys have them. */
     static void createTables(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
-        // the server generates the rows; that can take longer than a command may run
-        launch(primary, "-i", "-I", "dtGvp", "-s", Integer.toString(SCALE));
-        while (status(primary).isEmpty()) {
-            Thread.sleep(CHECK_MILLIS);
-        }
-        if (!status(primary).equals("0")) {
-            throw new IllegalStateException("pgbench -i failed:\n" + output(primary));
-        }
+        launch(primary, "-i", "-I", "dtGvp", "-s", Integer.toString(SCALE)).await();
         cluster.awaitReplay();
         // otherwise the first outage would replay all of this again
         primary.rows("CHECKPOINT");
@@ -43,7 +35,7 @@ final class FullLoad {
 
     /** Starts the clients, and waits until they have worked for some time. */
     static void start(TestNode primary) throws Exception {
-        launch(
+        BackgroundCommand pgbench = launch(
                 primary,
                 "-n",
                 "-M",
@@ -54,12 +46,10 @@ final class FullLoad {
                 "2",
                 "-T",
                 Integer.toString(LIMIT_SECONDS));
-        Await.until(
-                "pgbench has connected",
-                () -> clients(primary) == CLIENTS || !status(primary).isEmpty());
+        Await.until("pgbench has connected", () -> clients(primary) == CLIENTS || pgbench.hasEnded());
         Thread.sleep(WARM_UP_MILLIS);
         if (clients(primary) != CLIENTS) {
-            throw new IllegalStateException("clients of pgbench have ended before the outage:\n" + output(primary));
+            throw new IllegalStateException("clients of pgbench have ended before the outage:\n" + pgbench.output());
         }
     }
 
@@ -67,19 +57,9 @@ final class FullLoad {
         return primary.number("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'pgbench'");
     }
 
-    private static void launch(TestNode node, String... options) {
+    private static BackgroundCommand launch(TestNode node, String... options) {
         NodeHost host = node.host();
         List<String> command = new ArrayList<>(List.of(
-                "sh",
-                "-c",
-                """
-                files=$1
-                shift
-                rm -f "$files.status"
-                setsid sh -c '"$@"; echo $? > "$0.status"' "$files" "$@" > "$files.out" 2>&1 &
-                """,
-                "sh",
-                files(node),
                 host.binaries() + "/pgbench",
                 "-h",
                 host.address(),
@@ -89,22 +69,6 @@ final class FullLoad {
                 "postgres"));
         command.addAll(List.of(options));
         command.add("postgres");
-        host.run(command.toArray(String[]::new)).orFail("starting pgbench");
-    }
-
-    /** The exit status of pgbench; empty while it runs. */
-    private static String status(TestNode node) {
-        return node.host()
-                .run("sh", "-c", "cat \"$1.status\" 2>/dev/null", "sh", files(node))
-                .text()
-                .strip();
-    }
-
-    private static String output(TestNode node) {
-        return node.host().run("cat", files(node) + ".out").text();
-    }
-
-    private static String files(TestNode node) {
-        return node.host().directory() + "/full_load";
+        return BackgroundCommand.start(node, command);
     }
 }

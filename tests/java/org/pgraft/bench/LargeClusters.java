@@ -125,6 +125,7 @@ final class LargeClusters {
         for (TestNode standby : cluster.standbys()) {
             checkpoint(standby);
         }
+        cluster.primary().host().run("sync").orFail("sync");
     }
 
     private static void checkpoint(TestNode node) throws SQLException {
@@ -138,7 +139,6 @@ final class LargeClusters {
             for (Cause cause : List.of(Cause.KILL, Cause.SWITCHOVER)) {
                 cluster.awaitRecordedQuorum();
                 TestNode old = cluster.primary();
-                cluster.makeLeader(old);
                 List<Session> idle = new ArrayList<>();
                 try {
                     while (idle.size() < sessions) {
@@ -155,20 +155,13 @@ final class LargeClusters {
     }
 
     private void outage(FailoverCluster cluster, TestNode old, Cause cause) throws Exception {
-        old.rows("DROP TABLE IF EXISTS load");
-        TableLoad load = TableLoad.during(cluster, Failovers.CLIENTS, Failovers.PAUSE_MILLIS, running -> {
-            running.awaitMore(Failovers.ROWS);
-            running.resetGap();
-            cause.end.run(cluster, old);
-            running.awaitMore(Failovers.ROWS);
-        });
+        TableLoad load = Writers.during(cluster, running -> cause.end.run(cluster, old));
         long begun = System.nanoTime();
         cause.repair.run(cluster, old);
         cluster.awaitStreaming();
         add(RETURN + cause.label, (System.nanoTime() - begun) / 1e9);
         TableLoad.Gap gap = load.longestGap();
         add(OUTAGE + cause.label, gap.seconds());
-        load.assertKept();
         bench.saveLog(cluster, gap.begin().toString(), gap.begin(), Instant.now());
     }
 

@@ -24,6 +24,7 @@ final class RandomRows {
     private final LongAdder done = new LongAdder();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
+    private volatile boolean paused;
 
     private RandomRows(FailoverCluster cluster, String statement, int clients, long intervalNanos) {
         for (int i = 0; i < clients; i++) {
@@ -54,6 +55,9 @@ final class RandomRows {
                         !stopped;
                         due = Math.max(due + intervalNanos, System.nanoTime() - 10 * intervalNanos)) {
                     LockSupport.parkNanos(due - System.nanoTime());
+                    if (paused) {
+                        continue;
+                    }
                     statement.setInt(1, 1 + ThreadLocalRandom.current().nextInt(rows));
                     statement.execute();
                     done.increment();
@@ -70,6 +74,11 @@ final class RandomRows {
         long before = done.sum();
         TimeUnit.SECONDS.sleep(seconds);
         return (double) (done.sum() - before) / seconds;
+    }
+
+    /** For updates only. */
+    void setPaused(boolean paused) {
+        this.paused = paused;
     }
 
     void stop() throws InterruptedException {

@@ -95,7 +95,14 @@ record Row(String what, String target, String ours, String other, String ratio, 
     private static Row compared(
             String what, String target, double ours, double other, String unit, String source, Boolean reached) {
         return compared(
-                what, target, ours, other, unit, source, String.format(Locale.ROOT, "%.3f", ours / other), reached);
+                what,
+                target,
+                ours,
+                other,
+                unit,
+                source,
+                other == 0 ? "" : String.format(Locale.ROOT, "%.3f", ours / other),
+                reached);
     }
 
     private static Row compared(

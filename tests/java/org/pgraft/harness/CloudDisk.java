@@ -55,6 +55,15 @@ public final class CloudDisk {
         }
     }
 
+    /** The number of read operations so far. */
+    public long reads() throws IOException {
+        return group.read("blkio.throttle.io_serviced").stream()
+                .map(line -> line.split(" "))
+                .filter(fields -> fields[1].equals("Read"))
+                .mapToLong(fields -> Long.parseLong(fields[2]))
+                .sum();
+    }
+
     /** Call it after a start of the server. */
     public void attach() throws IOException {
         group.add(node.processes());

@@ -27,6 +27,10 @@ public final class ProcessUsage {
         this.pid = pid;
     }
 
+    public static ProcessUsage ofPostmaster(TestNode node) {
+        return new ProcessUsage(node.host(), node.processes().get(0));
+    }
+
     public static ProcessUsage ofWorker(TestNode node) throws InterruptedException {
         return new ProcessUsage(node.host(), node.worker());
     }
@@ -77,6 +81,16 @@ public final class ProcessUsage {
     /** CPU time of all child processes that have ended so far, in seconds. */
     public double endedChildrenCpuSeconds() {
         return userAndSystemSeconds(13);
+    }
+
+    /** CPU time of the process and of its children so far, also of those that have ended, in seconds. */
+    public double familyCpuSeconds() {
+        String script = """
+                cat /proc/[0-9]*/stat 2>/dev/null |
+                    awk -v pid="$1" '{ sub(/\\(.*\\)/, "") } $1 == pid || $3 == pid { sum += $13 + $14 + $15 + $16 }
+                                     END { print sum + 0 }'
+                """;
+        return Long.parseLong(run(script, "")) / TICKS;
     }
 
     /** Adds two successive fields of /proc/PID/stat. The first field after the name of the process has the number 0. */

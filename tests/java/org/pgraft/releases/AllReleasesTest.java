@@ -79,7 +79,7 @@ final class AllReleasesTest extends ReleasesFixture {
         primary().sql("CREATE PUBLICATION everything FOR TABLE items, written");
         app.root("pg_createcluster 17 main --start");
         app.sql("CREATE TABLE items (id int); CREATE TABLE written (client text, number int, analyzed boolean,"
-                + " release int)");
+                + " release int, at timestamptz)");
         app.sql("CREATE SUBSCRIPTION everything CONNECTION 'host=n1,n2,n3 password=secret"
                 + " target_session_attrs=read-write connect_timeout=3' PUBLICATION everything WITH (failover)");
         await(

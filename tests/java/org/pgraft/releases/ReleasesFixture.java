@@ -41,7 +41,8 @@ abstract class ReleasesFixture {
             CREATE FUNCTION analyzed() RETURNS boolean LANGUAGE sql
                 AS $$ SELECT EXISTS (SELECT FROM pg_stats WHERE tablename = 'items') $$;
             CREATE TABLE written (client text, number int PRIMARY KEY, analyzed boolean DEFAULT analyzed(),
-                release int DEFAULT current_setting('server_version_num')::int / 10000);
+                release int DEFAULT current_setting('server_version_num')::int / 10000,
+                              at timestamptz DEFAULT clock_timestamp());
             GRANT ALL ON items, written TO app;
             -- Debian's suites can be on different minor releases. 17.12 sets the option pg_attver, which 18.6 refuses.
             UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384;
@@ -93,9 +94,11 @@ abstract class ReleasesFixture {
 
     @AfterEach
     void keepLogsAndRemove(TestInfo test) throws IOException {
-        Path logs = Files.createDirectories(Path.of(
-                System.getProperty("pgraft.test.logs"),
-                test.getTestMethod().orElseThrow().getName()));
+        keepLogsAndRemove(test.getTestMethod().orElseThrow().getName());
+    }
+
+    void keepLogsAndRemove(String directory) throws IOException {
+        Path logs = Files.createDirectories(Path.of(System.getProperty("pgraft.test.logs"), directory));
         for (Host host : all) {
             Files.writeString(
                     logs.resolve(host.name() + ".log"),
@@ -128,10 +131,15 @@ abstract class ReleasesFixture {
 
     /** Starts three machines, and runs a script on each. */
     void boot(String script) throws Exception {
+        boot(TIMEOUTS, script);
+    }
+
+    /** As above, with these settings instead of the long timeouts. */
+    void boot(List<String> settings, String script) throws Exception {
         for (String name : List.of("n1", "n2", "n3")) {
             members.add(machine(name));
         }
-        onAll("printf '%s\\n' " + String.join(" ", TIMEOUTS) + " >>/etc/postgresql-common/createcluster.conf; "
+        onAll("printf '%s\\n' " + String.join(" ", settings) + " >>/etc/postgresql-common/createcluster.conf; "
                 + script);
     }
 
