@@ -21,6 +21,7 @@ final class Cluster implements AutoCloseable {
     private final Map<String, String> postgresPorts = new HashMap<>();
     private final Map<String, Integer> ports = new HashMap<>();
     private final Map<String, TestFauxdb> instances = new HashMap<>();
+    private String superuserPassword;
 
     Cluster() throws IOException {}
 
@@ -29,29 +30,27 @@ final class Cluster implements AutoCloseable {
         Programs.run(List.of(
                 "tests/failover/create_cluster", directory.toString(), "--port", "25431", "--raft-port", "25701"));
         for (String node : NODES) {
-            postgresPorts.put(node, sql(node, "SHOW port"));
+            postgresPorts.put(node, control("sandbox", "psql", node, "-XAtqc", "SHOW port"));
             ports.put(node, Integer.parseInt(postgresPorts.get(node)) + 100);
         }
+        superuserPassword =
+                Files.readString(directory.resolve("cluster/password")).strip();
         String primary = primary();
         Programs.run(List.of(
                 "env",
                 "PGHOST=127.0.0.1",
                 "PGPORT=" + postgresPorts.get(primary),
                 "PGUSER=postgres",
-                "PGPASSWORD="
-                        + Files.readString(directory.resolve("cluster/password"))
-                                .strip(),
+                "PGPASSWORD=" + superuserPassword,
                 "bin/fauxdb",
                 "setup",
                 settings.toString(),
                 "authentication=on",
                 "members=" + members(),
                 "member=" + address(primary)));
-        sql(
-                primary,
-                "CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT fauxdb_users TO shop; GRANT CREATE ON DATABASE"
-                        + " fauxdb TO"
-                        + " shop");
+        sql("CREATE ROLE shop LOGIN PASSWORD 'secret'; GRANT fauxdb_users TO shop; GRANT CREATE ON DATABASE"
+                + " fauxdb TO"
+                + " shop");
         control("sandbox", "psql", primary, "-d", "fauxdb", "-XAtqc", "SELECT fauxdb.enable_change_streams()");
         NODES.forEach(this::startInstance);
         awaitStandbys();
@@ -81,12 +80,29 @@ final class Cluster implements AutoCloseable {
                 .toList());
     }
 
-    String sql(String node, String statement) {
-        return control("sandbox", "psql", node, "-XAtqc", statement);
+    /** Runs statements on the primary, as soon as there is one. The program pgraft would need much more CPU time. */
+    String sql(String statements) {
+        return Programs.run(List.of(
+                "env",
+                "PGHOST=127.0.0.1,127.0.0.1,127.0.0.1",
+                "PGPORT=" + String.join(",", postgresPorts.values()),
+                "PGUSER=postgres",
+                "PGPASSWORD=" + superuserPassword,
+                "PGTARGETSESSIONATTRS=read-write",
+                "timeout",
+                "90",
+                "sh",
+                "-c",
+                """
+                psql=$("$PG_CONFIG" --bindir)/psql
+                until "$psql" -Xc '' 2>/dev/null; do sleep 0.2; done
+                "$psql" -XAtqc "$0"
+                """,
+                statements));
     }
 
     String primary() {
-        return sql("primary", "SHOW cluster_name");
+        return sql("SHOW cluster_name");
     }
 
     String standby() {
@@ -95,7 +111,7 @@ final class Cluster implements AutoCloseable {
     }
 
     long epoch() {
-        return Long.parseLong(sql("primary", "SELECT max(epoch) FROM pgraft.failover_history"));
+        return Long.parseLong(sql("SELECT max(epoch) FROM pgraft.failover_history"));
     }
 
     void startInstance(String node) {
@@ -148,10 +164,8 @@ final class Cluster implements AutoCloseable {
     void awaitStandbys() {
         Programs.await(
                 "two standbys stream and count for commits",
-                () -> sql(
-                                "primary",
-                                "SELECT count(*) FROM pgraft.failover_status"
-                                        + " WHERE role = 'standby' AND state = 'streaming' AND synchronous")
+                () -> sql("SELECT count(*) FROM pgraft.failover_status"
+                                + " WHERE role = 'standby' AND state = 'streaming' AND synchronous")
                         .equals("2"));
     }
 

@@ -184,10 +184,8 @@ final class FailoverTest {
             load.awaitProgress();
             assertNotEquals(
                     "0",
-                    cluster.sql(
-                            "primary",
-                            "SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name ="
-                                    + " 'fauxdb'"));
+                    cluster.sql("SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name ="
+                            + " 'fauxdb'"));
             System.out.printf("sessions terminated, longest operation %d ms%n", load.awaitProgress());
             load.verify();
         }
