@@ -2,7 +2,7 @@ package org.pgraft.worker;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.rules.RoleCall;
+import org.pgraft.database.service.RoleCall;
 import org.pgraft.database.service.RoleCommand;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.worker.shmem.FailoverPage;

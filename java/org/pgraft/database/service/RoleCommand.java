@@ -12,7 +12,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import org.pgraft.database.rules.RoleCall;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.shared.os.Program;
 

@@ -11,7 +11,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.database.rules.RoleCall;
 import org.pgraft.harness.Await;
 
 /** Runs real commands, without a server. */

@@ -1,4 +1,4 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.service;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -1,4 +1,4 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.service;
 
 import java.util.List;
 
