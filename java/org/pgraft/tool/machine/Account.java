@@ -1,5 +1,6 @@
 package org.pgraft.tool.machine;
 
+import com.sun.jna.Memory;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLong;
 import com.sun.jna.Pointer;
@@ -26,6 +27,8 @@ public record Account(String name, int uid, int gid, String home) {
     private static final int PR_SET_DUMPABLE = 4;
     private static final int NOBODY = 65534;
     private static final int GROUPS_MAX = 65536;
+    private static final int ENTRY_BYTES = 128;
+    private static final int TEXT_BYTES = 1 << 20;
 
     /** Whether this process still has the privileges of root. */
     public static boolean isRoot() {
@@ -50,7 +53,7 @@ public record Account(String name, int uid, int gid, String home) {
     }
 
     public static Optional<Account> named(String name) {
-        return Optional.ofNullable(Libc.getpwnam(name)).map(Account::read);
+        return find((entry, texts, size, result) -> Libc.getpwnam_r(name, entry, texts, size, result));
     }
 
     /** The owner of a file; for a link, that of the link itself. */
@@ -59,8 +62,24 @@ public record Account(String name, int uid, int gid, String home) {
     }
 
     static Account withId(int uid) {
-        final Pointer entry = Libc.getpwuid(uid);
-        return entry == null ? new Account(Integer.toString(uid), uid, uid, "/") : read(entry);
+        return find((entry, texts, size, result) -> Libc.getpwuid_r(uid, entry, texts, size, result))
+                .orElseGet(() -> new Account(Integer.toString(uid), uid, uid, "/"));
+    }
+
+    private interface Lookup {
+        int call(Pointer entry, Pointer texts, NativeLong size, Pointer result);
+    }
+
+    /** Each call has its own memory. The functions without it would return the user of another thread. */
+    private static Optional<Account> find(Lookup lookup) {
+        try (Memory entry = new Memory(ENTRY_BYTES);
+                Memory texts = new Memory(TEXT_BYTES);
+                Memory result = new Memory(Native.POINTER_SIZE)) {
+            result.clear();
+            // Some sources of users report an unknown one as an error. Both leave the result empty.
+            lookup.call(entry, texts, new NativeLong(TEXT_BYTES), result);
+            return Optional.ofNullable(result.getPointer(0)).map(Account::read);
+        }
     }
 
     /** Reads a {@code struct passwd}. */

@@ -23,9 +23,9 @@ final class Libc {
 
     static native int geteuid();
 
-    static native Pointer getpwnam(String name);
+    static native int getpwnam_r(String name, Pointer entry, Pointer texts, NativeLong size, Pointer result);
 
-    static native Pointer getpwuid(int uid);
+    static native int getpwuid_r(int uid, Pointer entry, Pointer texts, NativeLong size, Pointer result);
 
     static native int getgrouplist(String name, int gid, int[] groups, int[] count);
 
