@@ -39,9 +39,9 @@ export PG_CONFIG
 export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
-.PHONY: all install uninstall installcheck unit regress it guard long chaos assertions mutations bench panels check \
-	check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom dist clean \
-	headers help FORCE require-server require-jdk
+.PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
+	panels check check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom \
+	dist clean headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -109,8 +109,15 @@ uninstall: ## undo install
 SELECTED = $(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true)
 
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
-unit: | require-jdk ## run the unit tests (TEST=Name, FORKS=2)
-	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) $(if $(TAGS),-Dtest.groups='$(TAGS)') $(SELECTED)
+unit: | require-jdk ## run the unit tests, except the simulations (TEST=Name, FORKS=2)
+	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
+		$(if $(TEST),,-Dtest.groups='!simulation$(if $(TAGS), & ($(TAGS)))') $(SELECTED)
+
+# They have no timeouts, need the optimizing compiler, and can run next to other tests. Then COMPILED=1 keeps Maven
+# from the files that the other run reads.
+simulations: | require-jdk ## run the simulations of failover and of leases
+	@$(MAVEN) $(if $(COMPILED),surefire:)test -DtempDir=simulations -Dtest.options=-XX:+UseSerialGC \
+		-Dtest.groups='simulation$(if $(TAGS), & ($(TAGS)))'
 
 regress: all ## run the SQL tests on a temporary server
 	@tests/regress/run
@@ -174,7 +181,7 @@ panels: all ## create the picture of the dashboard for docs/reference/metrics.md
 check: ## install what is missing; run the most important tests, in 10 minutes
 	@tests/check
 
-check-all: ## the same, and all that a change must pass: unit, regress, it, guard and the tests of FauxDB
+check-all: ## the same, and all that a change must pass: unit, simulations, regress, it, guard, FauxDB
 	@tests/check --all
 
 check-release: ## the additional tests before a release: long, matrix, assertions, chaos and mutations; several hours
@@ -201,7 +208,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
 	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint tests/*/run tests/assertions/server \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
-		tests/with_servers tests/patched_build \
+		tests/with_servers tests/when_idle tests/patched_build \
 		$(addprefix tests/,analyze check style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
 		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)

@@ -330,9 +330,10 @@
           <trimStackTrace>false</trimStackTrace>
           <!-- By default, the order depends on the file system, and a long class can run last, alone. -->
           <runOrder>alphabetical</runOrder>
-          <!-- for the classes that ask for it: those that mostly wait -->
+          <!-- BackendKind is an extension. Classes that mostly wait ask for parallel execution. -->
           <properties>
             <configurationParameters>
+              junit.jupiter.extensions.autodetection.enabled = true
               junit.jupiter.execution.parallel.enabled = true
               junit.jupiter.execution.parallel.config.strategy = fixed
               junit.jupiter.execution.parallel.config.fixed.parallelism = 8

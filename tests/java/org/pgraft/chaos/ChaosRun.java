@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Assumptions;
+import org.pgraft.harness.BackendKind;
 
 /** Runs rounds on a cluster that is replaced after a number of rounds, and after each failure. */
 public final class ChaosRun {
@@ -31,7 +32,7 @@ public final class ChaosRun {
         this.options = options;
         this.random = new Random(options.seed());
         this.supported = new ArrayList<>(Faults.named(options.faults()));
-        this.report = new Report(options, System.getProperty("pgraft.test.backend", "local"));
+        this.report = new Report(options, BackendKind.current().toString());
     }
 
     /** Runs the rounds, writes the report, and fails if a round failed. */

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Output;
 
 /** The machines of a page. Each is created for its first command. */
@@ -27,8 +28,7 @@ final class Machines implements Terminal, AutoCloseable {
      * @param shared empty directory for files that the machines copy to each other
      */
     Machines(Path shared, String... programs) throws Exception {
-        Assumptions.assumeTrue(
-                "namespaces".equals(System.getProperty("pgraft.test.backend")), "needs network namespaces");
+        Assumptions.assumeTrue(BackendKind.current() == BackendKind.NAMESPACES, "needs network namespaces");
         for (String program : programs) {
             Assumptions.assumeTrue(
                     Arrays.stream(System.getenv("PATH").split(":"))

@@ -17,20 +17,15 @@ public interface Backend extends AutoCloseable {
     }
 
     /**
-     * Opens the backend that the system property {@code pgraft.test.backend} selects: {@code containers},
-     * {@code namespaces} or {@code local}. It is set by tests/with_servers.
+     * Opens a backend of the {@link BackendKind#current} kind.
      *
      * @param build the binaries that the servers run; containers use their own
      */
     static Backend open(Build build) {
-        String backend = System.getProperty("pgraft.test.backend", "local");
-        return switch (backend) {
-            case "containers" -> new ContainerBackend();
-            case "namespaces" -> new ProcessBackend(true, build);
-            case "local" -> new ProcessBackend(false, build);
-            default ->
-                throw new IllegalArgumentException("invalid value of pgraft.test.backend: \"" + backend
-                        + "\" (use containers, namespaces or local)");
+        return switch (BackendKind.current()) {
+            case CONTAINERS -> new ContainerBackend();
+            case NAMESPACES -> new ProcessBackend(true, build);
+            case LOCAL -> new ProcessBackend(false, build);
         };
     }
 }

@@ -11,6 +11,8 @@ import java.nio.file.Path;
 public record Build(String binaries, Path disk) {
     /** The unmodified build. The system property {@code pgraft.test.bindir} is its location. */
     public static Build plain() {
-        return new Build(System.getProperty("pgraft.test.bindir", ""), Path.of("tests/faults/disk"));
+        boolean inContainers = BackendKind.current() == BackendKind.CONTAINERS;
+        return new Build(
+                inContainers ? "" : System.getProperty("pgraft.test.bindir", ""), Path.of("tests/faults/disk"));
     }
 }

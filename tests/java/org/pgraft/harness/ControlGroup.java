@@ -12,7 +12,7 @@ record ControlGroup(Path directory) {
 
     /** The reason why a controller cannot be used; empty if it can. */
     static Optional<String> obstacle(String controller) {
-        if ("containers".equals(System.getProperty("pgraft.test.backend"))) {
+        if (BackendKind.current() == BackendKind.CONTAINERS) {
             return Optional.of("limits need PGRAFT_TEST_BACKEND=processes");
         }
         return Files.isWritable(ROOT.resolve(controller).resolve("cgroup.procs"))

@@ -106,8 +106,8 @@ public class FailoverCluster {
             synchronized (templates) {
                 node.init(
                         templates.isEmpty()
-                                ? List.of(TestNode.INITIALIZED)
-                                : List.of(templates.get(0), TestNode.INITIALIZED));
+                                ? List.of(TestNode.initialized())
+                                : List.of(templates.get(0), TestNode.initialized()));
                 templates.add(node.data());
             }
         });

@@ -9,7 +9,7 @@ public record NextRelease(String number, String programs) {
     private static final String OTHER = System.getProperty("pgraft.test.next", "");
 
     public static boolean differs() {
-        return !OTHER.isEmpty();
+        return !OTHER.isEmpty() && BackendKind.current() != BackendKind.CONTAINERS;
     }
 
     public static NextRelease of(NodeHost host) {

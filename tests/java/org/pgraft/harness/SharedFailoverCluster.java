@@ -30,6 +30,7 @@ public final class SharedFailoverCluster
 
     private final Map<String, String> settings;
     private FailoverCluster cluster;
+    private BackendKind kind;
 
     /** @param settings additional settings of all servers */
     public SharedFailoverCluster(Map<String, String> settings) {
@@ -38,6 +39,10 @@ public final class SharedFailoverCluster
 
     @Override
     public void beforeEach(ExtensionContext context) throws Exception {
+        if (kind != BackendKind.current()) {
+            close();
+            kind = BackendKind.current();
+        }
         if (cluster == null) {
             cluster = FailoverCluster.started(settings);
         }

@@ -20,12 +20,6 @@ import java.util.stream.Stream;
  * used by several threads one after the other.
  */
 public final class TestNode {
-    /**
-     * An initialized data directory, by default in the image of containers. Copying it takes a tenth of the time of
-     * initdb.
-     */
-    static final String INITIALIZED = System.getProperty("pgraft.test.initialized", "/var/lib/postgresql/initialized");
-
     /** Tests connect for most statements. They avoid the cost of a handshake, unless the server requires TLS. */
     static final String SSL_MODE = "allow";
 
@@ -99,7 +93,14 @@ public final class TestNode {
 
     /** Creates the data directory. */
     public void init() {
-        init(List.of(INITIALIZED));
+        init(List.of(initialized()));
+    }
+
+    /** An initialized data directory. Copying it takes a tenth of the time of initdb. */
+    static String initialized() {
+        return BackendKind.current() == BackendKind.CONTAINERS
+                ? "/var/lib/postgresql/initialized"
+                : System.getProperty("pgraft.test.initialized");
     }
 
     /** Creates the data directory as a copy of the first of these directories that exists, or with initdb. */

@@ -19,6 +19,7 @@ import org.pgraft.chaos.Round;
 import org.pgraft.chaos.RoundResult;
 import org.pgraft.chaos.Violation;
 import org.pgraft.chaos.database.DatabaseChaosRun;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.PatchedBuild;
 
@@ -47,9 +48,9 @@ final class MutationRun {
 
     /** Fails if no round detects the mutation. Skipped unless the nodes run in network namespaces. */
     static void assertDetected(Mutation mutation, long seed) throws Exception {
-        String backend = System.getProperty("pgraft.test.backend", "local");
+        BackendKind backend = BackendKind.current();
         Assumptions.assumeTrue(
-                backend.equals("namespaces"),
+                backend == BackendKind.NAMESPACES,
                 () -> "not supported by the backend " + backend + "; use PGRAFT_TEST_BACKEND=namespaces as root");
         MutationRun run = new MutationRun(mutation, seed);
         boolean detected = run.detect(PatchedBuild.of(mutation.patch(), Build.plain()));

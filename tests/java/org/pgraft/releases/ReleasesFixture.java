@@ -21,6 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Owner;
@@ -72,8 +73,7 @@ abstract class ReleasesFixture {
 
     @BeforeAll
     static void build() {
-        Assumptions.assumeTrue(
-                "containers".equals(System.getProperty("pgraft.test.backend")), "the machines are containers");
+        Assumptions.assumeTrue(BackendKind.current() == BackendKind.CONTAINERS, "the machines are containers");
         image = Optional.ofNullable(System.getenv("PGRAFT_TEST_RELEASES_IMAGE"))
                 .orElseGet(() -> Command.run(
                                 List.of(Path.of("tests/releases/build")

@@ -15,6 +15,7 @@ import org.pgraft.chaos.Options;
 import org.pgraft.chaos.Report;
 import org.pgraft.chaos.RoundResult;
 import org.pgraft.faults.FaultyDisk;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.JoinedCluster;
@@ -44,7 +45,7 @@ public final class DatabaseChaosRun {
         this.options = options;
         this.servers = servers;
         this.random = new Random(options.seed());
-        this.report = new Report(options, System.getProperty("pgraft.test.backend", "local"));
+        this.report = new Report(options, BackendKind.current().toString());
     }
 
     /** Runs the rounds, writes the report, and fails if a round failed. */

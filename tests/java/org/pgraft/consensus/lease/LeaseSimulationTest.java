@@ -3,6 +3,7 @@ package org.pgraft.consensus.lease;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -10,6 +11,7 @@ import org.pgraft.consensus.lease.LeaseSimulation.Faults;
 import org.pgraft.consensus.lease.LeaseSimulation.Mutation;
 
 /** Runs the leader lease on simulated members, with faults. */
+@Tag("simulation")
 final class LeaseSimulationTest {
     private static final int RUNS = 200;
 

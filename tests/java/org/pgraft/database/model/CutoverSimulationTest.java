@@ -23,6 +23,7 @@ import org.pgraft.node.settings.FailoverSettings;
 
 /** Runs the classes that make the decisions of upgrades and restores on simulated servers. */
 @Tag("slow")
+@Tag("simulation")
 final class CutoverSimulationTest {
     private static final int RUNS = 30;
 

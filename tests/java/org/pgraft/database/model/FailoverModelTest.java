@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the rules of failover: no acknowledged commit is lost, and the cluster always gets a primary again. */
 @Tag("slow")
+@Tag("simulation")
 final class FailoverModelTest {
     private static final int RUNS = 500;
     private static final int PRIORITY_CHANGES = 2;

@@ -22,6 +22,7 @@ import org.pgraft.consensus.lease.LeaseSimulation.Overlap;
 import org.pgraft.database.rules.Rules;
 
 /** Runs the failover service on simulated time, network and servers. */
+@Tag("simulation")
 final class FailoverSimulationTest {
     /** The search for an inserted bug ends with the first run that finds it. */
     private static final int RUNS_MAX = 200;

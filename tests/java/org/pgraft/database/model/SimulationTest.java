@@ -13,6 +13,7 @@ import org.pgraft.node.settings.FailoverSettings;
 
 /** Runs the classes that make the decisions of failover on simulated servers. */
 @Tag("slow")
+@Tag("simulation")
 final class SimulationTest {
     private static final int RUNS = 500;
 

@@ -10,6 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Output;
@@ -35,8 +36,7 @@ abstract class PackageFixture {
     @BeforeAll
     static void build() {
         Assumptions.assumeTrue(
-                "containers".equals(System.getProperty("pgraft.test.backend")),
-                "the package is built and installed in containers");
+                BackendKind.current() == BackendKind.CONTAINERS, "the package is built and installed in containers");
         ContainerBackend.removeAbandoned(DockerClientFactory.instance().client());
         String output = Command.run(
                         List.of(Path.of("tests/container/package")

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
@@ -59,7 +60,7 @@ final class ReplacedProgramsTest extends ClusterTest {
 
     @BeforeEach
     void copyServer() {
-        Assumptions.assumeFalse("containers".equals(System.getProperty("pgraft.test.backend")), "needs local servers");
+        Assumptions.assumeFalse(BackendKind.current() == BackendKind.CONTAINERS, "needs local servers");
         root = shell(COPY, Build.plain().binaries());
         libraries = root + shell("$PG_CONFIG --pkglibdir");
         build = new Build(root + shell("$PG_CONFIG --bindir"), Build.plain().disk());

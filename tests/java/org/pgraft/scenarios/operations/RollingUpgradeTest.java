@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.PatchedBuild;
@@ -33,7 +34,7 @@ public final class RollingUpgradeTest {
 
     @Test
     void when_members_are_upgraded_one_by_one_then_both_versions_work_together() throws Exception {
-        Assumptions.assumeFalse("containers".equals(System.getProperty("pgraft.test.backend")), "needs local servers");
+        Assumptions.assumeFalse(BackendKind.current() == BackendKind.CONTAINERS, "needs local servers");
         Build older = Build.plain();
         Build newer = PatchedBuild.of(NEXT_VERSION, older);
         try (TestCluster cluster = TestCluster.prepared(3, Map.of(), older)) {
