@@ -8,6 +8,8 @@ import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.LeaderView.Server;
+import org.pgraft.database.rules.ServerReport.Candidacy;
+import org.pgraft.database.rules.ServerReport.Data;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Flushed;
 import org.pgraft.database.rules.ServerReport.Member;
@@ -78,18 +80,16 @@ final class ReportCodec {
     private static ServerReport read(ServerReportProto in) {
         return new ServerReport(
                 new Member(in.getNode(), in.getAddress(), in.getPriority()),
-                in.getSystemId(),
-                in.getOwnWal(),
-                UserData.valueOf(in.getUserData().name()),
+                new Data(
+                        in.getSystemId(),
+                        in.getOwnWal(),
+                        UserData.valueOf(in.getUserData().name())),
                 Role.valueOf(in.getRole().name()),
-                in.getPromised(),
-                in.getReady(),
-                in.getPromotable(),
+                new Candidacy(in.getPromised(), in.getReady(), in.getPromotable(), in.getPromoting()),
                 StateCodec.read(in.getEnd()),
                 new Upstream(in.getUpstreamReceiving(), in.getUpstreamEnded()),
                 read(in.getServing()),
                 new Condition(ServerState.of(in.getState()), read(in.getObstacle())),
-                in.getPromoting(),
                 new Flushed(in.getFlushed(), in.getOutdated()),
                 in.getColumns());
     }

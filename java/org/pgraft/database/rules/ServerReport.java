@@ -10,38 +10,24 @@ import org.pgraft.shared.postgres.WalEnd;
 /**
  * The state of a PostgreSQL server. Immutable.
  *
- * @param systemId PostgreSQL's system identifier
- * @param ownWal identifies the WAL that the server has written as a primary, until it streams from another one; 0 if it
- *     has written none. Copies of the same stopped server have the same value
- * @param userData whether the server has data of users. Only without it may a copy of another cluster replace the data
+ * @param data which database it has
  * @param role what the server does
- * @param promised the latest epoch that the server has promised. It confirms no WAL to the primary of an earlier epoch
- * @param ready whether the server keeps this promise and has replayed all of its WAL, so that {@code end} is final
- * @param promotable whether no file is missing and the data is consistent, so that the server can be promoted when it
- *     is ready. A copy that still needs WAL of its source is not. The server may not be readable yet, or its replay may
- *     be paused
+ * @param candidacy its part in elections
  * @param upstream on a standby: what it knows about the server of the primary
  * @param serving on a primary: how far it serves clients and standbys
  * @param condition what the server does or waits for, and what operators can do
- * @param promoting the epoch for which the server ends its recovery; 0 if it does not. It then no longer confirms WAL,
- *     and becomes the primary of that epoch unless it restarts
  * @param flushed the WAL on its disk
  * @param columns lines of the form name=value that only operators read; see {@code native/failover/status_columns.c}
  */
 public record ServerReport(
         Member member,
-        long systemId,
-        long ownWal,
-        UserData userData,
+        Data data,
         Role role,
-        long promised,
-        boolean ready,
-        boolean promotable,
+        Candidacy candidacy,
         WalEnd end,
         Upstream upstream,
         Serving serving,
         Condition condition,
-        long promoting,
         Flushed flushed,
         String columns) {
     /** What a server does. */
@@ -128,6 +114,31 @@ public record ServerReport(
     }
 
     /**
+     * Which database a server has.
+     *
+     * @param systemId PostgreSQL's system identifier
+     * @param ownWal identifies the WAL that the server has written as a primary, until it streams from another one; 0
+     *     if it has written none. Copies of the same stopped server have the same value
+     * @param userData whether the server has data of users. Only without it may a copy of another cluster replace the
+     *     data
+     */
+    public record Data(long systemId, long ownWal, UserData userData) {}
+
+    /**
+     * The part of a server in elections.
+     *
+     * @param promised the latest epoch that the server has promised. It confirms no WAL to the primary of an earlier
+     *     epoch
+     * @param ready whether the server keeps this promise and has replayed all of its WAL, so that its end is final
+     * @param promotable whether no file is missing and the data is consistent, so that the server can be promoted when
+     *     it is ready. A copy that still needs WAL of its source is not. The server may not be readable yet, or its
+     *     replay may be paused
+     * @param promoting the epoch for which the server ends its recovery; 0 if it does not. It then no longer confirms
+     *     WAL, and becomes the primary of that epoch unless it restarts
+     */
+    public record Candidacy(long promised, boolean ready, boolean promotable, long promoting) {}
+
+    /**
      * What a standby knows about the server from which it streams.
      *
      * @param receiving whether that server has sent a message in the last 700 ms
@@ -201,6 +212,41 @@ public record ServerReport(
         return member.node();
     }
 
+    /** See {@link Data}. */
+    public long systemId() {
+        return data.systemId();
+    }
+
+    /** See {@link Data}. */
+    public long ownWal() {
+        return data.ownWal();
+    }
+
+    /** See {@link Data}. */
+    public UserData userData() {
+        return data.userData();
+    }
+
+    /** See {@link Candidacy}. */
+    public long promised() {
+        return candidacy.promised();
+    }
+
+    /** See {@link Candidacy}. */
+    public boolean ready() {
+        return candidacy.ready();
+    }
+
+    /** See {@link Candidacy}. */
+    public boolean promotable() {
+        return candidacy.promotable();
+    }
+
+    /** See {@link Candidacy}. */
+    public long promoting() {
+        return candidacy.promoting();
+    }
+
     /** Whether its files went back in time. It then neither wins an election nor counts in one. */
     public boolean outdated() {
         return flushed.outdated();
@@ -218,7 +264,7 @@ public record ServerReport(
 
     /** Whether the server itself has a problem, also if there is no primary. The others may wait for it. */
     public boolean hasOwnObstacle() {
-        return role == Role.FAILED || (ready && !promotable);
+        return role == Role.FAILED || (ready() && !promotable());
     }
 
     /** Returns the same report with another condition. */
@@ -243,21 +289,6 @@ public record ServerReport(
 
     /** The engine adds its findings to these parts. Only the server knows the others. */
     private ServerReport with(Serving service, Condition found, Flushed wal, String lines) {
-        return new ServerReport(
-                member,
-                systemId,
-                ownWal,
-                userData,
-                role,
-                promised,
-                ready,
-                promotable,
-                end,
-                upstream,
-                service,
-                found,
-                promoting,
-                wal,
-                lines);
+        return new ServerReport(member, data, role, candidacy, end, upstream, service, found, wal, lines);
     }
 }

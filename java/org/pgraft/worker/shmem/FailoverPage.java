@@ -134,13 +134,16 @@ public final class FailoverPage implements PostgresServer {
         final WalEnd end = new WalEnd(read(PgraftFailover.TIMELINE), read(PgraftFailover.WAL_END));
         final ServerReport report = new ServerReport(
                 member,
-                read(PgraftFailover.SYSTEM_ID),
-                read(PgraftFailover.OWN_WAL),
-                PgraftUserData.of(read(PgraftFailover.USER_DATA)),
+                new ServerReport.Data(
+                        read(PgraftFailover.SYSTEM_ID),
+                        read(PgraftFailover.OWN_WAL),
+                        PgraftUserData.of(read(PgraftFailover.USER_DATA))),
                 role,
-                promised,
-                role == Role.STANDBY && read(PgraftFailover.KEPT_PROMISE) >= promised,
-                read(PgraftFailover.PROMOTABLE) != 0,
+                new ServerReport.Candidacy(
+                        promised,
+                        role == Role.STANDBY && read(PgraftFailover.KEPT_PROMISE) >= promised,
+                        read(PgraftFailover.PROMOTABLE) != 0,
+                        role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0),
                 end,
                 role == Role.STANDBY
                         ? new ServerReport.Upstream(
@@ -148,7 +151,6 @@ public final class FailoverPage implements PostgresServer {
                         : ServerReport.Upstream.NONE,
                 (role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE).with(databases.lacks()),
                 Activity.STARTING.condition(),
-                role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0,
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
                 memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
         return read(PgraftFailover.REPORT_SEQUENCE) == sequence ? Optional.of(report) : Optional.empty();

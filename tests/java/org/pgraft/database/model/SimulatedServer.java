@@ -9,6 +9,8 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.PrimaryQuorum;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Candidacy;
+import org.pgraft.database.rules.ServerReport.Data;
 import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
@@ -135,18 +137,17 @@ final class SimulatedServer {
                 standbys.put(standby, new Standby(position, heardNanos.getOrDefault(standby, 0L))));
         return new ServerReport(
                 new Member(node, "10.0.0." + node + ":5432", priority),
-                systemId,
-                ownWal,
-                userData,
+                new Data(systemId, ownWal, userData),
                 role,
-                promised,
-                role == Role.STANDBY && (follows == 0 || follows == promised),
-                consistent(),
+                new Candidacy(
+                        promised,
+                        role == Role.STANDBY && (follows == 0 || follows == promised),
+                        consistent(),
+                        promoting),
                 end,
                 new Upstream(receiving, ended),
                 new Serving(firstRecord, 0, 0, admitted, standbys),
                 Activity.STARTING.condition(),
-                promoting,
                 new ServerReport.Flushed(wal.size(), false),
                 "");
     }

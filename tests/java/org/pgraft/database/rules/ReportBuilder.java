@@ -2,6 +2,8 @@ package org.pgraft.database.rules;
 
 import java.util.OptionalLong;
 import org.pgraft.database.condition.Activity;
+import org.pgraft.database.rules.ServerReport.Candidacy;
+import org.pgraft.database.rules.ServerReport.Data;
 import org.pgraft.database.rules.ServerReport.Flushed;
 import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -115,18 +117,13 @@ public final class ReportBuilder {
     public ServerReport build() {
         return new ServerReport(
                 new Member(node, "10.0.0." + node + ":5432", priority),
-                systemId,
-                ownWal,
-                userData,
+                new Data(systemId, ownWal, userData),
                 role,
-                promised,
-                ready,
-                promotable,
+                new Candidacy(promised, ready, promotable, promoting),
                 end,
                 upstream,
                 serving,
                 (role == Role.PRIMARY ? Activity.RUNNING : Activity.STREAMING).condition(),
-                promoting,
                 new Flushed(flushed.orElse(end.position()), false),
                 "");
     }

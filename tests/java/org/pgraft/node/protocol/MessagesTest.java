@@ -37,6 +37,8 @@ import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Candidacy;
+import org.pgraft.database.rules.ServerReport.Data;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Flushed;
 import org.pgraft.database.rules.ServerReport.Member;
@@ -260,18 +262,13 @@ final class MessagesTest {
         final Map<Integer, Standby> standbys = Map.of(id(), new Standby(number(), number()));
         return new ServerReport(
                 new Member(id(), text(), id()),
-                number(),
-                number(),
-                any(UserData.values()),
+                new Data(number(), number(), any(UserData.values())),
                 any(Role.values()),
-                number(),
-                flag(),
-                flag(),
+                new Candidacy(number(), flag(), flag(), number()),
                 end(),
                 new Upstream(flag(), number()),
                 new Serving(number(), number(), number(), flag(), standbys, any(Fault.values()), lacks()),
                 new Condition(any(ServerState.values()), new Obstacle(text(), text())),
-                number(),
                 new Flushed(number(), flag()),
                 text());
     }
