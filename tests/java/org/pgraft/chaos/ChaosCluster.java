@@ -58,6 +58,9 @@ public final class ChaosCluster implements AutoCloseable {
                 build);
         try {
             ChaosCluster chaos = new ChaosCluster(cluster, injectors);
+            if (!injectors.contains(Injector.OPEN_PORT)) {
+                cluster.secure();
+            }
             for (TestNode node : cluster.nodes()) {
                 chaos.install(node, build);
             }
@@ -84,6 +87,7 @@ public final class ChaosCluster implements AutoCloseable {
                         links.put(node, SlowLink.install(node));
                     }
                 }
+                case OPEN_PORT -> node.set("pgraft.allow_insecure", "on");
                 default -> throw new IllegalStateException("unknown injector: " + each);
             }
         }

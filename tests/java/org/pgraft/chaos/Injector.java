@@ -9,5 +9,7 @@ public enum Injector {
     /** Wrong clocks: {@link org.pgraft.faults.NodeClock}. */
     CLOCK,
     /** Slow connections: {@link org.pgraft.faults.SlowLink}. */
-    SLOW_LINK
+    SLOW_LINK,
+    /** A peer port without TLS, so that the test can act as a member: {@link Candidate}. */
+    OPEN_PORT
 }

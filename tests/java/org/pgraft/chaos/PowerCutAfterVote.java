@@ -22,7 +22,7 @@ record PowerCutAfterVote(String name) implements Fault {
 
     @Override
     public Set<Injector> injectors() {
-        return Set.of(Injector.FAULTY_DISK);
+        return Set.of(Injector.FAULTY_DISK, Injector.OPEN_PORT);
     }
 
     @Override

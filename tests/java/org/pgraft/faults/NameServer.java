@@ -28,7 +28,7 @@ public final class NameServer {
             String library = node.compile("tests/faults/network/names.c", "names.so", "-shared", "-fPIC", "-ldl");
             node.setEnvironment(List.of("LD_PRELOAD=" + library, "NAMES_OUTAGE=" + outage(node)));
             node.set("pgraft.initial_cluster", members);
-            cluster.certify(node, hostName(node));
+            cluster.cluster().certify(node, hostName(node));
             // otherwise, the JVM remembers names for 30 seconds
             node.set("pgraft.jvm_options", "-Dsun.net.inetaddr.ttl=0");
         }

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,16 +38,8 @@ public class FailoverCluster {
     /** Servers that were stopped or killed. A server that restarts in place is not one of them. */
     private final Set<TestNode> down = ConcurrentHashMap.newKeySet();
 
-    /** Empty if the servers have none, or get them from the program pgraft. */
-    private final Optional<MemberCredentials> credentials;
-
     FailoverCluster(TestCluster cluster) {
-        this(cluster, Optional.empty());
-    }
-
-    private FailoverCluster(TestCluster cluster, Optional<MemberCredentials> credentials) {
         this.cluster = cluster;
-        this.credentials = credentials;
     }
 
     /** Starts three servers with copies of the same data, and waits until each of them may fail. */
@@ -94,8 +85,6 @@ public class FailoverCluster {
             throws Exception {
         Map<String, String> all = new HashMap<>(Map.of("pgraft.failover", "on"));
         all.putAll(settings);
-        Optional<MemberCredentials> credentials =
-                SetUpBySettings.Scope.isActive() ? Optional.empty() : Optional.of(MemberCredentials.create());
         List<String> templates = new ArrayList<>();
         TestCluster servers = TestCluster.prepared(size, all, build, node -> {
             if (data == Data.SEPARATE) {
@@ -111,18 +100,15 @@ public class FailoverCluster {
                 templates.add(node.data());
             }
         });
-        credentials.ifPresent(shared -> servers.nodes().forEach(shared::install));
-        return new FailoverCluster(servers, credentials);
+        if (!SetUpBySettings.Scope.isActive()) {
+            servers.secure();
+        }
+        return new FailoverCluster(servers);
     }
 
     private void initialize(TestNode node) {
         node.init(List.of());
-        credentials.ifPresent(shared -> shared.install(node));
-    }
-
-    /** Gives a stopped server a certificate for a host name instead of its address. */
-    public void certify(TestNode node, String host) {
-        credentials.ifPresent(shared -> shared.write(node, host));
+        cluster.installCredentials(node);
     }
 
     /** Creates and starts another server, which has no data and waits to be added. */

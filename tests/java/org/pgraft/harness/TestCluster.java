@@ -1,5 +1,6 @@
 package org.pgraft.harness;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,6 +25,9 @@ public final class TestCluster implements AutoCloseable {
 
     private final Backend backend;
     private final List<TestNode> nodes = Collections.synchronizedList(new ArrayList<>());
+
+    /** Empty if the servers have none, or get them from the program pgraft. */
+    private volatile Optional<MemberCredentials> credentials = Optional.empty();
 
     private TestCluster(Backend backend) {
         this.backend = backend;
@@ -80,6 +84,21 @@ public final class TestCluster implements AutoCloseable {
             cluster.closeAfterFailure(e);
             throw e;
         }
+    }
+
+    /** Gives {@link MemberCredentials} to all nodes before their first start, and to later members. */
+    public void secure() throws IOException {
+        credentials = Optional.of(MemberCredentials.create());
+        nodes().forEach(this::installCredentials);
+    }
+
+    void installCredentials(TestNode node) {
+        credentials.ifPresent(shared -> shared.install(node));
+    }
+
+    /** Gives a stopped server a certificate for a host name instead of its address. */
+    public void certify(TestNode node, String host) {
+        credentials.ifPresent(shared -> shared.write(node, host));
     }
 
     /** Creates nodes with {@code pgraft.initial_cluster}, which also lists all earlier nodes. */
@@ -173,6 +192,7 @@ public final class TestCluster implements AutoCloseable {
     private List<TestNode> createWaitingNodes(int count) throws Exception {
         List<TestNode> created = createNodes(count, TestNode::init);
         inParallel(created, node -> {
+            installCredentials(node);
             node.set("pgraft.node_id", Integer.toString(node.number()));
             node.set("pgraft.listen_address", node.host().address());
             node.set("pgraft.address", node.host().address());
