@@ -51,7 +51,7 @@ public final class HandshakeServer {
                     Verdict.ANSWERED,
                     handshake(!members.isEmpty(), listed, known).encode());
         } catch (IOException e) {
-            LOG.error("could not record the directory of node {}", from, e);
+            LOG.error("could not record the directory of {}", joinVerifier.describe(from), e);
             return Answer.of(Verdict.UNKNOWN);
         }
     }

@@ -267,7 +267,7 @@ public final class JoinVerifier {
         return joined || granted() ? Optional.of("is still starting") : waitReason();
     }
 
-    private String describe(int node) {
+    String describe(int node) {
         return new NodeLabels(names).of(node);
     }
 }
