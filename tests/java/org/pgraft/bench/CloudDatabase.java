@@ -157,11 +157,14 @@ final class CloudDatabase {
         double before = readRate();
         updates.setPaused(false);
         updates.rate(2);
+        Map<TestNode, Double> cached = new HashMap<>();
+        cluster.standbys().forEach(standby -> cached.put(standby, CloudDisk.cachedPercent(standby)));
         TableLoad load = Writers.during(cluster, running -> cause.end.run(cluster, primary));
         updates.setPaused(true);
 
-        CloudDisk disk = cloud.disk(cluster.primary());
-        readAfter(cause.label, before, disk, old);
+        TestNode successor = cluster.primary();
+        readAfter(cause.label, before, cloud.disk(successor), old);
+        add(cause.label + ": data in the cache of the successor before", Row.NO_LIMIT, "%", cached.get(successor));
         addOutage(cause, "time without commits", bench.outage(cluster, load));
     }
 

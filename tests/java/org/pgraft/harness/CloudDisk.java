@@ -74,6 +74,16 @@ public final class CloudDisk {
         group.remove();
     }
 
+    /** How many percent of the large files of tables are in the cache of the operating system. */
+    public static double cachedPercent(TestNode node) {
+        String script = """
+            find "$0/base" -size +2M -exec fincore -bn -o RES,SIZE {} + |
+              awk '{ cached += $1; size += $2 } END { print int(1000 * cached / size) }'
+            """;
+        Output perMille = node.host().run("sh", "-c", script, node.data()).orFail("fincore");
+        return Integer.parseInt(perMille.text().strip()) / 10.0;
+    }
+
     /** Removes the large files of tables from the cache of the operating system. */
     public static void evict(TestNode node) {
         node.host()
