@@ -72,7 +72,7 @@ typedef struct PgraftBuffers
 	char tablespace_directory[64]; /* TABLESPACE_VERSION_DIRECTORY */
 } PgraftBuffers;
 
-/* What the server shall do.  Java: org.pgraft.database.rules.PostgresServer.Action. */
+/* What the server shall do.  Java: org.pgraft.database.server.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
 	PGRAFT_FAILOVER_NONE = 0,
@@ -94,7 +94,7 @@ typedef enum PgraftServerRole
 	PGRAFT_SERVER_FAILED = 2 /* recovery has failed */
 } PgraftServerRole;
 
-/* What a server cannot solve alone.  Java: org.pgraft.database.rules.PostgresServer.Problem. */
+/* What a server cannot solve alone.  Java: org.pgraft.database.server.PostgresServer.Problem. */
 typedef enum PgraftServerProblem
 {
 	PGRAFT_PROBLEM_NONE = 0,

@@ -56,6 +56,7 @@ final class ArchitectureTest {
             "database.condition",
             "database.prewarm",
             "database.rules",
+            "database.server",
             "database.status",
             "database.datadir",
             "database.connections",

@@ -2,8 +2,8 @@ package org.pgraft.database.service;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import org.pgraft.database.rules.PostgresServer.Probe;
 import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.database.server.PostgresServer.Probe;
 import org.pgraft.shared.os.BusyDisk;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -17,11 +17,11 @@ import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
-import org.pgraft.database.rules.PostgresServer;
-import org.pgraft.database.rules.PostgresServer.Problem;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.server.PostgresServer;
+import org.pgraft.database.server.PostgresServer.Problem;
 import org.pgraft.database.status.NoLeader;
 import org.pgraft.node.runtime.BootClock;
 

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.PostgresServer.Action;
+import org.pgraft.database.server.PostgresServer.Action;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.settings.FailoverSettings;
 

@@ -6,8 +6,8 @@ import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.prewarm.Prewarmer;
-import org.pgraft.database.rules.PostgresServer;
 import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.database.server.PostgresServer;
 
 /**
  * The PostgreSQL server of this node, and everything else that failover uses on its machine.

@@ -32,7 +32,7 @@ import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.consensus.ratis.GroupFiles;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.ConfigKeeper;
-import org.pgraft.database.rules.PostgresServer;
+import org.pgraft.database.server.PostgresServer;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.ServerHealth;
 import org.pgraft.node.identity.IdentityFiles;

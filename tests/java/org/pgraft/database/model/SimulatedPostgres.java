@@ -13,7 +13,7 @@ import org.pgraft.database.rules.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.rules.UnmanagedServer;
+import org.pgraft.database.server.UnmanagedServer;
 
 /** What {@code native/failover} does with a server. It outlives the engine, and ends when the server restarts. */
 final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenance {

@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.rules.PostgresServer.Probe;
 import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.database.server.PostgresServer.Probe;
 
 /** When a server counts as one that clients cannot use. Times are in milliseconds. */
 final class ClientProbeTest {

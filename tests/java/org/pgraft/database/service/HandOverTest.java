@@ -13,7 +13,7 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Origin;
-import org.pgraft.database.rules.PostgresServer.Action;
+import org.pgraft.database.server.PostgresServer.Action;
 import org.pgraft.node.settings.FailoverSettings;
 
 /** A primary hands over when another node leads the Raft group. */

@@ -1,4 +1,4 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.server;
 
 import java.util.Locale;
 import java.util.regex.Pattern;

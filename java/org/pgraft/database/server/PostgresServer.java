@@ -1,4 +1,4 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.server;
 
 import java.util.List;
 import java.util.Optional;
@@ -9,6 +9,12 @@ import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.prewarm.BufferPool;
+import org.pgraft.database.rules.CommitQuorum;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.ServerMaintenance;
+import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.shared.postgres.WalEnd;
 

@@ -1,9 +1,14 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.server;
 
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.rules.CommitQuorum;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.ServerMaintenance;
+import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.shared.postgres.WalEnd;
 

@@ -1,0 +1,9 @@
+/**
+ * The PostgreSQL server of this node, as the engine sees it. Shared memory implements this interface, and so do the
+ * simulations.
+ *
+ * <p>Threads: none of its own.
+ *
+ * <p>Start reading at {@link org.pgraft.database.server.PostgresServer}.
+ */
+package org.pgraft.database.server;
