@@ -43,6 +43,9 @@ public final class Prewarmer implements AutoCloseable {
     /** Other programs can displace the blocks, so they are checked again even if the primary keeps the same. */
     static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(10);
 
+    /** The WAL that this server writes also displaces blocks. After so much of it, they are checked again. */
+    static final long RECHECK_WAL_BYTES = 16 << 20;
+
     /** Clients read so much within a second or two, so it is not worth a wait. */
     private static final long SMALL_BYTES = 32 << 20;
 
@@ -64,6 +67,7 @@ public final class Prewarmer implements AutoCloseable {
     private volatile Thread thread;
     private volatile long dueNanos;
     private volatile long checkedNanos;
+    private volatile long checkedWal;
     private volatile int percent = UNKNOWN;
 
     /** That of the primary's buffers before the last complete pass. */
@@ -101,8 +105,9 @@ public final class Prewarmer implements AutoCloseable {
      * @param primary the server whose blocks this one shall load now; 0 for none
      * @param target the target of a switchover; 0 for none
      * @param version the version of the failover state
+     * @param wal the position up to which this server has written WAL
      */
-    public void round(int primary, int target, long version) {
+    public void round(int primary, int target, long version, long wal) {
         final long now = clock.nanos();
         final boolean running = thread != null && thread.isAlive();
         if (target != successor) {
@@ -125,7 +130,7 @@ public final class Prewarmer implements AutoCloseable {
         }
         final boolean awaited = target == self && !isWarm(self);
         if (primary != 0 && pool.count() > 0 && (awaited || now >= dueNanos)) {
-            thread = EngineThreads.daemon("pgraft-prewarm", () -> pass(primary, awaited, version));
+            thread = EngineThreads.daemon("pgraft-prewarm", () -> pass(primary, awaited, version, wal));
             thread.start();
         }
     }
@@ -139,10 +144,10 @@ public final class Prewarmer implements AutoCloseable {
         return node == successor && rate > 0 && !isWarm(node) && clock.nanos() < waitEndNanos;
     }
 
-    private void pass(int primary, boolean awaited, long version) {
+    private void pass(int primary, boolean awaited, long version, long wal) {
         try {
             try {
-                load(primary, awaited || clock.nanos() - checkedNanos > RECHECK_NANOS);
+                load(primary, awaited || mayBeDisplaced(wal), wal);
             } finally {
                 // Also after an error, because a longer wait would not help.
                 if (awaited) {
@@ -166,13 +171,18 @@ public final class Prewarmer implements AutoCloseable {
                 + Math.max(INTERVAL_NANOS_MIN, TimeUnit.SECONDS.toNanos(pool.bytes() / CHECKED_BYTES_PER_SECOND));
     }
 
-    private void load(int primary, boolean evenIfUnchanged) throws IOException, InterruptedException {
+    private boolean mayBeDisplaced(long wal) {
+        return clock.nanos() - checkedNanos > RECHECK_NANOS || wal - checkedWal >= RECHECK_WAL_BYTES;
+    }
+
+    private void load(int primary, boolean evenIfUnchanged, long wal) throws IOException, InterruptedException {
         final OptionalInt current = OptionalInt.of(
                 members.ask(primary, BuffersRequestProto.getDefaultInstance()).getFingerprint());
         if (rate > 0 && (evenIfUnchanged || !current.equals(fingerprint))) {
             new Pass(data, pool, roomBytes(), () -> rate, found -> percent = found).run(members, primary);
             fingerprint = current;
             checkedNanos = clock.nanos();
+            checkedWal = wal;
         }
     }
 

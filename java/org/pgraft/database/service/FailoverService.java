@@ -286,7 +286,11 @@ public final class FailoverService {
         reporter.rebuilt(rebuild.copied());
         outages.see(seen, state, group.heardNanos(clock.nanos()), clock.nanos());
         archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
-        prewarmer.round(mayPrewarm(own) ? state.primary() : 0, state.orders().successor(), state.version());
+        prewarmer.round(
+                mayPrewarm(own) ? state.primary() : 0,
+                state.orders().successor(),
+                state.version(),
+                own.flushed().position());
         // After a restart, the node may not have applied the latest epoch, which it may already have promised. While a
         // snapshot is being installed, the names of the standbys are unknown.
         if (group.isRemoved()) {

@@ -33,6 +33,7 @@ final class PrewarmerTest {
     private final AtomicInteger polls = new AtomicInteger();
     private final AtomicInteger passes = new AtomicInteger();
     private volatile boolean listFails;
+    private long wal;
     private Prewarmer primary;
     private Prewarmer standby;
 
@@ -66,7 +67,7 @@ final class PrewarmerTest {
         int wanted = polls.get() + 3;
         Await.until("the standby has asked", () -> {
             now.addAndGet(TimeUnit.SECONDS.toNanos(3));
-            standby.round(1, 0, 1);
+            standby.round(1, 0, 1, wal);
             return polls.get() >= wanted;
         });
     }
@@ -86,20 +87,32 @@ final class PrewarmerTest {
         assertTrue(passes.get() > 2);
     }
 
+    @Test
+    void when_the_standby_writes_wal_then_it_checks_the_same_blocks_again() throws Exception {
+        awaitThreePolls();
+        wal += Prewarmer.RECHECK_WAL_BYTES - 1;
+        awaitThreePolls();
+        assertEquals(1, passes.get());
+
+        wal++;
+        awaitThreePolls();
+        assertEquals(2, passes.get());
+    }
+
     @ParameterizedTest
     @CsvSource({"1000000, false", "0, false", "1000000, true"})
     void when_the_target_has_loaded_the_blocks_or_cannot_then_the_switchover_waits_no_longer(long rate, boolean fails)
             throws Exception {
         standby.setRate(rate);
         listFails = fails;
-        primary.round(0, 2, 5);
+        primary.round(0, 2, 5, wal);
         assertTrue(primary.awaits(2));
 
-        standby.round(1, 2, 5);
+        standby.round(1, 2, 5, wal);
         Await.until("the switchover may begin", () -> !primary.awaits(2));
 
-        primary.round(0, 0, 6);
-        primary.round(0, 2, 7);
+        primary.round(0, 0, 6, wal);
+        primary.round(0, 2, 7, wal);
         assertTrue(primary.awaits(2), "another order needs another check");
         now.addAndGet(Prewarmer.SWITCHOVER_NANOS);
         assertFalse(primary.awaits(2));
@@ -108,7 +121,7 @@ final class PrewarmerTest {
     @Test
     void when_the_primary_has_little_data_then_a_switchover_does_not_wait() {
         fill(0);
-        primary.round(0, 2, 5);
+        primary.round(0, 2, 5, wal);
 
         assertFalse(primary.awaits(2));
     }
