@@ -111,13 +111,13 @@ SELECTED = $(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -D
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
 unit: | require-jdk ## run the unit tests, except the simulations (TEST=Name, FORKS=2)
 	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
-		$(if $(TEST),,-Dtest.groups='!simulation$(if $(TAGS), & ($(TAGS)))') $(SELECTED)
+		-Dtest.groups='!simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED)
 
 # They have no timeouts, need the optimizing compiler, and can run next to other tests. Then COMPILED=1 keeps Maven
 # from the files that the other run reads.
-simulations: | require-jdk ## run the simulations of failover and of leases
+simulations: | require-jdk ## run the simulations of failover and of leases (TEST=Name)
 	@$(MAVEN) $(if $(COMPILED),surefire:)test -DtempDir=simulations -Dtest.options=-XX:+UseSerialGC \
-		-Dtest.groups='simulation$(if $(TAGS), & ($(TAGS)))'
+		-Dtest.groups='simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
 	@tests/regress/run
@@ -193,7 +193,7 @@ headers: all ## compile the C code for each version of PostgreSQL whose headers 
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" tests/matrix/run
 
-# Options: PARTS=unit,regress,it TEST=Name
+# Options: PARTS=unit,simulations,regress,it TEST=Name
 coverage: ## run the tests of "make check", and report the executed lines of Java and C
 	@tests/coverage/run
 
