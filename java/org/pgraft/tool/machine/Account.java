@@ -70,7 +70,7 @@ public record Account(String name, int uid, int gid, String home) {
         int call(Pointer entry, Pointer texts, NativeLong size, Pointer result);
     }
 
-    /** Each call has its own memory. The functions without it would return the user of another thread. */
+    /** Uses separate buffers for each call, because getpwuid() and getpwnam() share theirs between threads. */
     private static Optional<Account> find(Lookup lookup) {
         try (Memory entry = new Memory(ENTRY_BYTES);
                 Memory texts = new Memory(TEXT_BYTES);
