@@ -77,10 +77,15 @@ public final class OldFiles {
 
     /** Waits until the pgraft directory of a server shows that it has all WAL that the primary has flushed by now. */
     public static void awaitRecorded(TestNode server, TestNode primary) throws Exception {
+        awaitRecordedBy(server, server, primary);
+    }
+
+    /** As {@link #awaitRecorded}, in the directory of any member. Another member learns it up to a second later. */
+    public static void awaitRecordedBy(TestNode member, TestNode server, TestNode primary) throws Exception {
         long position = primary.number("SELECT (pg_current_wal_flush_lsn() - '0/0')::bigint");
-        Await.until(server + " has recorded its WAL", () -> {
-            String file = server.host()
-                    .run("base64", server.engineData() + FLUSHED_WAL)
+        Await.until(member + " has recorded the WAL of " + server, () -> {
+            String file = member.host()
+                    .run("base64", member.engineData() + FLUSHED_WAL)
                     .orFail("base64")
                     .text();
             WireReader in =

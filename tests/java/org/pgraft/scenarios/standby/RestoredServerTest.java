@@ -78,7 +78,8 @@ final class RestoredServerTest extends ClusterTest {
                         "the cluster says that " + outdated + " is outdated",
                         () -> asked.rows("SELECT detail, hint FROM pgraft.failover_status WHERE name = ?", asked.name())
                                 .get(0),
-                        row -> row.get(0).startsWith("no primary")
+                        row -> row.get(0) != null
+                                && row.get(0).startsWith("no primary")
                                 && row.get(0).contains(outdated.name() + ": " + OUTDATED))
                 .get(1);
     }
@@ -134,6 +135,7 @@ final class RestoredServerTest extends ClusterTest {
         start(true);
         OldFiles snapshot = snapshotOfMachine(primary);
         commitAndStopStandby();
+        OldFiles.awaitRecordedBy(third, primary, primary);
         cluster.kill(primary);
         cluster.kill(third);
         OldFiles newest = OldFiles.snapshotOfData(primary);
