@@ -55,6 +55,13 @@ final class CloudDatabase {
     static void run(FailoverBench bench, int runs) throws Exception {
         Map<String, Figure> ours = new LinkedHashMap<>();
         Map<String, Figure> patroni = new HashMap<>();
+        // First the shorter part, so that an unsuitable installation of Patroni does not cost an hour.
+        if (PatroniCluster.obstacle().isEmpty()) {
+            bench.measurePatroni(1, PatroniCluster.Timeouts.DEFAULT, CloudCluster.SETTINGS, clusters -> {
+                CloudDatabase database = new CloudDatabase(bench, clusters.get(0), patroni);
+                database.measure(Math.min(runs, PATRONI_RUNS), database::switchOver);
+            });
+        }
         bench.measure(CloudCluster.SETTINGS, cluster -> {
             CloudDatabase database = new CloudDatabase(bench, cluster, ours);
             database.measureTiny(runs);
@@ -62,12 +69,6 @@ final class CloudDatabase {
                 database.measure(runs, () -> database.switchOverWith(pooler));
             }
         });
-        if (PatroniCluster.obstacle().isEmpty()) {
-            bench.measurePatroni(1, PatroniCluster.Timeouts.DEFAULT, CloudCluster.SETTINGS, clusters -> {
-                CloudDatabase database = new CloudDatabase(bench, clusters.get(0), patroni);
-                database.measure(Math.min(runs, PATRONI_RUNS), database::switchOver);
-            });
-        }
         ours.forEach((name, figure) -> {
             Row row = Row.limited(name, figure.limit(), figure.value(), figure.unit());
             bench.add(
