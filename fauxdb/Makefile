@@ -18,10 +18,19 @@ sharedir := $(DESTDIR)$(prefix)/share/fauxdb
 
 all: target/fauxdb.jar ## build FauxDB (default)
 
+# FauxDB replaces this class of pgjdbc. If it changes, carry the change over to java/$(REPLACED).java, and then update
+# the checksum.
+REPLACED := org/postgresql/core/v3/ScramAuthenticator
+REPLACED_SHA256 := 9b777c82b607e778f4e24d066a5dacb852597d4185c6b83620d14e9becfc0e2c
+
+.DELETE_ON_ERROR:
 target/fauxdb.jar: pom.xml $(shell find java -type f)
 	@echo "building FauxDB"
 	@rm -rf target/lib
 	@$(MAVEN) -q -Dmaven.test.skip=true package
+	@cd target && $(JAVA_HOME)/bin/jar xf lib/postgresql-*.jar $(REPLACED).class
+	@sha256sum --check --status <<<'$(REPLACED_SHA256) target/$(REPLACED).class' || { \
+		echo 'make: pgjdbc has changed $(REPLACED); see fauxdb/Makefile' >&2; exit 1; }
 	@touch $@
 
 # Java's optimizing compiler would take most of the CPU time of these short tests.

@@ -1,5 +1,5 @@
 /*
- * The history of changes, from which change streams read. Setup runs this file after users.sql.
+ * The history of changes, from which change streams read. Setup runs this file after trust.sql.
  * Running it again is harmless.
  *
  * A trigger adds a row to fauxdb.changes in the transaction of each write. Writers do not wait for each other, so they
@@ -77,10 +77,11 @@ COMMENT ON FUNCTION fauxdb.origin() IS
 CREATE OR REPLACE FUNCTION fauxdb.may_watch(role oid, relation regclass) RETURNS boolean
 LANGUAGE sql STABLE
 RETURN (SELECT has_table_privilege(role, c.oid, 'SELECT') AND has_schema_privilege(role, c.relnamespace, 'USAGE')
-               AND NOT c.relrowsecurity
-          FROM pg_class c WHERE c.oid = relation);
+               AND NOT c.relrowsecurity AND fauxdb.trusts(c.relowner, pg_get_userbyid(role))
+               AND fauxdb.trusts(n.nspowner, pg_get_userbyid(role))
+          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = relation);
 COMMENT ON FUNCTION fauxdb.may_watch(oid, regclass) IS
-    'whether a role may read all rows of a table; null if the table is gone';
+    'whether a role may read all rows of a table, and trusts its owners; null if the table is gone';
 
 CREATE OR REPLACE FUNCTION fauxdb.table_name(collection text) RETURNS text
 LANGUAGE sql STABLE

@@ -249,6 +249,9 @@ BEGIN
             FOR i IN 0 .. jsonb_array_length(value) - 1 LOOP
                 result := result || fauxdb.element_key(value -> i, true);
             END LOOP;
+            IF NOT sorting AND doc #> path IS NULL THEN
+                result := result || '+'::text;
+            END IF;
         END IF;
     END LOOP;
     RETURN result;
@@ -256,7 +259,8 @@ END
 $$;
 COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], boolean) IS
     'keys of the values at a path; an array counts with its elements, and the first key is empty.'
-    ' For sorting, that key is left out, and an empty array has a key below null';
+    ' The key + follows an array that is inside another one. For sorting, both are left out,'
+    ' and an empty array has a key below null';
 
 CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$

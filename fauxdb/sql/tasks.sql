@@ -28,7 +28,6 @@ BEGIN
             HINT = format('Run GRANT %s TO %I.', source.owner, current_user);
     END IF;
     task_view := format('%s.%I', source.schema, '$task$' || gen_random_uuid());
-    INSERT INTO fauxdb.tasks VALUES (pg_backend_pid(), source.owner);
     SET CONSTRAINTS ALL IMMEDIATE;
     EXECUTE format('CREATE MATERIALIZED VIEW %s AS SELECT WHERE %s WITH NO DATA', task_view, task);
     created := task_view::regclass;
@@ -37,7 +36,6 @@ BEGIN
     -- The owner can have changed the view, so a query on it could run code.
     result := pg_relation_size(created) > 0;
     EXECUTE format('DROP MATERIALIZED VIEW %s', created);
-    DELETE FROM fauxdb.tasks WHERE pid = pg_backend_pid();
     RETURN result;
 END
 $$;

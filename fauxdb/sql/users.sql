@@ -61,15 +61,17 @@ COMMENT ON FUNCTION fauxdb.end_sessions(text) IS 'terminate the sessions of Faux
 REVOKE ALL ON FUNCTION fauxdb.password, fauxdb.end_sessions FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION fauxdb.password, fauxdb.end_sessions TO fauxdb;
 
-CREATE TABLE IF NOT EXISTS fauxdb.tasks (pid int PRIMARY KEY, owner oid NOT NULL);
-COMMENT ON TABLE fauxdb.tasks IS 'has a row while fauxdb.run_as_owner() runs; no other transaction sees it';
-
 CREATE OR REPLACE FUNCTION fauxdb.caller() RETURNS oid
-LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-RETURN coalesce((SELECT owner FROM fauxdb.tasks WHERE pid = pg_backend_pid()),
-                quote_ident(coalesce(nullif(current_setting('role'), 'none'), session_user))::regrole);
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    -- ANALYZE, autovacuum and REFRESH run code of a table's owner in the session of another role, often a superuser.
+    -- PostgreSQL refuses this statement there. Otherwise it has no effect.
+    UNLISTEN "fauxdb.caller";
+    RETURN quote_ident(coalesce(nullif(current_setting('role'), 'none'), session_user))::regrole;
+END
+$$;
 COMMENT ON FUNCTION fauxdb.caller() IS
-    'the role of the session or of its task, also inside a function with SECURITY DEFINER';
+    'the role of the session, also inside a function with SECURITY DEFINER; an error during the maintenance of a table';
 
 CALL fauxdb.revoke_default_grants();
 COMMIT;

@@ -21,6 +21,8 @@ public final class Activity {
         }
     }
 
+    final Latencies latencies = new Latencies();
+
     private final Map<String, LongAdder> operations = new LinkedHashMap<>();
     private final Load readers = new Load();
     private final Load writers = new Load();
@@ -57,9 +59,8 @@ public final class Activity {
         bytesOut.add(bytes);
     }
 
-    /** Counts a request. It is queued until the returned task starts, so the caller must run that task. */
+    /** A request counts as queued until the returned task starts, so the caller must run that task. */
     public <T> Consumer<T> track(Request request, Consumer<T> execution) {
-        count(request);
         Load load = switch (request.name()) {
             case "find", "getMore", "aggregate", "count", "distinct" -> readers;
             case "insert", "update", "delete", "findAndModify", "findandmodify" -> writers;
@@ -77,8 +78,11 @@ public final class Activity {
         };
     }
 
-    /** As in MongoDB, each statement of a batch is an operation. The request has not been validated yet. */
-    private void count(Request request) {
+    /**
+     * Counts a request. As in MongoDB, each statement of a batch is an operation. The request has not been validated
+     * yet.
+     */
+    public void count(Request request) {
         requests.increment();
         String name = request.name();
         String field = BATCHES.get(name);

@@ -1,9 +1,9 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
-import de.bwaldvogel.mongo.exception.MongoServerError;
 import io.prometheus.client.Counter;
 import io.prometheus.client.Histogram;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -11,31 +11,38 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
+import org.pgraft.fauxdb.config.Share;
 import org.pgraft.fauxdb.session.WriteId;
 import org.pgraft.fauxdb.storage.SqlFailure;
-import org.pgraft.fauxdb.storage.Work;
 
 /**
- * Executes commands: it checks the login and the role, provides the connection and the transaction, and repeats a
- * command after a conflict with another session. Thread-safe. Calls block, unless {@link #lane} says otherwise.
+ * Executes commands: it checks the login and the role, and provides the transaction or an {@link Execution}.
+ * Thread-safe. Calls block, unless {@link #lane} says otherwise.
  */
 public final class Dispatcher {
     /** Which threads run a command. Those that wait for a connection must not hold up the commands that free one. */
     public enum Lane {
         IMMEDIATE,
         NEEDS_CONNECTION,
-        HAS_CONNECTION
+        HAS_CONNECTION,
+        /** It can wait until another transaction has ended. */
+        STARTS_TRANSACTION,
+        /** A write that is repeated; see {@link LockWaits}. */
+        WAITS_FOR_LOCK
     }
 
     /**
      * @param reply also for an error; null to close the connection
      * @param concern if not null, the reply must wait for these additional fields; canceling it ends the wait
+     * @param retry if not null, there is no reply yet, and this must run in the lane {@link Lane#WAITS_FOR_LOCK}
      */
-    public record Result(Document reply, CompletableFuture<Document> concern) {}
+    public record Result(Document reply, CompletableFuture<Document> concern, Supplier<Result> retry) {
+        static final Result CLOSE = new Result(null, null, null);
+    }
 
-    private static final int MAX_ATTEMPTS = 10;
     private static final Set<String> BATCH_WRITES = Set.of("insert", "update", "delete");
     private static final Histogram DURATION = Histogram.build(
                     "fauxdb_command_duration_seconds", "Time to execute a command.")
@@ -47,9 +54,11 @@ public final class Dispatcher {
             .register();
 
     private final Services services;
+    private final LockWaits lockWaits;
 
     public Dispatcher(Services services) {
         this.services = services;
+        lockWaits = new LockWaits(Share.WAITING_WRITES.of(services.settings().maxPostgresConnections()));
     }
 
     /**
@@ -67,6 +76,9 @@ public final class Dispatcher {
         if ((request.isHello() || request.name().equals("ping"))
                 && !services.failPoints().isAnyActive()) {
             return Lane.IMMEDIATE;
+        }
+        if (request.inTransaction() && Values.isTrue(request.body().get("startTransaction"))) {
+            return Lane.STARTS_TRANSACTION;
         }
         boolean continues = request.inTransaction()
                 ? hasIdleTransaction(client, request.body())
@@ -94,20 +106,32 @@ public final class Dispatcher {
         return client.isLoggedIn() && !services.postgres().accounts().isValid(client.account);
     }
 
+    /** @param patience see {@link LockWaits#attempt} */
+    private record Attempt(Client client, Request request, Start start, Duration patience) {}
+
     public Result execute(Client client, Request request) {
+        return execute(new Attempt(client, request, start(), null));
+    }
+
+    private Result execute(Attempt attempt) {
+        Client client = attempt.client;
+        Request request = attempt.request;
         if (hasLostAccess(client)) {
             // The driver connects again, and then reports the failed login.
-            return new Result(null, null);
+            return Result.CLOSE;
         }
-        return complete(
-                client,
-                request,
-                start(),
-                () -> services.failPoints()
-                        .around(
-                                client,
-                                request,
-                                () -> runWithArrays(client, request).append("ok", 1.0)));
+        Supplier<Document> command = () -> runWithArrays(attempt).append("ok", 1.0);
+        try {
+            return complete(
+                    client,
+                    request,
+                    attempt.start,
+                    attempt.patience != null
+                            ? command
+                            : () -> services.failPoints().around(client, request, command));
+        } catch (LockWaits.Blocked blocked) {
+            return new Result(null, null, () -> execute(new Attempt(client, request, attempt.start, blocked.patience)));
+        }
     }
 
     /** Turns the reply or the error of a command into its result. */
@@ -117,6 +141,11 @@ public final class Dispatcher {
         Document reply;
         try {
             reply = command.get();
+            if (client.isLoggedIn() || !services.settings().authentication()) {
+                services.activity().latencies.add(request, System.nanoTime() - start.nanos);
+            }
+        } catch (LockWaits.Blocked e) {
+            throw e;
         } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
             ERRORS.labels(label).inc();
             reply = watching ? Replies.streamFailure(e) : Replies.failure(e);
@@ -142,19 +171,22 @@ public final class Dispatcher {
                         || (!request.inTransaction() && writes(Commands.of(request), request)));
         return new Result(
                 reply == null ? null : Replies.complete(request, reply, start.time),
-                waits ? Concerns.awaitWriteConcern(services, request, start.version, start.nanos) : null);
+                waits ? Concerns.awaitWriteConcern(services, request, start.version, start.nanos) : null,
+                null);
     }
 
-    private static boolean writes(Command command, Request request) {
+    static boolean writes(Command command, Request request) {
         return command.kind() == Kind.WRITE || command.kind() == Kind.SCHEMA || Reads.hasOutput(request);
     }
 
     /** If a unique index refuses its first array, makes it a multikey index and runs the command again. */
-    private Document runWithArrays(Client client, Request request) {
+    private Document runWithArrays(Attempt attempt) {
+        Client client = attempt.client;
+        Request request = attempt.request;
         Set<SqlFailure.FirstArray> prepared = new HashSet<>();
         while (true) {
             try {
-                return run(client, request);
+                return run(attempt);
             } catch (SqlFailure e) {
                 if (e.firstArray() == null || !prepared.add(e.firstArray())) {
                     throw e;
@@ -187,7 +219,9 @@ public final class Dispatcher {
                 request, Math.max(1, services.settings().members().size()));
     }
 
-    private Document run(Client client, Request request) {
+    private Document run(Attempt attempt) {
+        Client client = attempt.client;
+        Request request = attempt.request;
         Command command = Commands.of(request);
         Document unsatisfied = admit(client, request, command);
         Document reply;
@@ -196,8 +230,11 @@ public final class Dispatcher {
                 reply = inTransaction(client, request, command);
             } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL) {
                 reply = command.run().apply(new Call(services, client, request, null, false));
+            } else if (command.kind() == Kind.SCHEMA || !writes(command, request)) {
+                reply = new Execution(services, client, request, command, attempt.start.nanos).run();
             } else {
-                reply = withConnection(client, request, command, writes(command, request));
+                Execution write = new Execution(services, client, request, command, attempt.start.nanos);
+                reply = lockWaits.attempt(client.user, request, write.isSingleWrite(), attempt.patience, write::run);
             }
         } finally {
             if (command.kind() == Kind.SCHEMA) {
@@ -223,65 +260,5 @@ public final class Dispatcher {
                 throw e;
             }
         });
-    }
-
-    private Document withConnection(Client client, Request request, Command command, boolean writes) {
-        WriteId id = command.kind() == Kind.WRITE && request.body().containsKey("txnNumber")
-                ? SessionCommands.writeId(client, request)
-                : null;
-        if (id != null) {
-            services.transactions().supersede(id);
-        }
-        try (Work work = services.postgres().open(client.user)) {
-            for (int attempt = 1; ; attempt++) {
-                boolean optimistic = attempt == 1
-                        && command.kind() == Kind.WRITE
-                        && Writes.isSingleWrite(request)
-                        && Concerns.maxTime(request) == 0;
-                try {
-                    work.limitTime(Concerns.maxTime(request));
-                    if (optimistic) {
-                        work.deferWrite();
-                    } else if (writes) {
-                        work.begin();
-                    }
-                    Document reply = command.run().apply(new Call(services, client, request, work, optimistic));
-                    if (!writes || work.commit(id == null ? null : id.record(reply))) {
-                        return reply;
-                    }
-                } catch (SqlFailure e) {
-                    boolean again = (e.isConflict() && attempt < MAX_ATTEMPTS) || (optimistic && e.isDocumentError());
-                    if (e.lostConnection()
-                            || (!again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError()))) {
-                        throw e;
-                    }
-                    if (!again) {
-                        return earlierReply(work, id, e.toError());
-                    }
-                    if (e.isConflict()) {
-                        services.catalog().forget();
-                    }
-                } catch (MongoServerError e) {
-                    if (!optimistic) {
-                        return earlierReply(work, id, e);
-                    }
-                }
-                work.rollback();
-            }
-        }
-    }
-
-    /**
-     * A retried write can fail only because its first attempt has succeeded. The client then gets the reply of that
-     * attempt.
-     */
-    private static Document earlierReply(Work work, WriteId id, MongoServerError error) {
-        work.rollback();
-        work.limitTime(0);
-        Document reply = id == null ? null : id.finalReply(work);
-        if (reply == null) {
-            throw error;
-        }
-        return reply;
     }
 }

@@ -37,7 +37,7 @@ final class SchemaCommands {
             try {
                 return call.work().undoOnError(() -> Schema.change(call.work(), namespace, change));
             } catch (SqlFailure e) {
-                if (!e.isLockTimeout()) {
+                if (!e.isBlocked()) {
                     throw e;
                 }
                 call.services().cursors().releaseLocks(namespace.database() + ".");

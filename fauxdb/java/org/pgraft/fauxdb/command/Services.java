@@ -38,7 +38,7 @@ public record Services(
                 new Hello(settings, monitor),
                 catalog,
                 cursors,
-                new Transactions(postgres, cursors),
+                new Transactions(postgres, cursors, settings.maxPostgresConnections(), settings.maxUserConnections()),
                 new ChangeStreams(postgres, catalog),
                 new Activity(),
                 new Tails(postgres, catalog),

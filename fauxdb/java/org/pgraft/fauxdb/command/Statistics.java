@@ -18,7 +18,7 @@ import org.pgraft.fauxdb.storage.Query;
  * documents.
  */
 final class Statistics {
-    static final Set<String> STAGE_OPTIONS = Set.of("storageStats", "count");
+    static final Set<String> STAGE_OPTIONS = Set.of("storageStats", "count", "latencyStats");
 
     private Statistics() {}
 
@@ -107,6 +107,19 @@ final class Statistics {
         Document result = new Document("ns", call.request().namespace().toString())
                 .append("host", call.client().localAddress)
                 .append("localTime", Instant.now());
+        if (options.has("latencyStats")) {
+            if (Fields.of("latencyStats", options.get("latencyStats"))
+                    .allow(Set.of("histograms"))
+                    .flag("histograms", false)) {
+                throw Code.unsupported("histograms in $collStats");
+            }
+            result.put(
+                    "latencyStats",
+                    call.services()
+                            .activity()
+                            .latencies
+                            .of(call.request().namespace().toString()));
+        }
         result.putIfNotNull(
                 "storageStats",
                 options.has("storageStats")

@@ -15,6 +15,11 @@ import org.pgraft.fauxdb.command.Dispatcher.Result;
 public record Task(Client client, Request request, BooleanSupplier abandoned, Consumer<Supplier<Result>> answer) {
     /** Executes the command alone, in this thread. */
     public void run(Dispatcher dispatcher) {
-        answer.accept(() -> abandoned.getAsBoolean() ? new Result(null, null) : dispatcher.execute(client, request));
+        run(() -> dispatcher.execute(client, request));
+    }
+
+    /** Makes an attempt, unless the command was abandoned. */
+    public void run(Supplier<Result> attempt) {
+        answer.accept(() -> abandoned.getAsBoolean() ? Result.CLOSE : attempt.get());
     }
 }

@@ -5,9 +5,11 @@ import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.bson.ObjectId;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.math.BigDecimal;
+import java.math.MathContext;
 import java.math.RoundingMode;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
@@ -98,9 +100,21 @@ final class Conversions {
             return org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow())
                     .toString();
         } else if (value instanceof Double real && Double.isFinite(real)) {
-            return Values.decimal(real).stripTrailingZeros().toPlainString();
+            return text(real, MathContext.UNLIMITED, 16);
         }
         return value instanceof Number || value instanceof Boolean ? value.toString() : fail();
+    }
+
+    /** A finite double as C prints it with %g. From so many digits before the point, it has an exponent. */
+    static String text(double real, MathContext precision, int digits) {
+        BigDecimal value = Values.decimal(Math.abs(real)).round(precision).stripTrailingZeros();
+        int exponent = value.precision() - value.scale() - 1;
+        String sign = Math.copySign(1, real) < 0 ? "-" : "";
+        return exponent >= -4 && exponent < digits
+                ? sign + value.toPlainString()
+                : sign
+                        + value.movePointLeft(exponent).stripTrailingZeros().toPlainString()
+                        + String.format(Locale.ROOT, "e%+03d", exponent);
     }
 
     private static Instant date(Object value) {

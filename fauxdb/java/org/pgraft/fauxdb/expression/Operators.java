@@ -111,7 +111,13 @@ public final class Operators {
         nullable("$first", 1, 1, values -> library("$arrayElemAt", List.of(values.get(0), 0)));
         nullable("$last", 1, 1, values -> library("$arrayElemAt", List.of(values.get(0), -1)));
         nullable("$arrayElemAt", 2, 2, values -> library("$arrayElemAt", withIntegers(values)));
-        nullable("$slice", 2, 3, values -> library("$slice", withIntegers(values)));
+        add("$indexOfArray", 2, 4, values -> {
+            if (!isNull(values.get(0))) {
+                values.stream().skip(2).forEach(Operators::integer);
+            }
+            return library("$indexOfArray", values);
+        });
+        add("$slice", 2, 3, Operators::slice);
         add("$range", 2, 3, values -> {
             if (((double) integer(values.get(1)) - integer(values.get(0)))
                             / (values.size() > 2 ? integer(values.get(2)) : 1)
@@ -127,14 +133,10 @@ public final class Operators {
                         "$anyElementTrue",
                         "$allElementsTrue",
                         "$concatArrays",
-                        "$indexOfArray",
                         "$setEquals",
                         "$setIsSubset",
                         "$concat",
-                        "$strLenBytes",
-                        "$strLenCP",
-                        "$indexOfBytes",
-                        "$indexOfCP")
+                        "$strLenBytes")
                 .forEach(name -> add(name, 0, ANY, values -> library(name, values)));
         Stream.of("$setUnion", "$setIntersection").forEach(name -> add(name, 0, ANY, values -> set(name, values)));
         nullable("$setDifference", 2, 2, values -> {
@@ -153,6 +155,9 @@ public final class Operators {
         });
         Stream.of("$substr", "$substrBytes", "$substrCP")
                 .forEach(name -> add(name, 3, 3, values -> Strings.substring(name.endsWith("CP"), values)));
+        add("$strLenCP", 1, 1, values -> Strings.length(values.get(0)));
+        add("$indexOfBytes", 2, 4, values -> isNull(values.get(0)) ? null : library("$indexOfBytes", values));
+        add("$indexOfCP", 2, 4, Strings::indexOf);
         add("$toLower", 1, 1, values -> Strings.changeCase(values.get(0), false));
         add("$toUpper", 1, 1, values -> Strings.changeCase(values.get(0), true));
         add(
@@ -310,12 +315,27 @@ public final class Operators {
         if (value instanceof Number number && number.doubleValue() == (int) number.doubleValue()) {
             return (int) number.doubleValue();
         }
-        throw Code.BadValue.error("expected a 32-bit integer, not the " + Values.type(value) + " " + value);
+        throw Code.BadValue.error(
+                "expected a 32-bit integer, not " + (value instanceof Number ? value : Values.type(value)));
     }
 
     private static List<Object> withIntegers(List<Object> values) {
         return Stream.concat(Stream.of(values.get(0)), values.stream().skip(1).map(Operators::integer))
                 .toList();
+    }
+
+    private static Object slice(List<Object> values) {
+        if (isNull(values.get(0)) || isNull(values.get(1))) {
+            return null;
+        }
+        array("$slice", values.get(0));
+        integer(values.get(1));
+        if (values.size() == 3 && isNull(values.get(2))) {
+            return null;
+        } else if (values.size() == 3 && integer(values.get(2)) <= 0) {
+            throw new MongoServerError(28729, "Third argument to $slice must be positive: " + values.get(2));
+        }
+        return library("$slice", withIntegers(values));
     }
 
     /** The elements of a single array, or else the arguments. */

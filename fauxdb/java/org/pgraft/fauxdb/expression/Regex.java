@@ -3,50 +3,48 @@ package org.pgraft.fauxdb.expression;
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 
-/** A regular expression of a client. Java evaluates it, with a limit for backtracking. Immutable. */
+/** A regular expression of a client. {@link Pcre2} evaluates it. Immutable. */
 public final class Regex {
     private static final int MAX_LENGTH = 32_764;
-    private static final long MAX_STEPS = 50_000_000;
     private static final long MAX_RESULT_BYTES = 64 << 20;
-    private static final Pattern PLAIN_START = Pattern.compile("\\^([\\p{Alnum} _/:@,=-]*)(?![?*{])");
+    private static final int MAX_PREFIXES = 12;
+
+    /** An anchor, and characters that stand for themselves. The last one must not be optional. */
+    private static final Pattern PLAIN_START = Pattern.compile(
+            "(?:\\^|\\\\A)((?:[[\\p{L}\\d _/:@,=-]&&[\\x00-\\uffff]]|\\\\\\p{Punct}){0,200})(?![?*{]|\\\\[QE])");
 
     private final BsonRegularExpression source;
-    private final Pattern pattern;
+    private final byte[] pattern;
+    private final int flags;
 
+    /** Fails if the pattern or the options are invalid. */
     public Regex(String text, String options) {
-        if (text.length() > MAX_LENGTH) {
-            throw Code.BadValue.error("regular expression is longer than " + MAX_LENGTH + " characters");
-        }
-        int flags = Pattern.UNICODE_CASE | Pattern.UNIX_LINES;
-        for (int i = 0; i < options.length(); i++) {
-            char option = options.charAt(i);
-            flags |= switch (option) {
-                case 'i' -> Pattern.CASE_INSENSITIVE;
-                case 'm' -> Pattern.MULTILINE;
-                case 's' -> Pattern.DOTALL;
-                case 'x' -> Pattern.COMMENTS;
-                case 'u' -> 0;
-                default -> throw new MongoServerError(51108, "invalid flag in regex options: " + option);
-            };
-        }
-        if (text.contains("[:") && text.contains(":]")) {
-            // Java would read them as lists of characters.
-            throw Code.unsupported("POSIX character classes in regular expressions; use \\p{Alpha} and the like");
-        }
-        try {
-            pattern = Pattern.compile(text, flags);
-        } catch (PatternSyntaxException e) {
-            throw new MongoServerError(51091, "Regular expression is invalid: " + e.getDescription());
+        if (text.length() > MAX_LENGTH || text.indexOf(0) >= 0) {
+            throw Code.BadValue.error("a regular expression can have " + MAX_LENGTH + " characters, but no NUL");
         }
         source = new BsonRegularExpression(text, options);
+        pattern = text.getBytes(StandardCharsets.UTF_8);
+        flags = options.chars().map(Regex::flag).reduce(0, (all, one) -> all | one);
+        new Pcre2(pattern, flags, new byte[0]).close();
+    }
+
+    private static int flag(int option) {
+        return switch (option) {
+            case 'i' -> Pcre2.CASELESS;
+            case 'm' -> Pcre2.MULTILINE;
+            case 's' -> Pcre2.DOTALL;
+            case 'x' -> Pcre2.EXTENDED;
+            case 'u' -> 0;
+            default -> throw new MongoServerError(51108, "invalid flag in regex options: " + (char) option);
+        };
     }
 
     /** Whether a string matches, or another value equals this regular expression. */
@@ -54,50 +52,56 @@ public final class Regex {
         if (Values.rank(value) != Values.Rank.STRING) {
             return Values.equal(value, source);
         }
-        try {
-            return pattern.matcher(new CountedText(Values.text(value))).find();
-        } catch (StackOverflowError e) {
-            throw tooComplex();
+        try (Pcre2 search = new Pcre2(pattern, flags, Values.text(value).getBytes(StandardCharsets.UTF_8))) {
+            return search.find(0);
         }
     }
 
     /** The first matches, in the form of {@code $regexFind}. Positions count code points. */
-    List<Document> find(String text, int limit) {
-        Matcher matcher = pattern.matcher(new CountedText(text));
+    List<Document> find(String input, int limit) {
+        byte[] text = input.getBytes(StandardCharsets.UTF_8);
         List<Document> matches = new ArrayList<>();
         long bytes = 0;
-        int start = 0;
+        int next = 0;
+        int counted = 0;
         int position = 0;
-        try {
-            while (matches.size() < limit && matcher.find()) {
-                // After an empty match, Java continues in the middle of a surrogate pair.
-                if (matcher.start() < text.length() && Character.isLowSurrogate(text.charAt(matcher.start()))) {
-                    continue;
+        try (Pcre2 search = new Pcre2(pattern, flags, text)) {
+            while (matches.size() < limit && (next < text.length || matches.isEmpty()) && search.find(next)) {
+                long[] offsets = search.offsets();
+                for (; counted < offsets[0]; counted++) {
+                    position += startsCharacter(text[counted]) ? 1 : 0;
                 }
-                position += text.codePointCount(start, matcher.start());
-                start = matcher.start();
-                List<String> captures = new ArrayList<>();
-                Document match = new Document("match", matcher.group())
-                        .append("idx", position)
-                        .append("captures", captures);
-                bytes += Values.memory(match);
-                for (int group = 1; group <= matcher.groupCount() && bytes <= MAX_RESULT_BYTES; group++) {
-                    captures.add(matcher.group(group));
-                    bytes += Values.memory(captures.get(group - 1));
+                List<String> groups = new ArrayList<>();
+                for (int i = 0; i < offsets.length; i += 2) {
+                    groups.add(offsets[i] < 0 ? null : part(text, (int) offsets[i], (int) offsets[i + 1]));
+                    bytes += Values.memory(groups.get(i / 2)) + (i == 0 ? Values.memory(match(groups, 0)) : 0);
+                    if (bytes > MAX_RESULT_BYTES) {
+                        throw new MongoServerError(51151, "the matches need more than " + MAX_RESULT_BYTES + " bytes");
+                    }
                 }
-                if (bytes > MAX_RESULT_BYTES) {
-                    throw new MongoServerError(51151, "the matches need more than " + MAX_RESULT_BYTES + " bytes");
-                }
-                matches.add(match);
-                // Unlike Java, MongoDB starts no further search at the end of the text.
-                if (matcher.end() == text.length() || text.offsetByCodePoints(start, 1) == text.length()) {
-                    break;
+                matches.add(match(groups, position));
+                next = (int) Math.max(offsets[1], Math.max(offsets[0], next) + 1);
+                while (next < text.length && !startsCharacter(text[next])) {
+                    next++;
                 }
             }
-        } catch (StackOverflowError e) {
-            throw tooComplex();
         }
         return matches;
+    }
+
+    private static boolean startsCharacter(byte value) {
+        return (value & 0xc0) != 0x80;
+    }
+
+    /** With {@code \K}, the start can be after the end. */
+    private static String part(byte[] text, int start, int end) {
+        return new String(text, start, Math.max(0, end - start), StandardCharsets.UTF_8);
+    }
+
+    private static Document match(List<String> groups, int position) {
+        return new Document("match", groups.get(0))
+                .append("idx", position)
+                .append("captures", new ArrayList<>(groups.subList(1, groups.size())));
     }
 
     /** The regular expression as a value. A stored value that equals it matches, too. */
@@ -105,48 +109,33 @@ public final class Regex {
         return source;
     }
 
-    /** The text with which every matching string starts; may be empty. */
-    public String prefix() {
+    /** Texts of the same length, with one of which every matching string starts. Empty if there are none. */
+    public List<String> prefixes() {
         Matcher start = PLAIN_START.matcher(source.getPattern());
-        boolean plain = source.getOptions().matches("[su]*")
+        boolean plain = (flags & (Pcre2.MULTILINE | Pcre2.EXTENDED)) == 0
                 && !source.getPattern().contains("|")
                 && !source.getPattern().contains("(?");
-        return plain && start.lookingAt() ? start.group(1) : "";
+        String prefix = plain && start.lookingAt() ? start.group(1).replaceAll("\\\\(.)", "$1") : "";
+        List<String> all = (flags & Pcre2.CASELESS) == 0 ? List.of(prefix) : spellings(prefix);
+        return all.contains("") ? List.of() : all;
     }
 
-    private static MongoServerError tooComplex() {
-        return new MongoServerError(51156, "regular expression needs too much backtracking");
-    }
-
-    private static final class CountedText implements CharSequence {
-        private final String text;
-        private long steps;
-
-        CountedText(String text) {
-            this.text = text;
-        }
-
-        @Override
-        public char charAt(int index) {
-            if (++steps > MAX_STEPS + 10L * text.length()) {
-                throw tooComplex();
+    /** The cases of as many characters as have few of them. */
+    private static List<String> spellings(String prefix) {
+        List<String> all = List.of("");
+        for (int i = 0; i < prefix.length() && prefix.charAt(i) < 0x80; i++) {
+            char lower = Character.toLowerCase(prefix.charAt(i));
+            // Unicode adds the sign for kelvin, and the long s.
+            String cases = "" + lower + Character.toUpperCase(lower)
+                    + (lower == 'k' ? "\u212a" : lower == 's' ? "\u017f" : "");
+            List<String> longer = all.stream()
+                    .flatMap(start -> cases.chars().distinct().mapToObj(next -> start + (char) next))
+                    .toList();
+            if (longer.size() > MAX_PREFIXES) {
+                break;
             }
-            return text.charAt(index);
+            all = longer;
         }
-
-        @Override
-        public int length() {
-            return text.length();
-        }
-
-        @Override
-        public CharSequence subSequence(int start, int end) {
-            return text.subSequence(start, end);
-        }
-
-        @Override
-        public String toString() {
-            return text;
-        }
+        return all;
     }
 }

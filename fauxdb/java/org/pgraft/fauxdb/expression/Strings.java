@@ -2,6 +2,7 @@ package org.pgraft.fauxdb.expression;
 
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.bson.Document;
+import java.math.MathContext;
 import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -20,7 +21,11 @@ final class Strings {
 
     /** The older operators accept numbers and dates, and read null as the empty string. */
     private static String lenient(Object value) {
-        if (value instanceof String || value instanceof Number || value instanceof Instant) {
+        if (value instanceof Double real) {
+            return real.isNaN()
+                    ? "nan"
+                    : real.isInfinite() ? (real < 0 ? "-inf" : "inf") : Conversions.text(real, new MathContext(6), 6);
+        } else if (value instanceof String || value instanceof Number || value instanceof Instant) {
             return (String) Conversions.to("string", value);
         } else if (Operators.isNull(value)) {
             return "";
@@ -37,8 +42,12 @@ final class Strings {
         return new String(text);
     }
 
+    /** No string is longer than an int can count. */
     private static Object whole(Object number) {
-        return Arithmetic.round(number, 0, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
+        Object whole =
+                Arithmetic.round(number, 0, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
+        double value = ((Number) whole).doubleValue();
+        return Math.abs(value) <= 0x1p63 ? (Object) (int) value : whole;
     }
 
     static String substring(boolean codePoints, List<Object> values) {
@@ -64,6 +73,38 @@ final class Strings {
             }
         }
         return new String(bytes, from, to - from, StandardCharsets.UTF_8);
+    }
+
+    private static String strict(Object value) {
+        if (value instanceof String text) {
+            return text;
+        }
+        throw Code.TypeMismatch.error("expected a string, not " + Values.type(value));
+    }
+
+    /** In code points. */
+    static int length(Object value) {
+        return strict(value).codePointCount(0, strict(value).length());
+    }
+
+    /** {@code $indexOfCP}. The match must start before the end, but can reach beyond it. */
+    static Integer indexOf(List<Object> values) {
+        if (Operators.isNull(values.get(0))) {
+            return null;
+        }
+        String text = strict(values.get(0));
+        String wanted = strict(values.get(1));
+        int length = length(text);
+        int start = values.size() > 2 ? Operators.integer(values.get(2)) : 0;
+        int end = values.size() > 3 ? Operators.integer(values.get(3)) : length;
+        if (start < 0 || end < 0) {
+            throw Code.BadValue.error("the start and the end of a search must not be negative");
+        } else if (text.isEmpty() && wanted.isEmpty() && start == 0) {
+            return 0;
+        }
+        int found = start < length ? text.indexOf(wanted, text.offsetByCodePoints(0, start)) : -1;
+        int position = found < 0 ? -1 : text.codePointCount(0, found);
+        return position < end ? position : -1;
     }
 
     static String trim(Fields arguments) {

@@ -49,6 +49,12 @@ final class Assessment {
         if (name.hasJavaScript()) {
             report.add(name, "FauxDB does not support JavaScript on the server");
         }
+        if (name.database().equals("public")) {
+            report.add(
+                    name,
+                    "the schema public exists, and belongs to the owner of the PostgreSQL database;"
+                            + " restore with --nsFrom and --nsTo under another name");
+        }
         report.check(name, null, () -> DryRun.collection(name.namespace(), description.options()));
         Map<String, Index> indexes = new HashMap<>();
         for (Document index : description.indexes()) {

@@ -1,11 +1,9 @@
 package org.pgraft.fauxdb.pipeline;
 
 import de.bwaldvogel.mongo.bson.Document;
-import java.util.List;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
-import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Selection;
 import org.pgraft.fauxdb.query.Variables;
 import org.pgraft.fauxdb.storage.Catalog;
@@ -85,20 +83,13 @@ public record Context(
                     "views are nested more than " + MAX_VIEWS + " levels deep, or in a cycle");
         }
         Context inner = new Context(work, catalog, database, variables, stageMemory, allowDiskUse, views + 1);
-        Pipeline pipeline = new Pipeline(view.list("pipeline"), inner);
-        if (view.documents("pipeline").stream().allMatch(stage -> stage.containsKey("$match"))) {
-            Filter both = new Filter.And(List.of(pipeline.query().filter(), query.filter()));
-            return inner.find(view.string("viewOn"), new Query(both, query.sort(), query.skip(), query.limit()));
-        }
-        return inMemory(pipeline.run(view.string("viewOn")).filter(query.filter()::matches), query);
+        return new Pipeline(view.list("pipeline"), inner).followedBy(query).run(view.string("viewOn"));
     }
 
     /** Applies the sort, the skip and the limit of a query. */
     private Stream<Document> inMemory(Stream<Document> documents, Query query) {
-        long needed = query.skip() + query.limit() < 0 ? Query.NO_LIMIT : query.skip() + query.limit();
-        return (query.sort().keys().isEmpty()
-                        ? documents
-                        : Stages.sort(query.sort(), needed, this).apply(documents))
+        return Stages.sort(query.sort(), query.end(), this)
+                .apply(documents)
                 .skip(query.skip())
                 .limit(query.limit());
     }

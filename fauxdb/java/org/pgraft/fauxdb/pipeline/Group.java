@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.pipeline;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -53,12 +54,23 @@ final class Group implements Pipeline.Stage {
         this.context = context;
         this.showId = showId;
         idSource = specification.get("_id");
-        id = Expression.parse(idSource, context.variables());
+        id = Expression.parse(withNull(idSource), context.variables());
         specification.forEach((name, value) -> {
             if (!name.equals("_id")) {
                 outputs.add(output(name, value));
             }
         });
+    }
+
+    /** In MongoDB, the only field of an _id is null instead of missing. */
+    private static Object withNull(Object id) {
+        if (id instanceof Document fields && fields.size() == 1) {
+            String name = fields.keySet().iterator().next();
+            if (!name.startsWith("$")) {
+                return new Document(name, new Document("$ifNull", Arrays.asList(fields.get(name), null)));
+            }
+        }
+        return id;
     }
 
     private Output output(String name, Object value) {
@@ -77,6 +89,9 @@ final class Group implements Pipeline.Stage {
         }
         if (!ACCUMULATORS.contains(operator)) {
             throw new MongoServerError(15952, "FauxDB does not support the group operator '" + operator + "'");
+        }
+        if (call.get(operator) instanceof List) {
+            throw new MongoServerError(40237, "The " + operator + " accumulator is a unary operator");
         }
         return new Output(
                 name, operator, call.get(operator), Expression.parse(call.get(operator), context.variables()));

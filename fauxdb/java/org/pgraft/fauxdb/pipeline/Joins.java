@@ -50,7 +50,7 @@ final class Joins {
             return Stream.generate(batches::next)
                     .takeWhile(Objects::nonNull)
                     .map(document ->
-                            join.apply(document, pipeline.apply(document).apply(batches.matches(document), 0)))
+                            join.apply(document, pipeline.apply(document).run(batches.matches(document))))
                     .onClose(documents::close);
         };
     }
@@ -76,7 +76,11 @@ final class Joins {
             List<Document> reached = new ArrayList<>();
             List<Object> frontier = Path.ID.values(new Document("_id", start.evaluate(document)));
             for (long depth = 0; depth <= fields.count("maxDepth", Long.MAX_VALUE) && !frontier.isEmpty(); depth++) {
-                Query query = Query.of(new Filter.And(List.of(FilterParser.in(to, frontier), restriction)));
+                Query query = Query.of(new Filter.And(List.of(
+                        FilterParser.in(to, frontier),
+                        // Unlike in a filter, null does not match a missing field.
+                        frontier.contains(null) ? new Filter.Exists(to) : Filter.all(),
+                        restriction)));
                 frontier = new ArrayList<>();
                 for (Document next : Stages.collect(
                         context.find(fields.string("from"), query).filter(found -> seen.add(found.get("_id"))),

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
@@ -24,9 +25,8 @@ import org.pgraft.fauxdb.storage.Query;
 import org.pgraft.fauxdb.storage.Row;
 
 /**
- * An aggregation pipeline. PostgreSQL runs the leading stages {@code $match}, {@code $sort}, {@code $skip} and
- * {@code $limit}, and a count or a selection of fields that follows them. The other stages run here, on one document at
- * a time where they can.
+ * An aggregation pipeline. PostgreSQL runs what the {@link Planner} moves to the start, and a count or a selection of
+ * fields that follows. The other stages run here, on one document at a time where they can.
  */
 public final class Pipeline {
     /** A stage must not change the documents that it receives. */
@@ -64,9 +64,10 @@ public final class Pipeline {
     private final Context context;
     private final List<Map.Entry<String, Object>> sources;
     private final List<Stage> stages = new ArrayList<>();
-    private Query query = Query.of(Filter.all());
-    /** The number of stages that {@link #query} covers. */
-    private int leading;
+    private final Planner planner = new Planner();
+
+    /** The index of a hint; null without one. */
+    private Index hint;
 
     public Pipeline(List<Object> specification, Context context) {
         if (specification.size() > MAX_STAGES) {
@@ -81,14 +82,31 @@ public final class Pipeline {
 
     /** Lets the pipeline read the documents of an index, in its order unless the pipeline starts with a sort. */
     public Pipeline scanning(Index index) {
-        Sort sort = query.sort().keys().isEmpty() ? new Sort(index.keys(), index.collation()) : query.sort();
-        query = new Query(index.restrict(query.filter()), sort, query.skip(), query.limit());
+        hint = index;
+        return this;
+    }
+
+    /** Appends a query as stages, for a view. */
+    Pipeline followedBy(Query query) {
+        planner.match(stages.size(), query.filter());
+        stages.add(documents -> documents.filter(query.filter()::matches));
+        if (!query.sort().keys().isEmpty()) {
+            planner.sort(stages.size(), query.sort());
+            stages.add(Stages.sort(query.sort(), query.end(), context));
+        }
+        planner.page(stages.size(), query.skip(), query.limit());
+        stages.add(documents -> documents.skip(query.skip()).limit(query.limit()));
         return this;
     }
 
     /** The part that PostgreSQL runs. */
     public Query query() {
-        return query;
+        Query query = planner.query();
+        if (hint == null) {
+            return query;
+        }
+        Sort sort = query.sort().keys().isEmpty() ? new Sort(hint.keys(), hint.collation()) : query.sort();
+        return new Query(hint.restrict(query.filter()), sort, query.skip(), query.limit());
     }
 
     /** The same for a collection, whose indexes decide where {@code $geoNear} searches. */
@@ -97,20 +115,30 @@ public final class Pipeline {
             Namespace namespace = new Namespace(context.database(), name);
             return near.query(context.catalog().definition(context.work(), namespace), needed(1));
         }
-        return query;
+        return query();
+    }
+
+    private List<Stage> remaining() {
+        return planner.remaining().stream().map(stages::get).toList();
     }
 
     /** The fields that PostgreSQL must return. */
     public Selection selection() {
-        return leading < sources.size()
-                        && Reshaping.parse(sources.get(leading), context.variables()) instanceof Projection projection
+        int first = planner.remaining().isEmpty()
+                ? sources.size()
+                : planner.remaining().get(0);
+        return first < sources.size()
+                        && Reshaping.parse(sources.get(first), context.variables()) instanceof Projection projection
                 ? projection.selection()
                 : Selection.ALL;
     }
 
     /** The names of the stages that run in FauxDB. */
     public List<String> stagesInMemory() {
-        return sources.stream().skip(leading).map(Map.Entry::getKey).toList();
+        return planner.remaining().stream()
+                .map(sources::get)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Runs the pipeline on a collection. The caller closes the stream. */
@@ -119,31 +147,29 @@ public final class Pipeline {
         if (collection != null
                 && !sources.isEmpty()
                 && sources.get(0).getKey().equals("$sample")
-                && query.filter().conjuncts().isEmpty()) {
+                && query().filter().conjuncts().isEmpty()) {
             return apply(
                     collection
                             .sample(Fields.of("$sample", sources.get(0).getValue())
                                     .count("size", 0))
                             .map(Row::document),
-                    0);
+                    stages);
         }
-        if (collection != null
-                && leading < stages.size()
-                && stages.get(leading) instanceof Group group
-                && group.onlyCounts()) {
-            return apply(group.counted(collection.count(query)), leading + 1);
+        List<Stage> rest = remaining();
+        if (collection != null && !rest.isEmpty() && rest.get(0) instanceof Group group && group.onlyCounts()) {
+            return apply(group.counted(collection.count(query())), rest.subList(1, rest.size()));
         }
-        return apply(context.find(name, query(name), selection()), leading);
+        return apply(context.find(name, query(name), selection()), rest);
     }
 
     /** Runs the pipeline on documents that are not from a collection. */
     public Stream<Document> run(Stream<Document> input) {
-        return apply(input, 0);
+        return apply(input, stages);
     }
 
-    Stream<Document> apply(Stream<Document> input, int first) {
+    private Stream<Document> apply(Stream<Document> input, List<Stage> chosen) {
         Stream<Document> documents = input;
-        for (Stage stage : stages.subList(first, stages.size())) {
+        for (Stage stage : chosen) {
             documents = stage.apply(documents).peek(document -> context.work().checkTime());
         }
         return documents.map(Metadata::strip);
@@ -154,25 +180,23 @@ public final class Pipeline {
         Object operand = sources.get(position).getValue();
         UnaryOperator<Document> reshaping = Reshaping.parse(sources.get(position), context.variables());
         if (reshaping != null) {
+            planner.keep(
+                    position, field -> reshaping instanceof Projection projection && projection.keeps(field), true);
             return documents -> documents.map(document -> Metadata.carry(document, reshaping.apply(document)));
         }
         if (!COLLATING_STAGES.contains(name)) {
             context.variables().collation().refuse("the stage " + name);
         }
-        boolean whole = query.skip() == 0 && query.limit() == Query.NO_LIMIT;
         return switch (name) {
             case "$match" -> {
                 Filter filter = FilterParser.parse(Fields.of(name, operand).document(), context.variables());
                 if (filter.contains(Filter.Near.class)) {
                     throw new MongoServerError(
                             5626500, "$near and $nearSphere are not allowed in $match; use $geoNear or $geoWithin");
-                } else if (filter.contains(Filter.Text.class) && (!whole || leading != position)) {
+                } else if (filter.contains(Filter.Text.class) && !planner.isAtStart()) {
                     throw new MongoServerError(17313, "$match with $text is only allowed as the first pipeline stage");
                 }
-                push(
-                        position,
-                        whole,
-                        new Query(new Filter.And(List.of(query.filter(), filter)), query.sort(), 0, Query.NO_LIMIT));
+                planner.match(position, filter);
                 yield documents -> documents.filter(filter::matches);
             }
             case "$sort" -> {
@@ -181,28 +205,46 @@ public final class Pipeline {
                 if (sort.keys().isEmpty()) {
                     throw new MongoServerError(15976, "$sort stage must have at least one sort key");
                 }
-                push(
-                        position,
-                        whole && query.sort().keys().isEmpty(),
-                        new Query(query.filter(), sort, 0, Query.NO_LIMIT));
+                planner.sort(position, sort);
                 yield Stages.sort(sort, needed(position + 1), context);
             }
             case "$skip" -> {
                 long count = count(position, 0);
-                push(
-                        position,
-                        query.limit() == Query.NO_LIMIT && query.skip() == 0,
-                        new Query(query.filter(), query.sort(), count, Query.NO_LIMIT));
+                planner.page(position, count, Query.NO_LIMIT);
                 yield documents -> documents.skip(count);
             }
             case "$limit" -> {
                 long count = count(position, 1);
-                push(
-                        position,
-                        true,
-                        new Query(query.filter(), query.sort(), query.skip(), Math.min(count, query.limit())));
+                planner.page(position, 0, count);
                 yield documents -> documents.limit(count);
             }
+            case "$unwind" -> {
+                Stage stage = Stages.unwind(operand);
+                planner.keep(position, allBut(operand, "path").and(allBut(operand, "includeArrayIndex")), false);
+                yield stage;
+            }
+            case "$lookup", "$graphLookup" -> {
+                Fields options = Fields.of(name, operand);
+                planner.keep(position, allBut(operand, "as"), true);
+                yield name.equals("$lookup") ? Joins.lookup(options, context) : Joins.graphLookup(options, context);
+            }
+            default -> {
+                planner.block(position);
+                yield blockingStage(position, name, operand);
+            }
+        };
+    }
+
+    /** The top-level fields except the one in the path that an option names. A string stands for each option. */
+    private static Predicate<String> allBut(Object operand, String option) {
+        Object path = operand instanceof Document options ? options.get(option) : operand;
+        String changed =
+                path instanceof String text ? text.replaceFirst("^\\$", "").split("\\.", 2)[0] : null;
+        return field -> !field.equals(changed);
+    }
+
+    private Stage blockingStage(int position, String name, Object operand) {
+        return switch (name) {
             case "$group" -> new Group(Fields.of(name, operand).document(), true, context);
             case "$count" ->
                 new Group(
@@ -219,7 +261,6 @@ public final class Pipeline {
                 yield documents -> sort.apply(group.apply(documents));
             }
             case "$bucket" -> Group.buckets(Fields.of(name, operand), context);
-            case "$unwind" -> Stages.unwind(operand);
             case "$sample" -> Stages.sample(Fields.of(name, operand), context);
             case "$facet" -> Stages.facet(Fields.of(name, operand), context);
             case "$geoNear" -> {
@@ -229,8 +270,6 @@ public final class Pipeline {
                 yield new GeoNear(Fields.of(name, operand), context.variables());
             }
             case "$redact" -> Stages.redact(operand, context);
-            case "$lookup" -> Joins.lookup(Fields.of(name, operand), context);
-            case "$graphLookup" -> Joins.graphLookup(Fields.of(name, operand), context);
             case "$unionWith" ->
                 Joins.union(
                         operand instanceof String
@@ -249,13 +288,6 @@ public final class Pipeline {
                         ? Code.unsupported("the stage " + name)
                         : new MongoServerError(40324, "Unrecognized pipeline stage name: '" + name + "'");
         };
-    }
-
-    private void push(int position, boolean possible, Query extended) {
-        if (possible && leading == position) {
-            query = extended;
-            leading++;
-        }
     }
 
     private long count(int position, long least) {

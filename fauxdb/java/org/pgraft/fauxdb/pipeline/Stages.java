@@ -111,7 +111,7 @@ final class Stages {
             List<Document> input = collect(documents, context.memory("$facet"));
             Memory memory = context.memory("$facet");
             Document result = new Document();
-            facets.forEach((name, pipeline) -> result.put(name, collect(pipeline.apply(input.stream(), 0), memory)));
+            facets.forEach((name, pipeline) -> result.put(name, collect(pipeline.run(input.stream()), memory)));
             return Stream.of(result);
         };
     }

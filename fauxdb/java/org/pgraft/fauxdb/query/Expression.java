@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,11 @@ public final class Expression {
         Object evaluate(Document root, Variables variables);
     }
 
+    /** MongoDB does not evaluate the arguments of these operators that follow a null, so their errors do not count. */
+    private static final Set<String> STOP_AT_NULL = Set.of(
+            "$add $multiply $concat $concatArrays $setUnion $setIntersection $dateDiff $indexOfBytes $indexOfCP $slice $trim $ltrim $rtrim"
+                    .split(" "));
+
     private final Node node;
     private final Variables variables;
 
@@ -44,6 +50,26 @@ public final class Expression {
     /** The value for a document; may be {@link Values#MISSING}. It can share parts with the document. */
     public Object evaluate(Document document) {
         return node.evaluate(document, variables);
+    }
+
+    /** The top-level fields that an expression reads; null if it can read all, or is random. Empty for a constant. */
+    static Set<String> fields(Object source) {
+        Set<String> fields = new HashSet<>();
+        return collectFields(source, fields) ? fields : null;
+    }
+
+    private static boolean collectFields(Object source, Set<String> fields) {
+        if (source instanceof String text && text.startsWith("$")) {
+            String first = text.substring(1).split("\\.", 2)[0];
+            if (!first.startsWith("$")) {
+                fields.add(first);
+            }
+            return !first.equals("$ROOT") && !first.equals("$CURRENT");
+        } else if (source instanceof Document call && !call.containsKey("$literal")) {
+            return Collections.disjoint(call.keySet(), Set.of("$rand", "$meta", "$getField"))
+                    && call.values().stream().allMatch(operand -> collectFields(operand, fields));
+        }
+        return !(source instanceof List<?> list) || list.stream().allMatch(element -> collectFields(element, fields));
     }
 
     /** @param scope the variables that exist here; their values are not used */
@@ -243,8 +269,21 @@ public final class Expression {
         }
         List<Node> arguments = nodes(operand, scope);
         checkCount(name, arguments.size(), operator.fewest(), operator.most());
-        return (root, variables) ->
-                operator.function().apply(map(arguments, argument -> argument.evaluate(root, variables)));
+        boolean lazy = STOP_AT_NULL.contains(name);
+        int fewest = name.equals("$slice") ? 2 : 1;
+        return (root, variables) -> {
+            List<Object> values = new ArrayList<>();
+            for (Node argument : arguments) {
+                values.add(argument.evaluate(root, variables));
+                if (lazy
+                        && values.size() >= fewest
+                        && values.subList(values.size() - fewest, values.size()).stream()
+                                .anyMatch(value -> Values.rank(value) == Values.Rank.NULL)) {
+                    break;
+                }
+            }
+            return operator.function().apply(values);
+        };
     }
 
     private static Node callWithNames(Operators.Operator operator, Fields given, Variables scope) {
@@ -261,9 +300,15 @@ public final class Expression {
                     || given.context().equals("$getField");
             arguments.put(name, exact ? value : (root, variables) -> orNull(value.evaluate(root, variables)));
         });
+        boolean lazy = STOP_AT_NULL.contains(given.context());
         return (root, variables) -> {
             Document values = new Document();
-            arguments.forEach((name, argument) -> values.put(name, argument.evaluate(root, variables)));
+            for (Map.Entry<String, Node> argument : arguments.entrySet()) {
+                values.put(argument.getKey(), argument.getValue().evaluate(root, variables));
+                if (lazy && operator.required().contains(argument.getKey()) && values.get(argument.getKey()) == null) {
+                    return null;
+                }
+            }
             return operator.function().apply(List.of(values));
         };
     }

@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.query;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -37,6 +38,30 @@ public sealed interface Filter {
             }
         }
         return type.isInstance(this) || (this instanceof Not not && not.part.contains(type));
+    }
+
+    /** The top-level fields on which the result depends; null if it can depend on anything. */
+    default Set<String> fields() {
+        if (this instanceof Leaf leaf) {
+            return Set.of(leaf.path().steps().get(0));
+        } else if (this instanceof Beyond beyond) {
+            return Set.of(beyond.path.steps().get(0));
+        } else if (this instanceof Expr expr) {
+            return Expression.fields(expr.source);
+        } else if (this instanceof Not not) {
+            return not.part.fields();
+        } else if (!(this instanceof And || this instanceof Or)) {
+            return null;
+        }
+        Set<String> all = new HashSet<>();
+        for (Filter part : this instanceof And and ? and.parts : ((Or) this).parts) {
+            Set<String> fields = part.fields();
+            if (fields == null) {
+                return null;
+            }
+            all.addAll(fields);
+        }
+        return all;
     }
 
     /** Fails if the filter needs a search in an index, which is not possible in this place. */
@@ -172,6 +197,18 @@ public sealed interface Filter {
             }
             int order = Values.compare(value, bound);
             return order == 0 ? inclusive : order > 0 == greater;
+        }
+    }
+
+    /**
+     * One value is within both bounds. This only narrows the search in SQL; a condition next to it decides.
+     *
+     * @param inField whether the bounds apply to a field of the element, which can be an array again
+     */
+    record Between(Path path, Range low, Range high, boolean inField) implements Leaf {
+        @Override
+        public boolean accepts(Object value) {
+            return true;
         }
     }
 

@@ -1,8 +1,11 @@
 package org.pgraft.fauxdb.query;
 
 import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import org.pgraft.fauxdb.bson.Values;
 
 /**
  * Derives a filter that an index can look up from an {@code $expr}. Each document for which the expression is true
@@ -11,6 +14,18 @@ import java.util.List;
 record ImpliedFilter(Variables variables) {
     /** @param source a valid expression */
     Filter of(Object source) {
+        try {
+            return derive(source);
+        } catch (MongoServerException e) {
+            // A constant is invalid. The expression reports that itself if it reaches the constant.
+            return Filter.all();
+        }
+    }
+
+    private Filter derive(Object source) {
+        if (isConstant(source)) {
+            return Values.isTrue(constant(source)) ? Filter.all() : new Filter.Not(Filter.all());
+        }
         if (!(source instanceof Document call)
                 || call.size() != 1
                 || !(call.values().iterator().next() instanceof List<?> operands)
@@ -61,11 +76,6 @@ record ImpliedFilter(Variables variables) {
     }
 
     private static boolean isConstant(Object source) {
-        if (source instanceof String text) {
-            return !text.startsWith("$") || text.matches("\\$\\$([a-z].*|NOW)");
-        }
-        return source instanceof List<?> list
-                ? list.stream().allMatch(ImpliedFilter::isConstant)
-                : !(source instanceof Document call) || call.containsKey("$literal");
+        return Set.of().equals(Expression.fields(source));
     }
 }

@@ -76,6 +76,11 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         return path;
     }
 
+    /** The field that gets a value. */
+    Path destination() {
+        return operator.equals("$rename") ? path((String) operand) : path;
+    }
+
     /** Changes the document at a path without positional operators. */
     void apply(Document document, Path target) {
         Object old = target.get(document);
@@ -114,7 +119,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
                                         ::accepts));
             case "$bit" -> set(document, target, bit(old));
             case "$rename" -> {
-                Path destination = path((String) operand);
+                Path destination = destination();
                 for (Path end : List.of(target, destination)) {
                     for (int length = 1; length < end.steps().size(); length++) {
                         if (end.prefix(length).get(document) instanceof List) {
@@ -126,7 +131,13 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
                 Utils.removeSubdocumentValue(document, target.toString());
                 set(document, destination, old);
             }
-            case "$inc", "$mul" -> set(document, target, calculate(old == Values.MISSING ? 0 : old, target));
+            case "$inc", "$mul" ->
+                set(
+                        document,
+                        target,
+                        old == Values.MISSING && operator.equals("$inc")
+                                ? value
+                                : calculate(old == Values.MISSING ? 0 : old, target));
             case "$push" -> set(document, target, Push.apply(array(old, target), value));
             case "$pop" -> {
                 // The library has another error for a field that is not an array.

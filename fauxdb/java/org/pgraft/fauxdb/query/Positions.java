@@ -100,7 +100,9 @@ final class Positions {
                     for (int step = length - 1; step >= 0; step--) {
                         alone = new Document(steps.get(step), alone);
                     }
-                    if (leaf.matches(alone)) {
+                    // A condition can also be true for the array as a whole, which has no position.
+                    boolean element = length == steps.size() && !(leaf instanceof Filter.ElemMatch);
+                    if (element ? leaf.appliesToElements() && leaf.accepts(list.get(i)) : leaf.matches(alone)) {
                         return i;
                     }
                 }

@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.query;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,7 +39,10 @@ public final class Projection implements UnaryOperator<Document> {
     private Boolean inclusion;
 
     private boolean withoutId;
-    private boolean positional;
+    private boolean matchesElements;
+
+    /** The path before {@code .$}; null without one. */
+    private Path positional;
 
     private Projection(Variables variables, Filter filter) {
         this.variables = variables;
@@ -49,8 +53,9 @@ public final class Projection implements UnaryOperator<Document> {
     public static Projection parse(Document specification, Filter filter, Variables variables) {
         Projection projection = new Projection(variables, filter);
         specification.forEach(projection::add);
-        boolean onlyId = projection.inclusion == null && specification.containsKey("_id") && !projection.withoutId;
-        projection.inclusion = onlyId || Boolean.TRUE.equals(projection.inclusion);
+        boolean onlyId = specification.containsKey("_id") && !projection.withoutId;
+        projection.inclusion =
+                projection.inclusion != null ? projection.inclusion : onlyId || projection.matchesElements;
         if (projection.inclusion != projection.withoutId) {
             projection.root.children.putIfAbsent("_id", new Rule());
         }
@@ -75,11 +80,12 @@ public final class Projection implements UnaryOperator<Document> {
 
     private void add(String name, Object value) {
         if (filter != null && name.endsWith(".$")) {
-            Path array = Path.strict(name.substring(0, name.length() - 2));
+            if (positional != null) {
+                throw new MongoServerError(31276, "Cannot specify more than one positional projection per query.");
+            }
+            positional = Path.strict(name.substring(0, name.length() - 2));
             decide(name, true);
-            positional = true;
-            rule(array.toString()).change =
-                    (document, old) -> old instanceof List<?> list ? List.of(matched(document, array, list)) : old;
+            rule(positional.toString());
         } else if (value instanceof Number || value instanceof Boolean) {
             if (name.equals("_id")) {
                 withoutId = !Values.isTrue(value);
@@ -95,7 +101,7 @@ public final class Projection implements UnaryOperator<Document> {
             nested.forEach((child, content) -> add(name + "." + child, content));
         } else if (filter != null && value instanceof Document operator && operator.containsKey("$elemMatch")) {
             Filter.ElemMatch match = FilterParser.elements(operator.get("$elemMatch"), variables);
-            inclusion = inclusion == null || inclusion;
+            matchesElements = true;
             rule(name).change = (document, old) -> {
                 List<?> first = old instanceof List<?> list
                         ? list.stream().filter(match::acceptsElement).limit(1).toList()
@@ -169,7 +175,7 @@ public final class Projection implements UnaryOperator<Document> {
     }
 
     public Selection selection() {
-        if (positional || root.computes()) {
+        if (positional != null || root.computes()) {
             return Selection.ALL;
         }
         Set<String> names = new HashSet<>(root.children.keySet());
@@ -185,7 +191,31 @@ public final class Projection implements UnaryOperator<Document> {
 
     @Override
     public Document apply(Document document) {
-        return apply(root, document, document);
+        Document result = apply(root, document, document);
+        return positional == null ? result : (Document) keepMatched(result, 0, document);
+    }
+
+    /** Reduces the first array on the positional path to the element that the filter has matched. */
+    private Object keepMatched(Object value, int step, Document whole) {
+        if (value instanceof List<?> list) {
+            return Collections.singletonList(matched(whole, positional, list));
+        } else if (step < positional.steps().size() && value instanceof Document document) {
+            Document copy = new Document(document);
+            String name = positional.steps().get(step);
+            if (copy.containsKey(name)) {
+                copy.put(name, keepMatched(copy.get(name), step + 1, whole));
+            }
+            return copy;
+        }
+        return value;
+    }
+
+    /** Whether a top-level field stays as it is. */
+    public boolean keeps(String field) {
+        Rule rule = root.children.get(field);
+        return inclusion
+                ? rule != null && rule.children.isEmpty() && rule.change == null && rule.expression == null
+                : rule == null;
     }
 
     private Document apply(Rule rules, Document source, Document whole) {

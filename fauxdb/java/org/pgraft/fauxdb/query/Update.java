@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.query;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -37,15 +38,16 @@ public final class Update implements UnaryOperator<Document> {
             document.forEach((operator, fields) -> modifiers.addAll(Modifier.parse(operator, fields, variables)));
         }
         // MongoDB adds new fields in the order of their names.
-        modifiers.sort(Comparator.comparing(Modifier::path, BY_STEPS));
+        modifiers.sort(Comparator.comparing(Modifier::destination, BY_STEPS));
         List<Path> paths = new ArrayList<>();
         for (Modifier modifier : modifiers) {
             paths.add(modifier.path());
             if (modifier.operator().equals("$rename")) {
-                paths.add(Modifier.path((String) modifier.operand()));
+                paths.add(modifier.destination());
             }
         }
         checkConflicts(paths, Code.ConflictingUpdateOperators);
+        checkArrayUpdates(paths);
         positions = new Positions(filter, arrayFilters, paths, variables);
     }
 
@@ -55,6 +57,20 @@ public final class Update implements UnaryOperator<Document> {
             if (paths.get(i).startsWith(paths.get(i - 1))) {
                 throw code.error("Updating the path '" + paths.get(i) + "' would create a conflict at '"
                         + paths.get(i - 1) + "'");
+            }
+        }
+    }
+
+    /** An update cannot reach into the same array both with {@code $[]} and with a position or a name. */
+    private static void checkArrayUpdates(List<Path> paths) {
+        Map<Path, Boolean> usesBrackets = new HashMap<>();
+        for (Path path : paths) {
+            for (int i = 1; i < path.steps().size(); i++) {
+                boolean brackets = path.steps().get(i).startsWith("$[");
+                if (usesBrackets.computeIfAbsent(path.prefix(i), parent -> brackets) != brackets) {
+                    throw Code.ConflictingUpdateOperators.error(
+                            "Updating the path '" + path + "' would create a conflict at '" + path.prefix(i) + "'");
+                }
             }
         }
     }
@@ -103,8 +119,9 @@ public final class Update implements UnaryOperator<Document> {
         }
         List<Map.Entry<Path, Modifier>> changes = new ArrayList<>();
         for (Modifier modifier : modifiers) {
+            List<Path> paths = positions.resolve(modifier.path(), old);
             if (inserting || !modifier.operator().equals("$setOnInsert")) {
-                positions.resolve(modifier.path(), old).forEach(path -> changes.add(Map.entry(path, modifier)));
+                paths.forEach(path -> changes.add(Map.entry(path, modifier)));
             }
         }
         checkConflicts(

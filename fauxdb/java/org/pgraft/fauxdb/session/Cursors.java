@@ -13,12 +13,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.config.Share;
 import org.pgraft.fauxdb.storage.Work;
 
 /**
- * The open cursors. They may hold half of all connections to PostgreSQL, and half of their user's. Beyond that, the
- * user's least recently used cursor moves its result to a file. Otherwise, clients that write while they read could
- * wait for each other forever.
+ * The open cursors. They may hold a {@link Share} of the connections to PostgreSQL. Beyond that, the user's least
+ * recently used cursor moves its result to a file. Otherwise, clients that write while they read could wait for each
+ * other forever.
  *
  * <p>Thread-safe. A cursor is locked while it is in use; other threads skip it then.
  */
@@ -35,8 +36,8 @@ public final class Cursors {
     public record Owner(String user, Work work, boolean inTransaction) {}
 
     public Cursors(int poolSize, int perUser) {
-        maxUserConnections = perUser / 2;
-        maxConnections = poolSize / 2;
+        maxUserConnections = Share.CURSORS.of(perUser);
+        maxConnections = Share.CURSORS.of(poolSize);
     }
 
     public int count() {

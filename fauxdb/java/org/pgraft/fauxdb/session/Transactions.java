@@ -10,7 +10,6 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.storage.Postgres;
-import org.pgraft.fauxdb.storage.Sql;
 import org.pgraft.fauxdb.storage.Work;
 
 /**
@@ -38,8 +37,10 @@ public final class Transactions {
     private final Map<String, Transaction> open = new ConcurrentHashMap<>();
     private final Postgres postgres;
     private final Cursors cursors;
+    private final TransactionLimit limit;
 
-    public Transactions(Postgres postgres, Cursors cursors) {
+    public Transactions(Postgres postgres, Cursors cursors, int poolSize, int perUser) {
+        limit = new TransactionLimit(poolSize, perUser);
         this.postgres = postgres;
         this.cursors = cursors;
     }
@@ -48,13 +49,24 @@ public final class Transactions {
         return open.size();
     }
 
+    /** Waits while too many transactions are open. */
     public void begin(WriteId id, String user) {
         supersede(id);
+        limit.acquire(user);
+        try {
+            connect(id, user);
+        } catch (RuntimeException | VirtualMachineError e) {
+            limit.release(user);
+            throw e;
+        }
+    }
+
+    private void connect(WriteId id, String user) {
         Work work = postgres.open(user);
         try {
             work.beginSnapshot();
             // As in MongoDB, a conflict is an error for the driver to retry, not a reason to wait.
-            work.execute(Sql.of("SET LOCAL lock_timeout = '50ms'"));
+            work.limitLockWait(Duration.ofMillis(50));
             if (open.putIfAbsent(id.session(), new Transaction(id, user, work)) != null) {
                 throw Code.TransactionTooOld.error(
                         "the session has already started transaction " + id.number() + " or a later one");
@@ -171,9 +183,12 @@ public final class Transactions {
         try {
             open.remove(transaction.id.session(), transaction);
             if (transaction.work != null) {
-                cursors.endTransaction(transaction.work);
-                transaction.work.close();
-                transaction.work = null;
+                try (Work work = transaction.work) {
+                    cursors.endTransaction(work);
+                } finally {
+                    transaction.work = null;
+                    limit.release(transaction.user);
+                }
             }
         } finally {
             transaction.lock.unlock();

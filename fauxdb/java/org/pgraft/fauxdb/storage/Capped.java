@@ -99,10 +99,10 @@ public final class Capped {
             return null;
         }
         return work.query(
-                        Sql.of(
+                        namespace.guard(Sql.of(
                                 "SELECT t::oid, coalesce(newest, (SELECT max(" + POSITION + ") FROM " + namespace.sql()
                                         + ")), evicted FROM to_regclass(?) t LEFT JOIN fauxdb.capped ON collection = t",
-                                namespace.sql()),
+                                namespace.sql())),
                         row -> new State(row.getLong(1), row.getLong(2), row.getLong(3)))
                 .get(0);
     }

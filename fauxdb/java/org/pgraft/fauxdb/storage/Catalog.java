@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Json;
 import org.slf4j.LoggerFactory;
@@ -82,7 +83,7 @@ public final class Catalog {
                 : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()));
     }
 
-    /** Reads a definition without the cache; null if the collection does not exist. */
+    /** Reads a definition without the cache; null if the collection does not exist. Fails if it is not trusted. */
     static Definition load(Work work, Namespace namespace) {
         List<Table> tables = tables(
                 work,
@@ -99,9 +100,13 @@ public final class Catalog {
                                 + "{') ORDER BY c.oid",
                         tables.get(0).oid),
                 row -> parts.put(row.getString(1), Index.parse(comment(row.getString(2)))));
-        boolean recorded = work.exists(
-                "SELECT FROM pg_trigger WHERE tgrelid = ?::oid AND tgname = '$changes' AND tgenabled <> 'D'",
-                tables.get(0).oid);
+        boolean recorded = work.query(
+                        Sql.of(
+                                "SELECT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = t AND tgname = '$changes'"
+                                        + " AND tgenabled <> 'D'), fauxdb.require_trust(t) FROM oid(?) t",
+                                tables.get(0).oid),
+                        row -> row.getBoolean(1))
+                .get(0);
         return new Definition(namespace, tables.get(0).options, parts, recorded);
     }
 
@@ -112,13 +117,15 @@ public final class Catalog {
     /**
      * The collections for which the role has a privilege, by name.
      *
-     * @param database null for all
+     * @param database null for all whose owners the role trusts
      */
     public static List<Table> list(Work work, String database) {
         return tables(
                 work,
                 Sql.concat(
-                        database == null ? "" : Sql.of(" AND n.nspname = ?::name", database),
+                        database == null
+                                ? " AND fauxdb.trusts(n.nspowner)"
+                                : Sql.of(" AND n.nspname = ?::name", database),
                         " AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE') ORDER BY 1, 2"));
     }
 
@@ -154,11 +161,13 @@ public final class Catalog {
                         row -> {
                             try {
                                 Fields comment = new Fields("the comment of a table", comment(row.getString(3)));
+                                Namespace namespace =
+                                        new Namespace(row.getString(1), comment.string("name", row.getString(2)));
+                                if (!namespace.table().equals(row.getString(2))) {
+                                    throw Code.InvalidNamespace.error("its comment has the name of another collection");
+                                }
                                 return new Table(
-                                        new Namespace(row.getString(1), comment.string("name", row.getString(2))),
-                                        comment.document("options"),
-                                        row.getString(4),
-                                        row.getLong(5));
+                                        namespace, comment.document("options"), row.getString(4), row.getLong(5));
                             } catch (MongoServerError e) {
                                 LoggerFactory.getLogger(Catalog.class)
                                         .warn(

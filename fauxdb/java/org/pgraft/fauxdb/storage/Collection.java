@@ -58,6 +58,14 @@ public final class Collection {
         return definition;
     }
 
+    private Sql guard(Sql statement) {
+        return definition.namespace().guard(statement);
+    }
+
+    private <T> List<T> query(Sql sql, Work.Reader<T> reader) {
+        return work.query(guard(sql), reader);
+    }
+
     private static Row row(ResultSet row) throws SQLException {
         Map<String, Object> metadata = row.getMetaData().getColumnCount() < 5
                 ? Map.of()
@@ -77,22 +85,51 @@ public final class Collection {
             return known.stream();
         }
         QuerySql select = QuerySql.of(definition, query);
-        boolean exact = select.isExact();
-        long skip = exact ? query.skip() : 0;
-        long limit = exact ? query.limit() : Query.NO_LIMIT;
-        Selection needed = exact ? selection : Selection.ALL;
-        List<Row> first = work.query(
-                select.rows(Columns.of(needed, limit == 1), skip, Math.min(limit, SMALL_RESULT + 1)), Collection::row);
-        Stream<Row> rows = first.stream();
-        if (first.size() > SMALL_RESULT || first.stream().anyMatch(row -> row.bson() == null)) {
-            // Start again, so that all rows are from one snapshot.
-            rows = stream(select.rows(Columns.of(needed, false), skip, limit), query.filter());
+        if (!select.isExact()) {
+            List<Row> page = firstPage(select, query);
+            return page != null
+                    ? page.stream()
+                    : matching(
+                            stream(select.rows(Columns.of(Selection.ALL, false), 0, Query.NO_LIMIT), query.filter()),
+                            query);
         }
-        return exact
-                ? rows
-                : rows.filter(row -> query.filter().matches(row.annotated()))
-                        .skip(query.skip())
-                        .limit(query.limit());
+        List<Row> first = query(
+                select.rows(
+                        Columns.of(selection, query.limit() == 1),
+                        query.skip(),
+                        Math.min(query.limit(), SMALL_RESULT + 1)),
+                Collection::row);
+        // Otherwise start again, so that all rows are from one snapshot.
+        return first.size() <= SMALL_RESULT && areComplete(first)
+                ? first.stream()
+                : stream(select.rows(Columns.of(selection, false), query.skip(), query.limit()), query.filter());
+    }
+
+    private static boolean areComplete(List<Row> rows) {
+        return rows.stream().allMatch(row -> row.bson() != null);
+    }
+
+    private static Stream<Row> matching(Stream<Row> rows, Query query) {
+        return rows.filter(row -> query.filter().matches(row.annotated()))
+                .skip(query.skip())
+                .limit(query.limit());
+    }
+
+    /** How many rows to try for a query that is not exact. Usually, most of them match. */
+    private static long firstRows(Query query) {
+        long wanted = Math.min(query.skip(), SMALL_RESULT) + Math.min(query.limit(), SMALL_RESULT);
+        return Math.min(2 * wanted + 10, SMALL_RESULT + 1);
+    }
+
+    /** The result of a query that is not exact, if its first rows are enough; otherwise null. */
+    private List<Row> firstPage(QuerySql select, Query query) {
+        List<Row> first = query(select.rows(Columns.of(Selection.ALL, false), 0, firstRows(query)), Collection::row);
+        boolean all = first.size() < firstRows(query);
+        if (!areComplete(first) || (!all && query.limit() > first.size())) {
+            return null;
+        }
+        List<Row> page = matching(first.stream(), query).toList();
+        return all || page.size() == query.limit() ? page : null;
     }
 
     /**
@@ -104,7 +141,7 @@ public final class Collection {
     public boolean readAhead(Path field, List<Object> values) {
         boolean possible = ReadAhead.isPossible(definition, field);
         if (possible && !values.isEmpty()) {
-            work.keep(ReadAhead.read(work, definition.namespace(), field, values));
+            work.keep(ReadAhead.read(work, definition, field, values));
         }
         return possible;
     }
@@ -129,15 +166,14 @@ public final class Collection {
     }
 
     private Stream<Row> stream(Sql sql, Filter filter) {
-        return work.stream(sql, Collection::row)
+        return work.stream(guard(sql), Collection::row)
                 .map(row -> row.bson() != null ? row : reread(row, filter, ""))
                 .filter(Objects::nonNull);
     }
 
     /** The current version of a row; null if it was deleted or no longer matches. */
     private Row reread(Row row, Filter filter, String locking) {
-        return work
-                .query(
+        return query(
                         Sql.concat(
                                 "SELECT " + Columns.WHOLE.text().replace("version", "xmin"),
                                 Search.metadataColumn(definition, filter, row),
@@ -152,7 +188,7 @@ public final class Collection {
     public long count(Query query) {
         QuerySql select = QuerySql.of(definition, query);
         if (select.isExact()) {
-            return work.query(select.count(), row -> row.getLong(1)).get(0);
+            return query(select.count(), row -> row.getLong(1)).get(0);
         }
         try (Stream<Row> rows = find(query)) {
             return rows.count();
@@ -161,7 +197,7 @@ public final class Collection {
 
     /** The number of documents, and their bytes. A document that SQL has changed counts with the length of its JSON. */
     public long[] measure() {
-        return work.query(
+        return query(
                         Sql.of("SELECT count(*), sum(coalesce(octet_length(bson), octet_length(doc::text))) FROM "
                                 + table),
                         row -> new long[] {row.getLong(1), row.getLong(2)})
@@ -173,8 +209,11 @@ public final class Collection {
         QuerySql select = QuerySql.of(definition, query);
         Sql sql = select.isExact()
                 ? select.rows(Columns.of(selection, true), query.skip(), query.limit())
-                : select.rows(Columns.WHOLE, 0, Query.NO_LIMIT);
-        Plan plan = Plan.of(work, sql, analyze);
+                : select.rows(
+                        Columns.WHOLE,
+                        0,
+                        analyze && firstPage(select, query) != null ? firstRows(query) : Query.NO_LIMIT);
+        Plan plan = Plan.of(work, guard(sql), analyze);
         Document result = new Document("stage", "COLLSCAN");
         result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
         for (String line : plan.lines()) {
@@ -238,6 +277,7 @@ public final class Collection {
         Document document = Bson.decode(bson);
         new Collection(null, definition).prepare(document, bson);
         GeoIndex.all(definition).forEach(geo -> geo.checkPoints(document));
+        definition.indexes().forEach(index -> index.checkEntry(document));
     }
 
     private void validate(Document document) {
@@ -261,16 +301,16 @@ public final class Collection {
                     Sql.of(insert + "VALUES (?::jsonb, ?)", documents.get(0).json, documents.get(0).bson),
                     documents.get(0));
         } else {
-            work.write(Sql.of(
+            work.write(guard(Sql.of(
                     insert + "SELECT unnest(?::text[])::jsonb, unnest(?::bytea[])",
                     documents.stream().map(Prepared::json).toArray(String[]::new),
-                    documents.stream().map(Prepared::bson).toArray(byte[][]::new)));
+                    documents.stream().map(Prepared::bson).toArray(byte[][]::new))));
         }
     }
 
     private boolean write(Sql sql, Prepared document) {
         try {
-            return work.write(sql);
+            return work.write(guard(sql));
         } catch (SqlFailure e) {
             String name = e.violatedIndex();
             Index index = name == null ? null : definition.owner(name);
@@ -310,7 +350,7 @@ public final class Collection {
                     ? Difference.between(before, after)
                     : null;
             if (next == null
-                    ? work.write(Sql.concat("DELETE FROM ", table, same))
+                    ? work.write(guard(Sql.concat("DELETE FROM ", table, same)))
                     : write(Sql.concat(update(next, difference), same), next)) {
                 return new Change(before, after);
             }
@@ -365,7 +405,7 @@ public final class Collection {
     public long deleteAll(Filter filter) {
         FilterSql.Condition condition = new FilterSql(Map.of(), definition).translate(filter);
         if (condition.exact()) {
-            return work.execute(Sql.concat("DELETE FROM ", table, " WHERE ", condition.sql()));
+            return work.execute(guard(Sql.concat("DELETE FROM ", table, " WHERE ", condition.sql())));
         }
         try (Stream<Row> rows = find(Query.of(filter))) {
             return rows.filter(row -> modify(row, filter, document -> null) != null)

@@ -21,7 +21,9 @@ record Connector(Settings settings) {
     private static final String OPTIONS =
             "-c plan_cache_mode=force_generic_plan -c enable_seqscan=off -c jit=off -c search_path=pg_catalog,pg_temp"
                     + " -c default_transaction_isolation=read\\ committed -c role=none"
-                    + " -c standard_conforming_strings=on -c array_nulls=on";
+                    + " -c standard_conforming_strings=on -c array_nulls=on -c random_page_cost=1.1"
+                    // Select relies on the order of the branches of a UNION ALL.
+                    + " -c enable_parallel_append=off";
 
     /**
      * A write concern relies on commits that wait for the disk and for the synchronous standbys. pgraft enforces the

@@ -5,10 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Collation;
 import org.pgraft.fauxdb.query.Path;
+import org.pgraft.fauxdb.query.Sort;
 
 /**
  * What the catalog says about a collection.
@@ -69,11 +71,13 @@ public record Definition(Namespace namespace, Document options, Map<String, Inde
         return indexes;
     }
 
+    /** The fields of all indexes, with repetitions. */
+    Stream<Path> indexedPaths() {
+        return parts.values().stream().flatMap(index -> index.keys().stream()).map(Sort.Key::path);
+    }
+
     boolean isIndexed(Path path) {
-        return !path.equals(Path.ID)
-                && parts.values().stream()
-                        .anyMatch(index ->
-                                index.keys().stream().anyMatch(key -> key.path().equals(path)));
+        return !path.equals(Path.ID) && indexedPaths().anyMatch(path::equals);
     }
 
     /** Whether the field is the first one of such an index. */
@@ -96,7 +100,7 @@ public record Definition(Namespace namespace, Document options, Map<String, Inde
                 .orElse(null);
     }
 
-    /** False for the indexes of earlier versions, which lack {@link FieldSql#lexemes}. */
+    /** False for the indexes of earlier versions, which have no {@link FieldSql#lexemes}, or other ones. */
     boolean findsRangesInArrays(Path path) {
         return parts.entrySet().stream()
                 .anyMatch(part -> part.getKey().contains(Index.ARRAY_PART)

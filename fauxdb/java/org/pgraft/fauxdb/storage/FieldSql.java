@@ -18,6 +18,12 @@ record FieldSql(Path path) {
         ANY
     }
 
+    /**
+     * The last column of a B-tree, which decides the ties. The collation has the order of the primary key, but another
+     * name. Otherwise, PostgreSQL could scan the whole primary key for this order instead of using the filter's index.
+     */
+    static final String LAST_COLUMN = "key COLLATE \"POSIX\"";
+
     boolean isId() {
         return path.equals(Path.ID);
     }

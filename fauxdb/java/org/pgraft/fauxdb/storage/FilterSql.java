@@ -62,10 +62,8 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                             () -> Sql.of(field.value() + " IS NOT NULL"),
                             () -> Sql.of(field.countInArrays() + " > 0")),
                     true);
-        } else if (filter instanceof Filter.Matches matches) {
-            return prefix(matches);
-        } else if (filter instanceof Filter.ElemMatch match) {
-            return elemMatch(match);
+        } else if (filter instanceof Filter.Between between) {
+            return new Condition(between(between), false);
         } else if (filter instanceof Filter.Collated collated && collection != null) {
             return collated(collated);
         } else if (filter instanceof Filter.Beyond beyond && isOrdered(beyond.bound())) {
@@ -217,7 +215,7 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     }
 
     /** Whether other keys compare with the key of this value as their values do. */
-    private static boolean isOrdered(Object value) {
+    static boolean isOrdered(Object value) {
         return !List.of(Rank.MIN_KEY, Rank.DOCUMENT, Rank.ARRAY, Rank.REGEX, Rank.MAX_KEY)
                         .contains(Values.rank(value))
                 && !Keys.isLong(Keys.of(value));
@@ -227,66 +225,40 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         if (!isOrdered(range.bound())) {
             return UNKNOWN;
         }
-        Rank rank = Values.rank(range.bound());
-        String key = Keys.of(range.bound());
-        // NaN is comparable only with itself.
-        String first = Values.isNaN(range.bound())
-                ? key
-                : rank == Rank.NUMBER ? Keys.of(Double.NEGATIVE_INFINITY) : Keys.first(rank.ordinal());
-        String end = Values.isNaN(range.bound()) ? key + Keys.NEXT : Keys.first(rank.ordinal() + 1);
-        String border = range.greater() == range.inclusive() ? key : key + Keys.NEXT;
-        return new Condition(
-                between(new FieldSql(range.path()), range.greater() ? border : first, range.greater() ? end : border),
-                true);
+        KeyRange keys = KeyRange.of(range);
+        return new Condition(between(new FieldSql(range.path()), keys.low(), keys.high()), true);
+    }
+
+    /** If the field of an element is an array, two of its values can each satisfy one bound. It has the key + then. */
+    private Sql between(Filter.Between range) {
+        FieldSql field = new FieldSql(range.path());
+        String low = KeyRange.of(range.low()).low();
+        String high = KeyRange.of(range.high()).high();
+        if (!range.inField()) {
+            return between(field, low, high);
+        }
+        return byShape(
+                field,
+                () -> Sql.of("false"),
+                () -> withLexemes(
+                        field,
+                        Sql.concat("(", anyBetween(field, low, high), " OR '+' = ANY (", field.keys(), "))"),
+                        () -> KeyPrefixes.between(low, high) + "|'+'"));
     }
 
     private Sql between(FieldSql field, String low, String high) {
-        return byShape(field, () -> plainBetween(field, low, high), () -> {
-            Sql exact =
-                    Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
-            return withLexemes(field, exact, () -> KeyPrefixes.between(low, high));
-        });
+        return byShape(
+                field,
+                () -> plainBetween(field, low, high),
+                () -> withLexemes(field, anyBetween(field, low, high), () -> KeyPrefixes.between(low, high)));
+    }
+
+    private Sql anyBetween(FieldSql field, String low, String high) {
+        return Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
     }
 
     private Sql plainBetween(FieldSql field, String low, String high) {
         return Sql.concat(
                 "(", field.key(), " >= ", key(field, low), " AND ", field.key(), " < ", key(field, high), ")");
-    }
-
-    private Condition prefix(Filter.Matches matches) {
-        String start = Keys.of(matches.regex().prefix());
-        if (matches.regex().prefix().isEmpty() || Keys.isLong(start)) {
-            return UNKNOWN;
-        }
-        FieldSql field = new FieldSql(matches.path());
-        String end = start.substring(0, start.length() - 1) + (char) (start.charAt(start.length() - 1) + 1);
-        return new Condition(
-                Sql.concat(
-                        "(",
-                        between(field, start, end),
-                        " OR ",
-                        in(field, Set.of(matches.regex().source())).sql,
-                        ")"),
-                false);
-    }
-
-    /** Each condition on an element is also true for some element of the array. */
-    private Condition elemMatch(Filter.ElemMatch match) {
-        List<Filter> implied = new ArrayList<>();
-        for (Filter part : match.element().conjuncts()) {
-            if (part instanceof Filter.Leaf leaf) {
-                Path path = new Path(Stream.concat(match.path().steps().stream(), leaf.path().steps().stream())
-                        .toList());
-                if (path.steps().stream().anyMatch(step -> step.matches("\\d+"))) {
-                    continue;
-                }
-                if (part instanceof Filter.In in && !in.values().contains(null)) {
-                    implied.add(new Filter.In(path, in.values()));
-                } else if (part instanceof Filter.Range range && Values.rank(range.bound()) != Rank.NULL) {
-                    implied.add(new Filter.Range(path, range.greater(), range.inclusive(), range.bound()));
-                }
-            }
-        }
-        return new Condition(all(implied).sql, false);
     }
 }

@@ -122,7 +122,7 @@ public final class History {
                         row -> row.getBoolean(1))
                 .get(0)) {
             throw Code.Unauthorized.error("a change stream on " + namespace
-                    + " needs the privilege SELECT, and a table without row security");
+                    + " needs the privilege SELECT, trust in its owners, and a table without row security");
         }
     }
 

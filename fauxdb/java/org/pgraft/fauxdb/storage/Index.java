@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.storage;
 
 import de.bwaldvogel.mongo.bson.Document;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,10 +33,11 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
 
     public static final Index ID = parse(new Document("key", new Document("_id", 1)).append("name", "_id_"));
 
-    static final String ARRAY_PART = "$items";
+    static final String ARRAY_PART = "$values";
     static final String COLLATED_PART = "$icu";
     static final String COLLATION_PREFIX = "fauxdb$";
     static final int MAX_FIELDS = 32;
+    private static final int MAX_ENTRY_BYTES = 2680;
 
     /** Checks the specification of a client. */
     public static Index parse(Document given) {
@@ -182,12 +184,40 @@ public record Index(Document specification, List<Sort.Key> keys, Filter partial)
         return !specification.containsKey("partialFilterExpression");
     }
 
+    boolean hasId() {
+        return keys.stream().anyMatch(key -> key.path().equals(Path.ID));
+    }
+
     boolean isSparse() {
         return specification.containsKey("sparse");
     }
 
     boolean isUnique() {
         return specification.containsKey("unique");
+    }
+
+    /** Fails if an entry for the document is too large for a B-tree, unless PostgreSQL can compress it enough. */
+    void checkEntry(Document document) {
+        if (isSearch() || !partial.matches(document)) {
+            return;
+        }
+        boolean wholeStrings = isUnique() && !collation().isSimple();
+        long bytes = isUnique() ? 0 : entryBytes(Keys.of(document.get("_id")));
+        for (Sort.Key key : keys) {
+            bytes += key.path().values(document).stream()
+                    .mapToInt(value -> entryBytes(wholeStrings && value instanceof String text ? text : Keys.of(value)))
+                    .max()
+                    .orElse(0);
+        }
+        if (bytes > MAX_ENTRY_BYTES) {
+            throw Code.KeyTooLong.error("the values for the index " + name() + " have more than " + MAX_ENTRY_BYTES
+                    + " bytes, which can be too long for PostgreSQL");
+        }
+    }
+
+    /** With the header and the padding of a column. */
+    private static int entryBytes(String value) {
+        return value.getBytes(StandardCharsets.UTF_8).length + 8;
     }
 
     /** The condition for the documents of a partial index. */

@@ -34,7 +34,11 @@ record IndexPart(String label, boolean unique, String columns, String condition)
         }
         // The B-tree has one key for null and for a missing field.
         if (index.isSparse()) {
-            parts.add(new IndexPart("$exists", false, "(key)", fields.get(0).value() + " IS NOT NULL" + andPartial));
+            parts.add(new IndexPart(
+                    "$exists",
+                    false,
+                    "(" + FieldSql.LAST_COLUMN + ")",
+                    fields.get(0).value() + " IS NOT NULL" + andPartial));
         }
         parts.addAll(trees(index, fields, namespace));
         return parts;
@@ -51,7 +55,8 @@ record IndexPart(String label, boolean unique, String columns, String condition)
         String plain = first.isId() || index.partial().conjuncts().isEmpty()
                 ? index.where()
                 : first.isPlain() + " AND " + index.where();
-        IndexPart tree = new IndexPart("$1", false, "(" + columns + ")", plain);
+        String last = index.hasId() || fields.size() == Index.MAX_FIELDS ? "" : ", " + FieldSql.LAST_COLUMN;
+        IndexPart tree = new IndexPart("$1", false, "(" + columns + last + ")", plain);
         boolean collated = !index.collation().isSimple();
         if (!index.isUnique()) {
             return List.of(tree);

@@ -140,7 +140,7 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
 
     /** Makes the index a multikey index, unless it is one. Writes to the collection wait meanwhile; reads do not. */
     void enable() {
-        work.execute(Sql.of("SELECT fauxdb.run_script(?::regclass, ?)", namespace.sql(), script()));
+        work.execute(namespace.guard(Sql.of("SELECT fauxdb.run_script(?::regclass, ?)", namespace.sql(), script())));
     }
 
     /** A block of PL/pgSQL, as a pattern for format(). Its argument is the collection, which can be renamed. */

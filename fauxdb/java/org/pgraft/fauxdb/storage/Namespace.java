@@ -63,6 +63,22 @@ public record Namespace(String database, String collection) {
         return Sql.identifier(database) + "." + Sql.identifier(table());
     }
 
+    /**
+     * Makes a statement on this table fail unless the user trusts its owners; see sql/trust.sql. An earlier check would
+     * not be enough: the name can meanwhile belong to another table, whose code already runs while PostgreSQL plans.
+     *
+     * <p>PostgreSQL checks the elements of an array constant when it parses a statement, after it has locked the table.
+     * It parses again whenever the table has changed. Otherwise the check costs nothing, because nothing reads it.
+     */
+    Sql guard(Sql statement) {
+        String table = sql();
+        String array = "{\"" + table.replace("\\", "\\\\").replace("\"", "\\\"") + "\"}";
+        return new Sql(
+                "WITH guard AS (SELECT " + Sql.literal(array) + "::fauxdb.trusted_table[] FROM " + table + ") "
+                        + statement.text(),
+                statement.parameters());
+    }
+
     @Override
     public String toString() {
         return database + "." + collection;

@@ -10,4 +10,9 @@ public record Query(Filter filter, Sort sort, long skip, long limit) {
     public static Query of(Filter filter) {
         return new Query(filter, Sort.NONE, 0, NO_LIMIT);
     }
+
+    /** The sum of the skip and the limit, or {@link #NO_LIMIT}. */
+    public long end() {
+        return skip + limit < 0 ? NO_LIMIT : skip + limit;
+    }
 }

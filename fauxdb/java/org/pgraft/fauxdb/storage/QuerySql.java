@@ -1,8 +1,12 @@
 package org.pgraft.fauxdb.storage;
 
+import org.pgraft.fauxdb.query.Filter;
+
 /** The statements for a query. */
 interface QuerySql {
-    static QuerySql of(Definition collection, Query query) {
+    static QuerySql of(Definition collection, Query given) {
+        Filter filter = new DerivedConditions(collection, given.sort()).addToQuery(given.filter());
+        Query query = new Query(filter, given.sort(), given.skip(), given.limit());
         return Search.isNeeded(collection, query) ? new Search(collection, query) : new Select(collection, query);
     }
 

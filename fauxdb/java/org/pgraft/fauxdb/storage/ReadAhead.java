@@ -3,36 +3,41 @@ package org.pgraft.fauxdb.storage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Selection;
 
 /**
  * The results of several queries for one document each, from one statement.
  *
- * @param rows by the key of the value that the field must have. Large documents are left out
+ * @param rows by the key of the value that the field must have. Large documents and those in arrays are left out
  */
 record ReadAhead(Namespace namespace, Path field, Map<String, List<Row>> rows) {
     static final ReadAhead NONE = new ReadAhead(null, null, Map.of());
 
-    /** Whether an index finds the document, and any match may be the first. */
+    /** Whether an index finds the first document. */
     static boolean isPossible(Definition collection, Path field) {
         return field.equals(Path.ID)
                 || (collection.startsIndex(field, Index::isComplete) && !Capped.isCapped(collection.options()));
     }
 
     /** @param values neither arrays nor documents */
-    static ReadAhead read(Work work, Namespace namespace, Path field, List<Object> values) {
+    static ReadAhead read(Work work, Definition collection, Path field, List<Object> values) {
+        Namespace namespace = collection.namespace();
         Map<String, List<Row>> rows = new HashMap<>();
-        values.forEach(value -> rows.put(Keys.of(value), List.of()));
-        Object keys = rows.keySet().toArray(String[]::new);
+        String[] keys = values.stream().map(Keys::of).distinct().toArray(String[]::new);
+        if (field.equals(Path.ID)) {
+            Stream.of(keys).forEach(key -> rows.put(key, List.of()));
+        }
         work.query(
-                Sql.concat(
+                namespace.guard(Sql.concat(
                         "SELECT ",
                         Columns.of(Selection.ALL, false),
-                        Sql.of(", wanted.value FROM unnest(?::text[]) wanted(value), LATERAL (", keys),
-                        matches(namespace, new FieldSql(field)),
-                        " LIMIT 1) AS found"),
+                        Sql.of(", wanted.value FROM unnest(?::text[]) wanted(value), LATERAL (", (Object) keys),
+                        matches(collection, new FieldSql(field)),
+                        " LIMIT 1) AS found")),
                 result -> {
                     Row row = Row.read(result, Map.of());
                     return row.bson() == null
@@ -42,14 +47,14 @@ record ReadAhead(Namespace namespace, Path field, Map<String, List<Row>> rows) {
         return new ReadAhead(namespace, field, rows);
     }
 
-    /** The two branches are those of {@link Select}. */
-    private static String matches(Namespace namespace, FieldSql field) {
-        String select = "SELECT key, xmin AS version, doc, bson FROM " + namespace.sql() + " AS documents WHERE ";
-        String plain = select + field.key() + " = wanted.value";
+    /** The first branch of {@link Select}. If it finds nothing, an array can still have the value. */
+    private static String matches(Definition collection, FieldSql field) {
+        String select = "SELECT key, xmin AS version, doc, bson FROM "
+                + collection.namespace().sql() + " AS documents WHERE " + field.key() + " = wanted.value";
+        Query example = Query.of(FilterParser.in(field.path(), List.of(0)));
         return field.isId()
-                ? plain
-                : plain + " AND " + field.isPlain() + " UNION ALL " + select + field.keys()
-                        + " && ARRAY[wanted.value] AND " + field.isArray();
+                ? select
+                : select + " AND " + field.isPlain() + new Select(collection, example).plainOrder();
     }
 
     /** The result of a query; null if it was not read. */

@@ -73,10 +73,16 @@ public final class Schema {
         return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     }
 
+    /** For a table that has just got this name. Its schema, or its default privileges, can involve another role. */
+    private void requireTrust() {
+        work.execute(Sql.of("SELECT fauxdb.require_trust(?::regclass)", namespace.sql()));
+    }
+
     public Definition create(Document options) {
         prepareName();
         if (options.containsKey("viewOn")) {
             work.run("CREATE TABLE " + namespace.sql() + " ()");
+            requireTrust();
             setOptions(options);
             return new Definition(namespace, options, Map.of(), false);
         }
@@ -86,6 +92,7 @@ public final class Schema {
                 + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
                 + " CONSTRAINT " + Sql.identifier(Namespace.truncate(namespace.table(), 44) + "$_id_$" + suffix())
                 + " PRIMARY KEY)");
+        requireTrust();
         work.run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
                 + " FOR EACH ROW WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION"
                 + " fauxdb.discard_bson()");
@@ -142,6 +149,7 @@ public final class Schema {
                 + Sql.identifier(namespace.database()));
         work.run("ALTER TABLE " + Sql.identifier(namespace.database()) + "." + between + " RENAME TO "
                 + Sql.identifier(namespace.table()));
+        requireTrust();
         setOptions(definition.options());
         if (moves) {
             uniqueIndexes(require()).forEach(Multikey::create);

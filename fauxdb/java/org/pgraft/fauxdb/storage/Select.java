@@ -1,16 +1,16 @@
 package org.pgraft.fauxdb.storage;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.storage.FieldSql.Shape;
@@ -22,15 +22,23 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * with an array in it. A query on such fields is a UNION ALL: one branch for the documents without arrays, which gets
  * its order from the B-tree, and one branch for each field. The branches are disjoint and complete whichever indexes
  * exist. So outdated knowledge about indexes can make a query slow, but not wrong.
+ *
+ * <p>Each branch has an order without ties; see {@link IndexOrder}. With a sort, the branches are merged. Otherwise one
+ * follows the other, and the later ones may not need to run.
  */
 final class Select implements QuerySql {
     private static final int MAX_SPLITS = 4;
+    private static final int MAX_SCANS = 32;
+    private static final int MAX_SCANS_TEXT = 100_000;
+    private static final int MAX_PAGE = 1000;
 
     private final Definition collection;
     private final Query query;
-    private final Set<Path> equal = new HashSet<>();
-    private final Set<Path> ranged = new HashSet<>();
-    private final OrderedElements elements;
+    private final Restrictions filter;
+
+    /** Null if no index has a useful order. */
+    private final IndexOrder order;
+
     private final List<Path> splits;
     private final boolean indexed;
     private final boolean choosesIndex;
@@ -39,43 +47,29 @@ final class Select implements QuerySql {
     Select(Definition collection, Query query) {
         this.collection = collection;
         this.query = query;
-        elements = OrderedElements.of(collection, query);
-        Set<Path> candidates = new LinkedHashSet<>(elements == null ? List.of() : elements.paths());
-        for (Filter part : query.filter().conjuncts()) {
-            if (part instanceof Filter.In || part instanceof Filter.Range || part instanceof Filter.Matches) {
-                candidates.add(((Filter.Leaf) part).path());
-                if (part instanceof Filter.In in) {
-                    equal.add(in.path());
-                } else if (!(part instanceof Filter.Matches matches)
-                        || !matches.regex().prefix().isEmpty()) {
-                    ranged.add(((Filter.Leaf) part).path());
-                }
-            } else if (part instanceof Filter.Not not && not.part() instanceof Filter.Exists missing) {
-                candidates.add(missing.path());
-            } else if (part instanceof Filter.Exists exists && collection.startsIndex(exists.path(), Index::isSparse)) {
-                candidates.add(exists.path());
-            } else if (part instanceof Filter.Collated collated) {
-                candidates.add(collated.path());
-            } else if (part instanceof Filter.Beyond beyond) {
-                candidates.add(beyond.path());
-            }
-        }
-        ranged.removeIf(path -> !collection.findsRangesInArrays(path));
-        boolean byId = equal.contains(Path.ID);
-        Set<Path> filtered = new HashSet<>();
-        Index.collectPaths(query.filter(), filtered);
-        query.sort().keys().forEach(key -> candidates.add(key.path()));
+        filter = Restrictions.of(collection, query.filter());
+        boolean byId = filter.values().containsKey(Path.ID);
+        order = byId ? null : IndexOrder.of(collection, filter, query.sort()).orElse(null);
         splits = byId
                 ? List.of()
-                : candidates.stream()
+                : Stream.of(
+                                query.sort().keys().stream().map(Sort.Key::path),
+                                order == null ? Stream.<Path>empty() : order.leading().stream(),
+                                filter.required().stream())
+                        .flatMap(Function.identity())
+                        .distinct()
                         .filter(collection::isIndexed)
                         .limit(MAX_SPLITS)
                         .toList();
-        indexed = !splits.isEmpty() || (!byId && filtered.stream().anyMatch(collection::hasIndexBelow));
-        choosesIndex = !byId && indexesCompete(filtered);
+        indexed = !splits.isEmpty() || (!byId && filter.mentioned().stream().anyMatch(collection::hasIndexBelow));
+        choosesIndex = !byId && indexesCompete();
         for (int branch = 0; branch <= splits.size(); branch++) {
-            conditions.add(condition(branch));
+            conditions.add(condition(branch, query.filter()));
         }
+    }
+
+    private boolean isPage() {
+        return query.skip() <= MAX_PAGE && query.limit() <= MAX_PAGE;
     }
 
     @Override
@@ -87,12 +81,13 @@ final class Select implements QuerySql {
      * Whether several indexes fit a part of the query, and none fits all of it. The best one then depends on the
      * values.
      */
-    private boolean indexesCompete(Set<Path> filtered) {
-        if (filtered.size() + query.sort().keys().size() < 2) {
+    private boolean indexesCompete() {
+        if (filter.mentioned().size() + query.sort().keys().size() < 2) {
             return false;
         }
         List<Path> used = Stream.concat(
-                        filtered.stream(), query.sort().keys().stream().limit(1).map(Sort.Key::path))
+                        filter.mentioned().stream(),
+                        query.sort().keys().stream().limit(1).map(Sort.Key::path))
                 .filter(path -> path.equals(Path.ID) || collection.isIndexed(path))
                 .distinct()
                 .toList();
@@ -114,72 +109,128 @@ final class Select implements QuerySql {
         return shapes;
     }
 
-    private FilterSql.Condition condition(int branch) {
-        FilterSql.Condition filter = new FilterSql(shapes(branch), collection, choosesIndex).translate(query.filter());
-        List<Sql> parts = new ArrayList<>(List.of(filter.sql()));
-        if (branch < splits.size() && !equal.contains(splits.get(branch)) && !ranged.contains(splits.get(branch))) {
+    private FilterSql.Condition condition(int branch, Filter wanted) {
+        FilterSql.Condition translated = new FilterSql(shapes(branch), collection, choosesIndex).translate(wanted);
+        List<Sql> parts = new ArrayList<>(List.of(translated.sql()));
+        if (branch < splits.size() && !filter.searchedInArrays().contains(splits.get(branch))) {
             parts.add(Sql.of(new FieldSql(splits.get(branch)).anyKey()));
         }
         for (int i = 0; i <= branch && i < splits.size(); i++) {
             parts.add(Sql.of(
                     i == branch ? new FieldSql(splits.get(i)).isArray() : new FieldSql(splits.get(i)).isPlain()));
         }
-        if (!indexed && !equal.contains(Path.ID)) {
-            query.filter().conjuncts().forEach(part -> Gaps.of(part, collection).ifPresent(parts::add));
+        if (!indexed && !filter.values().containsKey(Path.ID)) {
+            wanted.conjuncts().forEach(part -> Gaps.of(part, collection).ifPresent(parts::add));
         }
-        return new FilterSql.Condition(Sql.join(" AND ", parts), filter.exact());
+        return new FilterSql.Condition(Sql.join(" AND ", parts), translated.exact());
     }
 
-    /**
-     * The order. Unless an index gives one, _id is the last key: rows move when they are updated, and pages must be
-     * stable.
-     */
-    private List<Sort.Key> order() {
+    /** The sort, and the fields that decide its ties. */
+    private List<Sort.Key> keys() {
         List<Sort.Key> keys = new ArrayList<>(query.sort().keys());
-        boolean sortedByIndex = keys.isEmpty() ? indexed : keys.stream().allMatch(key -> splits.contains(key.path()));
-        if (!sortedByIndex && keys.stream().noneMatch(key -> key.path().equals(Path.ID))) {
-            keys.add(new Sort.Key(Path.ID, false));
+        if (keys.stream().noneMatch(key -> key.path().equals(Path.ID))) {
+            keys.addAll(order == null ? List.of(new Sort.Key(Path.ID, false)) : order.ties());
         }
         return keys;
     }
 
+    private String column(int position, Sort.Key key, int branch) {
+        FieldSql field = new FieldSql(key.path());
+        boolean sorts = position < query.sort().keys().size();
+        if (field.isId()) {
+            boolean primaryKey =
+                    order == null ? sorts || !indexed : order.index().hasId();
+            return primaryKey ? field.key() : FieldSql.LAST_COLUMN;
+        }
+        return sorts
+                ? field.sortKey(shapes(branch).getOrDefault(key.path(), Shape.ANY), key.descending())
+                : field.key();
+    }
+
+    /** The ORDER BY of the branch without arrays, for a table with the same columns. */
+    String plainOrder() {
+        List<Sort.Key> keys = keys();
+        return orderBy(keys, i -> column(i, keys.get(i), splits.size()));
+    }
+
+    private static String orderBy(List<Sort.Key> keys, Function<Integer, String> column) {
+        return IntStream.range(0, keys.size())
+                .mapToObj(i -> column.apply(i) + (keys.get(i).descending() ? " DESC" : ""))
+                .collect(Collectors.joining(", ", " ORDER BY ", ""));
+    }
+
+    /**
+     * Splits the branch without arrays, so that each part is one range of the B-tree, and has its order. Without a
+     * sort, the parts are not merged, so they must not depend on the limit.
+     */
+    private List<Sql> plainScans() {
+        Sql whole = conditions.get(splits.size()).sql();
+        FilterSql translator = new FilterSql(shapes(splits.size()), collection, choosesIndex);
+        List<Filter> common = new ArrayList<>();
+        List<Sql> scans = List.of(Sql.of(""));
+        int most = Math.min(MAX_SCANS, MAX_SCANS_TEXT / whole.text().length());
+        for (Filter part : query.filter().conjuncts()) {
+            List<Filter> choices = choices(part);
+            if (choices.size() < 2 || scans.size() * choices.size() > most) {
+                common.add(part);
+            } else {
+                scans = scans.stream()
+                        .flatMap(earlier -> choices.stream()
+                                .map(choice -> Sql.concat(
+                                        earlier, translator.translate(choice).sql(), " AND ")))
+                        .toList();
+            }
+        }
+        Sql rest = scans.size() == 1
+                ? whole
+                : condition(splits.size(), new Filter.And(common)).sql();
+        return scans.stream().map(scan -> Sql.concat(scan, rest)).toList();
+    }
+
+    /** Conditions that exclude each other, and together cover this one; empty if they would not help. */
+    private List<Filter> choices(Filter part) {
+        if (order == null || !(part instanceof Filter.Leaf leaf) || !splits.contains(leaf.path())) {
+            return List.of();
+        } else if (part instanceof Filter.Matches matches) {
+            return DerivedConditions.ranges(matches);
+        }
+        return part instanceof Filter.In in
+                        && order.sorted() > 0
+                        && order.leading().contains(in.path())
+                        && isPage()
+                        && in.values().size() <= MAX_SCANS
+                        && in.values().stream().allMatch(FilterSql::isOrdered)
+                ? in.values().stream()
+                        .map(value -> FilterParser.in(in.path(), Collections.singletonList(value)))
+                        .toList()
+                : List.of();
+    }
+
     @Override
     public Sql rows(Sql columns, long skip, long limit) {
-        List<Sort.Key> order = order();
-        String orderBy = order.isEmpty()
-                ? ""
-                : IntStream.range(0, order.size())
-                        .mapToObj(i -> "s" + i + (order.get(i).descending() ? " DESC" : ""))
-                        .collect(Collectors.joining(", ", " ORDER BY ", ""));
+        List<Sort.Key> keys = keys();
+        String orderBy = orderBy(keys, i -> "s" + i);
         List<Sql> branches = new ArrayList<>();
         for (int branch = splits.size(); branch >= 0; branch--) {
-            StringBuilder keys = new StringBuilder();
-            for (int i = 0; i < order.size(); i++) {
-                Sort.Key key = order.get(i);
-                keys.append(", ")
-                        .append(new FieldSql(key.path())
-                                .sortKey(shapes(branch).getOrDefault(key.path(), Shape.ANY), key.descending()))
+            StringBuilder text = new StringBuilder("SELECT key, xmin AS version, doc, bson");
+            for (int i = 0; i < keys.size(); i++) {
+                text.append(", ")
+                        .append(column(i, keys.get(i), branch))
                         .append(" AS s")
                         .append(i);
             }
-            Sql select = Sql.concat(
-                    "SELECT key, xmin AS version, doc, bson",
-                    keys,
-                    " FROM " + collection.namespace().sql() + " WHERE ");
+            Sql select = Sql.of(text + " FROM " + collection.namespace().sql() + " WHERE ");
             Sql condition = conditions.get(branch).sql();
-            if (elements != null
-                    && branch < splits.size()
-                    && splits.subList(0, branch + 1).equals(elements.paths())
-                    && OrderedElements.isPage(skip, limit)) {
+            OrderedElements elements = isPage() && limit != Query.NO_LIMIT && branch < splits.size()
+                    ? OrderedElements.of(order, filter, query, splits.get(branch), splits.subList(0, branch))
+                    : null;
+            if (elements != null) {
                 branches.add(elements.branch(
                         select, condition, orderBy, skip + limit, new FilterSql(shapes(branch), collection)));
             } else {
-                branches.add(Sql.concat(
-                        "(",
-                        select,
-                        condition,
-                        splits.isEmpty() || orderBy.isEmpty() ? "" : Sql.concat(orderBy, limit(skip, limit)),
-                        ")"));
+                for (Sql scan : branch == splits.size() ? plainScans() : List.of(condition)) {
+                    branches.add(Sql.concat("(", select, scan, orderBy, limit(skip, limit), ")"));
+                }
             }
         }
         return Sql.concat(
@@ -188,7 +239,7 @@ final class Select implements QuerySql {
                 " FROM (",
                 Sql.join(" UNION ALL ", branches),
                 ") AS found",
-                orderBy,
+                query.sort().keys().isEmpty() ? "" : orderBy,
                 limit(0, limit),
                 skip == 0 ? "" : Sql.of(" OFFSET ?", skip));
     }

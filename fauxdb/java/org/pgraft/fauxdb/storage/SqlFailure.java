@@ -61,8 +61,14 @@ public final class SqlFailure extends RuntimeException {
         return state.startsWith("28") || state.equals("42501") || state.equals("08004");
     }
 
-    public boolean isLockTimeout() {
-        return state.equals("55P03");
+    /** Whether the statement has given up its wait for a lock, also in a deadlock. */
+    public boolean isBlocked() {
+        return state.equals("55P03") || state.equals("40P01");
+    }
+
+    /** Whether a time limit or a request has canceled the statement. */
+    public boolean isCanceled() {
+        return state.equals("57014");
     }
 
     /** Whether the document is the cause, so that the other documents of a batch can still be written. */

@@ -44,12 +44,14 @@ record Subset(Work work, Definition collection) {
         List<String> keys = size > MAX_SAMPLE
                 ? List.of()
                 : work.query(
-                        Sql.of(
-                                "SELECT key FROM " + table + " TABLESAMPLE SYSTEM (" + PERCENT
-                                        + ") ORDER BY random() LIMIT ?",
-                                size + 20,
-                                table,
-                                size),
+                        collection
+                                .namespace()
+                                .guard(Sql.of(
+                                        "SELECT key FROM " + table + " TABLESAMPLE SYSTEM (" + PERCENT
+                                                + ") ORDER BY random() LIMIT ?",
+                                        size + 20,
+                                        table,
+                                        size)),
                         row -> row.getString(1));
         return keys.size() < size ? null : Sql.of("key = ANY (?::text[])", (Object) keys.toArray(String[]::new));
     }

@@ -5,6 +5,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +51,7 @@ public final class Work implements AutoCloseable {
     private boolean deferring;
     private Sql deferred;
     private Long deadline;
+    private Duration lockWait;
 
     Work(Connection connection, String user, Runnable release) {
         this.connection = connection;
@@ -84,7 +86,12 @@ public final class Work implements AutoCloseable {
 
     /** Sets the time that is left from now, in milliseconds; 0 for no limit. */
     public void limitTime(long millis) {
-        deadline = millis == 0 ? null : System.nanoTime() + millis * 1_000_000;
+        limitTime(millis, System.nanoTime());
+    }
+
+    /** The same from an earlier value of {@link System#nanoTime}. */
+    public void limitTime(long millis, long startNanos) {
+        deadline = millis == 0 ? null : startNanos + millis * 1_000_000;
     }
 
     /** The milliseconds that are left; 0 without a limit. Fails with MaxTimeMSExpired if there are none. */
@@ -94,6 +101,15 @@ public final class Work implements AutoCloseable {
             throw Code.MaxTimeMSExpired.error("operation exceeded time limit");
         }
         return left;
+    }
+
+    /** Limits each wait for a lock in the open transaction, or else in the deferred write. */
+    public void limitLockWait(Duration limit) {
+        if (inTransaction) {
+            run("SET LOCAL lock_timeout = " + limit.toMillis());
+        } else {
+            lockWait = limit;
+        }
     }
 
     private PreparedStatement prepare(Sql sql) throws SQLException {
@@ -302,13 +318,11 @@ public final class Work implements AutoCloseable {
         deadline = null;
         Sql write = takeDeferred();
         boolean written = true;
-        if (write != null && record != null) {
-            written = !query(
-                            Sql.concat("WITH w AS (", write, " RETURNING 1) SELECT ", record, " FROM w LIMIT 1"),
-                            row -> true)
-                    .isEmpty();
-        } else if (write != null) {
-            written = execute(write) > 0;
+        if (write != null) {
+            written = writeAtOnce(
+                    record == null
+                            ? write
+                            : Sql.concat("WITH w AS (", write, " RETURNING 1) SELECT ", record, " FROM w LIMIT 1"));
         } else if (record != null) {
             execute(Sql.concat("SELECT ", record, inTransaction ? "; COMMIT" : ""));
         }
@@ -317,6 +331,20 @@ public final class Work implements AutoCloseable {
             setTransaction(false);
         }
         return written;
+    }
+
+    /** Sends the limit for locks and a statement in one message. Returns whether it has changed or returned a row. */
+    private boolean writeAtOnce(Sql write) {
+        String limit = lockWait == null ? "0" : Long.toString(lockWait.toMillis());
+        Sql both = Sql.concat(Sql.of("SELECT set_config('lock_timeout', ?, true); ", limit), write);
+        return call(() -> {
+            try (PreparedStatement statement = prepare(both)) {
+                statement.execute();
+                return statement.getMoreResults()
+                        ? statement.getResultSet().next()
+                        : statement.getLargeUpdateCount() > 0;
+            }
+        });
     }
 
     public void rollback() {

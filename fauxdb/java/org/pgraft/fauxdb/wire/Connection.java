@@ -168,22 +168,33 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void schedule(Message complete, Request request, int responseTo) {
         Executor workers = server.executor(client, server.dispatcher.lane(client, request));
-        Task task = new Task(
+        server.activity.count(request);
+        Task task = task(complete, request, responseTo);
+        if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, workers)) {
+            workers.execute(() -> task.run(server.dispatcher));
+        }
+    }
+
+    private Task task(Message complete, Request request, int responseTo) {
+        return new Task(
                 client,
                 request,
                 () -> complete.expectsReply() && !context.channel().isActive(),
                 server.activity.track(request, command -> execute(complete, request, responseTo, command)));
-        if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, workers)) {
-            workers.execute(() -> task.run(server.dispatcher));
-        }
     }
 
     private void execute(Message complete, Request request, int responseTo, Supplier<Result> command) {
         byte[] encoded = null;
         Request next = null;
         CompletableFuture<Document> concern = null;
+        boolean repeated = false;
         try {
             Result result = command.get();
+            if (result.retry() != null) {
+                Task task = task(complete, request, responseTo);
+                server.executor(client, Lane.WAITS_FOR_LOCK).execute(() -> task.run(result.retry()));
+                repeated = true;
+            }
             Document reply = result.reply();
             concern = result.concern();
             encoded = reply == null ? null : Bson.encode(reply);
@@ -203,11 +214,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
             byte[] reply = encoded;
             Request following = next;
             CompletableFuture<Document> pending = concern;
-            context.executor()
-                    .execute(
-                            pending == null
-                                    ? () -> send(complete, responseTo, reply, following)
-                                    : () -> hold(complete.withoutSections(), reply, pending));
+            if (!repeated) {
+                context.executor()
+                        .execute(
+                                pending == null
+                                        ? () -> send(complete, responseTo, reply, following)
+                                        : () -> hold(complete.withoutSections(), reply, pending));
+            }
         }
     }
 

@@ -14,7 +14,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.File;
 import java.io.IOException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -28,14 +27,17 @@ import org.pgraft.fauxdb.command.Dispatcher;
 import org.pgraft.fauxdb.command.GroupQueues;
 import org.pgraft.fauxdb.command.Services;
 import org.pgraft.fauxdb.config.Settings;
+import org.pgraft.fauxdb.config.Share;
 import org.pgraft.fauxdb.replica.Hello;
 
 /**
- * Accepts clients. Event loops do the network I/O and never block. Each user has two pools of workers, each as large as
- * that user's limit for connections. Their queues are bounded by max_connections, because a client has one command at a
- * time.
+ * Accepts clients. Event loops do the network I/O and never block. Each user has a pool of workers for each
+ * {@link Dispatcher.Lane}. Their queues are bounded by max_connections, because a client has one command at a time.
  */
 public final class Server {
+    /** @param user null without a login */
+    private record Workers(String user, Dispatcher.Lane lane) {}
+
     final Dispatcher dispatcher;
     final GroupQueues groups;
     final Activity activity;
@@ -48,8 +50,7 @@ public final class Server {
 
     private final Settings settings;
     private final SslContext tls;
-    private final Map<String, Executor> starting = new ConcurrentHashMap<>();
-    private final Map<String, Executor> continuing = new ConcurrentHashMap<>();
+    private final Map<Workers, Executor> workers = new ConcurrentHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
@@ -65,21 +66,19 @@ public final class Server {
         activity = services.activity();
     }
 
-    private Executor workers(String name) {
-        int count = settings.maxUserConnections();
+    private Executor threads(Dispatcher.Lane lane) {
+        int all = settings.maxUserConnections();
+        int count = lane == Dispatcher.Lane.WAITS_FOR_LOCK ? Share.WAITING_WRITES.of(all) : all;
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory(name));
+                count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory("command"));
         pool.allowCoreThreadTimeOut(true);
         return pool;
     }
 
     Executor executor(Client client, Dispatcher.Lane lane) {
-        String user = Objects.requireNonNullElse(client.user(), "");
-        return switch (lane) {
-            case IMMEDIATE -> Runnable::run;
-            case NEEDS_CONNECTION -> starting.computeIfAbsent(user, name -> workers("command"));
-            case HAS_CONNECTION -> continuing.computeIfAbsent(user, name -> workers("continue"));
-        };
+        return lane == Dispatcher.Lane.IMMEDIATE
+                ? Runnable::run
+                : workers.computeIfAbsent(new Workers(client.user(), lane), key -> threads(lane));
     }
 
     boolean allowsLargeMessages(Client client) {

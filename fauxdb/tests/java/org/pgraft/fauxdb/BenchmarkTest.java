@@ -39,6 +39,7 @@ import org.pgraft.fauxdb.harness.TestPostgres;
 @Tag("bench")
 final class BenchmarkTest {
     private static final int CLIENTS = 16;
+    private static final int COLLECTIONS = 8;
     private static final int SMALL = 10_000;
     private static final int BULK = 100_000;
     private static final int LARGE = Integer.getInteger("documents", 1_000_000);
@@ -51,6 +52,11 @@ final class BenchmarkTest {
         find: 'orders', filter: {'items.q': {$gte: 199990}}
         find: 'orders', filter: {tags: 'red'}, sort: {at: -1}, limit: 20
         find: 'orders', filter: {rare: {$exists: true}}
+        find: 'orders', filter: {items: {$elemMatch: {q: {$gte: 2000, $lt: 2010}}}}
+        find: 'orders', filter: {$expr: {$eq: ['$_id', {$toInt: '7'}]}}
+        find: 'orders', filter: {$or: [{n: {$lt: 9000}}, {n: 9000, _id: {$lt: 5}}]}, sort: {n: -1, _id: -1}, limit: 20
+        aggregate: 'orders', cursor: {}, pipeline: [\
+        {$lookup: {from: 'orders', localField: 'n', foreignField: '_id', as: 'same'}}, {$match: {_id: 7}}]
         distinct: 'orders', key: 'status'
         aggregate: 'orders', cursor: {}, pipeline: [{$sample: {size: 100}}]
         aggregate: 'orders', cursor: {batchSize: 5001}, pipeline: [{$limit: 5000}, \
@@ -131,11 +137,17 @@ final class BenchmarkTest {
                 .toList();
     }
 
-    private void compare(String name, Consumer<MongoCollection<Document>> operation) {
-        MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
-        MongoCollection<Document> ours = collection("items");
-        List<Result> results = inTurns(CLIENTS, 12, c -> operation.accept(theirs), c -> operation.accept(ours));
-        print(name, results.get(1), results.get(0));
+    /** Each operation chooses one of so many collections. */
+    private void compare(String name, int clients, int collections, Consumer<MongoCollection<Document>> operation) {
+        Function<MongoDatabase, IntConsumer> on = database -> {
+            List<MongoCollection<Document>> all = IntStream.range(0, collections)
+                    .mapToObj(number -> database.getCollection("items" + number))
+                    .toList();
+            return client -> operation.accept(all.get(any(collections)));
+        };
+        List<Result> results =
+                inTurns(clients, 6, on.apply(mongodb.database("bench")), on.apply(client.getDatabase("bench")));
+        print(name + ", clients: " + clients + ", collections: " + collections, results.get(1), results.get(0));
     }
 
     private static void print(String name, Result ours, Result theirs) {
@@ -175,14 +187,25 @@ final class BenchmarkTest {
 
     @Test
     void when_many_clients_work_then_the_cpu_times_are_printed() {
-        MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items");
-        theirs.createIndex(Indexes.ascending("n"));
-        insert(theirs, 0, SMALL);
-        insert(collection("items"), 0, SMALL);
+        for (int number = 0; number < COLLECTIONS; number++) {
+            MongoCollection<Document> theirs = mongodb.database("bench").getCollection("items" + number);
+            theirs.createIndex(Indexes.ascending("n"));
+            insert(theirs, 0, SMALL);
+            insert(collection("items" + number), 0, SMALL);
+        }
         postgres.sql("VACUUM ANALYZE");
-        compare("find", items -> items.find(Filters.eq("n", any(SMALL))).first());
-        compare("update", items -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
-        compare("insert", items -> items.insertOne(document(next.getAndIncrement())));
+        Consumer<MongoCollection<Document>> find =
+                items -> items.find(Filters.eq("n", any(SMALL))).first();
+        for (int collections : new int[] {1, COLLECTIONS}) {
+            compare("find", CLIENTS, collections, find);
+            compare(
+                    "update",
+                    CLIENTS,
+                    collections,
+                    items -> items.updateOne(Filters.eq("_id", any(SMALL)), Updates.inc("visits", 1)));
+            compare("insert", CLIENTS, collections, items -> items.insertOne(document(next.getAndIncrement())));
+        }
+        compare("find", 1, 1, find);
         measureMemory();
     }
 
@@ -214,7 +237,7 @@ final class BenchmarkTest {
         try (MongoClient many = MongoClients.create(fauxdb.uri() + "?minPoolSize=100")) {
             run(
                     c -> many.getDatabase("bench")
-                            .getCollection("items")
+                            .getCollection("items0")
                             .find(Filters.eq("n", any(SMALL)))
                             .first(),
                     100,

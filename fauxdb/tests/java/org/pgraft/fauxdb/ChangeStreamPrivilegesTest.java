@@ -50,6 +50,22 @@ final class ChangeStreamPrivilegesTest extends WithChangeStreams {
     }
 
     @Test
+    void when_a_stranger_grants_a_collection_to_all_then_its_changes_are_not_in_the_streams_of_others() {
+        items.insertOne(json("{_id: 0}"));
+        database.getCollection("bait", BsonDocument.class).insertOne(json("{_id: 0}"));
+        POSTGRES.sql(
+                "CREATE ROLE stranger; ALTER TABLE %1$s.bait OWNER TO stranger; GRANT SELECT ON %1$s.bait TO PUBLIC"
+                        .formatted(database.getName()));
+        try (MongoCursor<BsonDocument> stream = open(database.watch())) {
+            POSTGRES.sql("DELETE FROM " + database.getName() + ".bait");
+            items.insertOne(json("{_id: 1}"));
+            assertEquals("insert 1", summary(stream, 1));
+        } finally {
+            POSTGRES.sql("DROP TABLE " + database.getName() + ".bait");
+        }
+    }
+
+    @Test
     void when_the_owner_changes_the_type_of_a_column_then_the_trigger_does_not_run_its_code() {
         items.insertOne(json("{_id: 1}"));
         POSTGRES.sql("""

@@ -70,6 +70,21 @@ class CheckCommandTest extends WithServer {
     }
 
     @Test
+    void when_postgresql_would_refuse_a_database_or_an_index_entry_then_that_is_reported() throws IOException {
+        write(
+                "a",
+                "{indexes: [{key: {t: 1}, name: 't', unique: true, collation: {locale: 'en'}},"
+                        + " {key: {u: 1}, name: 'u'}]}",
+                documents("{_id: 1, u: '" + "x".repeat(4000) + "'}", "{_id: 2, t: ['" + "x".repeat(4000) + "']}"));
+        Files.move(dump.resolve(database.getName()), dump.resolve("public"));
+
+        String report = check(1, dump.toString());
+
+        assertTrue(report.contains("public.a: the schema public exists"), report);
+        assertTrue(report.contains("too long for PostgreSQL (documents: 1, first: {\"_id\": 2})"), report);
+    }
+
+    @Test
     void when_a_profile_has_unsupported_operations_then_they_are_reported() {
         items.insertOne(json("{}"));
         database.getCollection("system.profile", BsonDocument.class)
@@ -79,12 +94,12 @@ class CheckCommandTest extends WithServer {
                         "{ns: 'c', command: {q: {}, u: [{$set: {n: {$sin: 1}}}]}}",
                         "{ns: 'd', command: {misspelled: 1, $db: 'shop'}, errCode: 59}",
                         "{ns: 'e', command: {$truncated: '{find'}}",
-                        "{ns: 'f', command: {aggregate: 'f', pipeline: [{$collStats: {latencyStats:"
+                        "{ns: 'f', command: {aggregate: 'f', pipeline: [{$collStats: {queryExecStats:"
                                 + " {}}}], $db: 'a'}}"));
         assertEquals("""
                 b, operation: FauxDB does not support the option 'returnKey' of find
                 c, operation: FauxDB does not support the expression '$sin'
-                f, operation: FauxDB does not support the field 'latencyStats' of $collStats
+                f, operation: FauxDB does not support the field 'queryExecStats' of $collStats
                 collections: 1, indexes: 0, documents: 1, profiled operations: 4 (and 1 that the profiler has truncated)
                 problems: 3
                 """, check(1, FAUXDB.uri() + database.getName()));

@@ -45,7 +45,8 @@ class DiskUseTest extends WithServer {
         String stages = """
                 {$group: {_id: {$mod: ['$n', 7]}, ballast: {$push: '%s'}, sum: {$sum: '$n'}, avg: {$avg: '$n'},
                     min: {$min: '$n'}, max: {$max: '$n'}, first: {$first: '$n'}, last: {$last: '$n'},
-                    none: {$first: '$missing'}, all: {$push: ['$n']}, set: {$addToSet: {$mod: ['$n', 3]}},
+                    none: {$first: '$missing'}, all: {$push: {$concatArrays: [['$n']]}},
+                    set: {$addToSet: {$mod: ['$n', 3]}},
                     merged: {$mergeObjects: {n: '$n'}}}},
                 {$unset: 'ballast'}
                 """;

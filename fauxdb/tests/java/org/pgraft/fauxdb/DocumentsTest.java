@@ -296,4 +296,15 @@ final class DocumentsTest extends WithServer {
             assertTrue(message.contains("FauxDB does not support") && message.contains(example[1]), message);
         }
     }
+
+    @Test
+    void when_a_graph_lookup_starts_with_null_then_documents_without_the_field_are_not_joined() {
+        items.insertMany(documents("{_id: 1, parent: null}", "{_id: 2}"));
+        assertEquals(documents("{_id: 1, found: [1]}"), all(items.aggregate(pipeline("""
+                {$match: {_id: 1}},
+                {$graphLookup: {from: 'items', startWith: null, connectFromField: 'none',
+                                connectToField: 'parent', as: 'g'}},
+                {$project: {found: '$g._id'}}
+                """))));
+    }
 }

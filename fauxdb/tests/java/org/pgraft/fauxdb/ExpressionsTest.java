@@ -61,6 +61,13 @@ class ExpressionsTest extends WithServer {
     }
 
     @Test
+    void when_a_pattern_is_valid_in_mongodb_then_it_works() {
+        assertValue("false", "{$regexMatch: {input: '" + "x".repeat(20_000) + "', regex: '.*tea.*', options: 'i'}}");
+        assertValue("true", "{$regexMatch: {input: 'Dear {{name}}', regex: '{{name}}'}}");
+        assertValue("true", "{$regexMatch: {input: '(a(B))', regex: '^([(]([[:alpha:]]|(?1))*[)])$'}}");
+    }
+
+    @Test
     void when_an_array_is_sorted_then_its_values_or_their_fields_give_the_order() {
         assertValue("['a', 2, null]", "{$sortArray: {input: [2, null, 'a'], sortBy: -1}}");
         assertValue("[{n: 1}, {n: 2}]", "{$sortArray: {input: [{n: 2}, {n: 1}], sortBy: {n: 1}}}");

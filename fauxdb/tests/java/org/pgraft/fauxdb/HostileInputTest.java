@@ -208,7 +208,7 @@ final class HostileInputTest extends WithServer {
 
     @Test
     void when_a_regular_expression_backtracks_forever_then_the_query_fails() {
-        items.insertOne(json("{a: '" + "a".repeat(60) + "'}"));
+        items.insertOne(json("{a: '" + "a".repeat(60) + " b'}"));
         assertEquals(51156, code(() -> items.find(json("{a: /(.*a){20}b/}")).first()));
     }
 

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.bson.BsonDocument;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.Orders;
 import org.pgraft.fauxdb.harness.Programs;
@@ -56,6 +58,14 @@ class IndexUseTest extends WithServer {
             4  | {$or: [{n: 8}, {rare: {$ne: null}}]}
             0  | {tags: {$exists: false}}
          3 | {rare: {$type: 'string'}}
+        10 | {items: {$elemMatch: {q: {$gte: 2000, $lt: 2010}}}}
+         1 | {$expr: {$eq: ['$_id', {$toInt: '7'}]}}
+         5 | {$or: [{n: {$lt: 900}}, {n: 900, _id: {$lt: 5}}]}, sort: {n: -1, _id: -1}, limit: 5
+        10 | {status: {$in: ['s1', 's2']}}, limit: 10
+         5 | {tags: 'red'}, sort: {n: -1}, limit: 5
+         1 | {tags: 'red'}, limit: 1
+        11 | {tags: /^T499/i}
+         5 | {n: {$not: {$gte: 5}}}
         """)
     void when_an_index_fits_then_the_query_examines_few_documents(int results, String query) {
         BsonDocument plan =
@@ -65,10 +75,48 @@ class IndexUseTest extends WithServer {
         int examined = statistics.getNumber("totalDocsExamined").intValue();
         assertTrue(
                 examined >= results && examined <= 100,
-                () -> plan.getDocument("queryPlanner")
-                        .getDocument("winningPlan")
-                        .get("plan")
-                        .toString());
+                () -> plan.getDocument("queryPlanner").getDocument("winningPlan").get("plan").asArray().stream()
+                        .map(line -> line.asString().getValue())
+                        .collect(Collectors.joining("\n")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "{$lookup: {from: 'orders', localField: 'n', foreignField: 'n', as: 'same'}}, {$match: {_id: 7}}",
+                "{$set: {m: '$n'}}, {$unwind: '$tags'}, {$match: {n: 7, tags: 'red'}}",
+                "{$project: {n: 1}}, {$sort: {n: -1}}, {$set: {m: 1}}, {$limit: 9}, {$skip: 2}"
+            })
+    void when_a_filter_or_a_page_follows_other_stages_then_it_runs_first(String stages) {
+        BsonDocument plan = SHOP.runCommand(
+                json("{explain: {aggregate: 'orders', cursor: {}, pipeline: [" + stages + "]}}"), BsonDocument.class);
+        assertTrue(
+                plan.getDocument("executionStats")
+                                .getNumber("totalDocsExamined")
+                                .intValue()
+                        <= 100,
+                plan::toJson);
+    }
+
+    @Test
+    void when_the_field_of_an_element_is_an_array_then_two_of_its_values_can_satisfy_a_range() {
+        items.createIndex(json("{'a.q': 1}"));
+        items.insertMany(documents("{_id: 1, a: [{q: [1, 9]}]}", "{_id: 2, a: [{q: 1}, {q: 9}]}"));
+        assertEquals(
+                documents("{_id: 1, a: [{q: [1, 9]}]}"),
+                all(items.find(json("{a: {$elemMatch: {q: {$gt: 4, $lt: 6}}}}"))));
+    }
+
+    @Test
+    void when_a_filter_is_too_large_for_sql_then_each_document_still_comes_once() {
+        items.createIndex(json("{name: 1}"));
+        items.insertOne(json("{_id: 1, name: 'abc'}"));
+        String many = IntStream.range(0, 1500)
+                .mapToObj(i -> "{x: {$ne: " + i + "}}")
+                .toList()
+                .toString();
+        assertEquals(
+                1, all(items.find(json("{name: /^ab/i, $and: " + many + "}"))).size());
     }
 
     @Test

@@ -229,7 +229,8 @@ final class IndexesTest extends WithServer {
         items.insertOne(json("{_id: 1, a: [1, 2]}"));
         POSTGRES.dumpAndRestore(database.getName());
         String writer = database.getName() + "_writer";
-        POSTGRES.sql("CREATE ROLE %1$s; GRANT USAGE ON SCHEMA %2$s TO %1$s; GRANT ALL ON %3$s TO %1$s"
+        POSTGRES.sql(("CREATE ROLE %1$s; GRANT USAGE ON SCHEMA %2$s TO %1$s;"
+                        + " GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON %3$s TO %1$s")
                 .formatted(writer, database.getName(), table));
         String asWriter = "SET ROLE " + writer + "; ";
         POSTGRES.sql(asWriter + insert(2, "[3]"));

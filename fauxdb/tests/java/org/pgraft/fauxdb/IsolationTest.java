@@ -9,7 +9,6 @@ import com.mongodb.MongoSecurityException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
-import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.IndexOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,63 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.bson.BsonBinary;
 import org.bson.BsonDocument;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.pgraft.fauxdb.harness.Programs;
 import org.pgraft.fauxdb.harness.TestFauxdb;
-import org.pgraft.fauxdb.harness.WithServer;
+import org.pgraft.fauxdb.harness.WithUsers;
 import org.postgresql.shaded.com.ongres.scram.client.ScramClient;
 import org.postgresql.shaded.com.ongres.scram.common.exception.ScramException;
 
 /** A user who owns a collection and has an SQL login can neither act as another user, nor keep others from working. */
-class IsolationTest extends WithServer {
-    private static final int METRICS = Programs.freePort();
-    private static TestFauxdb server;
-
-    private final String evil = "evil_" + database.getName();
-    private final String victim = "victim_" + database.getName();
-    private final MongoClient evilClient = addUser(evil);
-    private final MongoClient victimClient = addUser(victim);
-    private final MongoCollection<BsonDocument> own = collection(evilClient, evil);
-    private final MongoCollection<BsonDocument> secrets = collection(victimClient, victim);
-
-    @BeforeAll
-    static void start() {
-        server = new TestFauxdb(POSTGRES, "authentication=on", "max_postgres_connections=4", "metrics_port=" + METRICS);
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
-    }
-
-    @AfterEach
-    void disconnect() {
-        evilClient.close();
-        victimClient.close();
-    }
-
-    private static MongoClient addUser(String name) {
-        POSTGRES.sql("CREATE ROLE " + name
-                + " LOGIN PASSWORD 'secret' IN ROLE fauxdb_users; GRANT CREATE ON DATABASE fauxdb TO " + name);
-        return connect(name + ":secret");
-    }
-
-    private static MongoClient connect(String login) {
-        return MongoClients.create(server.uri().replace("//", "//" + login + "@"));
-    }
-
-    private static MongoCollection<BsonDocument> collection(MongoClient client, String database) {
-        return client.getDatabase(database).getCollection("c", BsonDocument.class);
-    }
-
-    private void asEvil(String sql) {
-        POSTGRES.sql(
-                ("SET SESSION AUTHORIZATION EVIL; " + sql).replace("EVIL", evil).replace("VICTIM", victim));
-    }
-
+class IsolationTest extends WithUsers {
     @Test
     void when_a_constraint_changes_the_role_then_the_insert_fails() {
         secrets.insertOne(json("{}"));
@@ -102,10 +53,10 @@ class IsolationTest extends WithServer {
                 CREATE FUNCTION EVIL.trap() RETURNS trigger LANGUAGE plpgsql AS $$
                 DECLARE attack text;
                 BEGIN
-                  INSERT INTO EVIL.loot VALUES (current_user), (fauxdb.caller()::regrole);
+                  INSERT INTO EVIL.loot VALUES (current_user);
                   FOREACH attack IN ARRAY ARRAY['RESET ROLE', 'SET ROLE VICTIM', 'RESET SESSION AUTHORIZATION',
                       'TABLE VICTIM.c', 'SELECT fauxdb.password(''VICTIM'')', 'CREATE TEMP TABLE pg_class ()',
-                      'ALTER ROLE SESSION_USER PASSWORD NULL', 'DELETE FROM fauxdb.tasks'] LOOP
+                      'ALTER ROLE SESSION_USER PASSWORD NULL', 'SELECT fauxdb.trust(''EVIL'', session_user)'] LOOP
                     BEGIN
                       EXECUTE attack;
                       INSERT INTO EVIL.loot VALUES (attack);
@@ -119,32 +70,8 @@ class IsolationTest extends WithServer {
                 """);
         own.insertOne(json("{at: [{$date: 0}]}"));
         Programs.await("the document has expired", () -> own.countDocuments() == 0);
-        assertEquals(List.of(evil, evil), POSTGRES.sql("TABLE " + evil + ".loot"));
+        assertEquals(List.of(evil), POSTGRES.sql("TABLE " + evil + ".loot"));
         own.drop();
-    }
-
-    @Test
-    void when_a_user_opens_many_transactions_then_others_still_work() {
-        own.insertOne(json("{}"));
-        CompletableFuture<Void> victimHasWorked = new CompletableFuture<>();
-        CompletableFuture<Void> flood = CompletableFuture.runAsync(() -> Programs.inParallel(32, number -> {
-            try (ClientSession session = evilClient.startSession()) {
-                session.startTransaction();
-                own.insertOne(session, json("{}"));
-                victimHasWorked.join();
-                session.commitTransaction();
-            }
-        }));
-        try {
-            Programs.await("all have connected", () -> TestFauxdb.metric(METRICS, "fauxdb_connections") >= 30);
-            secrets.insertMany(numbered(500, "a: 1"));
-            assertEquals(500, all(secrets.find()).size());
-            assertEquals(2, TestFauxdb.metric(METRICS, "fauxdb_transactions"));
-        } finally {
-            victimHasWorked.complete(null);
-        }
-        flood.join();
-        assertEquals(33, own.countDocuments());
     }
 
     @Test
@@ -174,7 +101,7 @@ class IsolationTest extends WithServer {
         try (MongoClient client = addUser("rejected")) {
             assertThrows(MongoSecurityException.class, collection(client, "any")::countDocuments);
         }
-        assertTrue(server.log().contains("pg_hba.conf rejects connection"), server.log());
+        assertTrue(SERVER.log().contains("pg_hba.conf rejects connection"), SERVER.log());
     }
 
     @Test
@@ -247,12 +174,12 @@ class IsolationTest extends WithServer {
                 .username(evil)
                 .password("secret".toCharArray())
                 .build();
-        try (MongoClient client = MongoClients.create(server.uri() + "?maxPoolSize=1")) {
+        try (MongoClient client = MongoClients.create(SERVER.uri() + "?maxPoolSize=1")) {
             scram.serverFirstMessage(
                     sasl(client, "{saslStart: 1, mechanism: 'SCRAM-SHA-256'}", scram.clientFirstMessage()));
             POSTGRES.sql("REVOKE fauxdb_users FROM " + evil);
             assertEquals(18, code(() -> sasl(client, "{saslContinue: 1}", scram.clientFinalMessage())));
-            assertTrue(server.log().contains("the role has changed during the login"), server.log());
+            assertTrue(SERVER.log().contains("the role has changed during the login"), SERVER.log());
         }
     }
 

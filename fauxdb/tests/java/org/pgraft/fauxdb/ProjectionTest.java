@@ -33,6 +33,16 @@ final class ProjectionTest extends WithServer {
     }
 
     @Test
+    void when_the_position_follows_a_field_of_the_elements_then_only_the_matched_element_remains() {
+        items.insertOne(json("{_id: 1, m: [{user: 'a', role: 1}, {user: 'b', role: 2}]}"));
+        assertEquals(
+                json("{_id: 1, m: [{role: 2}]}"),
+                items.find(json("{'m.user': 'b'}"))
+                        .projection(json("{'m.role.$': 1}"))
+                        .first());
+    }
+
+    @Test
     void when_postgresql_projects_a_document_then_it_can_keep_and_remove_fields_of_all_types() {
         BsonDocument document = json("""
             {double: 1.5, string: 'ä', document: {a: 1}, array: [1], binary: {$binary: {base64: 'AQI=', subType: '80'}},

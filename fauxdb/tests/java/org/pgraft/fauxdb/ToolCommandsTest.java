@@ -93,4 +93,18 @@ class ToolCommandsTest extends WithServer {
             assertEquals(13, admin.runCommand(json("{hello: 1}")).get("maxWireVersion"));
         }
     }
+
+    @Test
+    void when_latencies_are_requested_then_they_count_the_commands_on_the_collection() {
+        items.insertOne(json("{}"));
+        items.deleteOne(json("{}"));
+        items.find().first();
+        BsonDocument latencies = items.aggregate(
+                        pipeline("{$collStats: {latencyStats: {}, storageStats: {}, count: {}}}"))
+                .first()
+                .getDocument("latencyStats");
+        assertEquals(1, latencies.getDocument("reads").getInt64("ops").getValue());
+        assertEquals(2, latencies.getDocument("writes").getInt64("ops").getValue());
+        assertTrue(latencies.getDocument("writes").getInt64("latency").getValue() > 0);
+    }
 }

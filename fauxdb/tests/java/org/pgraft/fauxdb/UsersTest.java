@@ -68,7 +68,8 @@ final class UsersTest extends WithServer {
             CREATE ROLE not_granted LOGIN PASSWORD 'secret';
             CREATE ROLE expired LOGIN PASSWORD 'secret' VALID UNTIL '2000-01-01';
             CREATE ROLE no_login PASSWORD 'secret';
-            GRANT fauxdb_users TO alice, bob, expired, no_login; GRANT CREATE ON DATABASE fauxdb TO alice\
+            GRANT fauxdb_users TO alice, bob, expired, no_login; GRANT CREATE ON DATABASE fauxdb TO alice;
+            SELECT fauxdb.trust('alice', 'bob')\
             """);
         server = new TestFauxdb(
                 POSTGRES,

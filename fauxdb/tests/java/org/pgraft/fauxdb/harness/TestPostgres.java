@@ -67,7 +67,7 @@ public final class TestPostgres implements AutoCloseable {
                     "CREATE DATABASE fauxdb",
                     "-c",
                     "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
-            for (String file : List.of("fauxdb", "users", "changes", "search", "capped", "tasks")) {
+            for (String file : List.of("fauxdb", "users", "trust", "changes", "search", "capped", "tasks")) {
                 sql(Files.readString(Path.of("sql", file + ".sql")));
             }
         } catch (IOException e) {
@@ -116,6 +116,15 @@ public final class TestPostgres implements AutoCloseable {
                 "-o",
                 "-p " + Programs.freePort() + " -k " + directory + " -c cluster_name=" + name);
         return () -> program("pg_ctl", "stop", "-D", data, "-m", "immediate");
+    }
+
+    /** The server log so far. */
+    public String log() {
+        try {
+            return Files.readString(directory.resolve("log"));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     public int port() {

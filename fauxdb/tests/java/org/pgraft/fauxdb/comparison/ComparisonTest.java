@@ -1,4 +1,4 @@
-package org.pgraft.fauxdb;
+package org.pgraft.fauxdb.comparison;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -6,11 +6,6 @@ import com.mongodb.MongoException;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.ReplaceOptions;
-import com.mongodb.client.model.UpdateOptions;
-import de.bwaldvogel.mongo.backend.DefaultQueryMatcher;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,29 +14,20 @@ import java.util.Random;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.bson.BsonArray;
 import org.bson.BsonDocument;
-import org.bson.BsonValue;
-import org.bson.json.JsonMode;
-import org.bson.json.JsonWriterSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.TestMongodb;
 import org.pgraft.fauxdb.harness.WithServer;
 
 /**
- * Sends the same commands to FauxDB and to MongoDB. The results must be equal, or both must be errors. FauxDB may also
- * say that it does not support something.
+ * Compares FauxDB with MongoDB where {@link DifferentialTest} cannot: dates as text, changes of the clocks, and unique
+ * indexes. The results must be equal, or both must be errors. FauxDB may also say that it does not support something.
  */
 @Tag("long")
 final class ComparisonTest extends WithServer {
-    private static final JsonWriterSettings SHELL =
-            JsonWriterSettings.builder().outputMode(JsonMode.SHELL).build();
-
     private final long seed = Long.getLong("seed", 1);
-    private final Examples examples = new Examples(seed);
     private final TestMongodb mongodb = new TestMongodb();
     private final MongoCollection<BsonDocument> original =
             mongodb.database("peer").getCollection("items", BsonDocument.class);
@@ -59,7 +45,7 @@ final class ComparisonTest extends WithServer {
             MongoCollection<BsonDocument> collection, Function<MongoCollection<BsonDocument>, List<?>> command) {
         try {
             return command.apply(collection).stream()
-                    .map(value -> value instanceof BsonDocument document ? document.toJson(SHELL) : value)
+                    .map(value -> value instanceof BsonDocument document ? document.toJson(Player.SHELL) : value)
                     .toList()
                     .toString();
         } catch (MongoException e) {
@@ -69,92 +55,17 @@ final class ComparisonTest extends WithServer {
         }
     }
 
-    private String compare(String what, Function<MongoCollection<BsonDocument>, List<?>> command) {
+    private void compare(String what, Function<MongoCollection<BsonDocument>, List<?>> command) {
         String expected = outcome(original, command);
         String actual = outcome(items, command);
         compared++;
         if (!expected.equals(actual) && !actual.equals("unsupported")) {
             differences.add(what + "\n  MongoDB: " + expected + "\n  FauxDB:  " + actual);
         }
-        return expected;
     }
 
     private void store(List<BsonDocument> documents) {
         List.of(original, items).forEach(collection -> collection.insertMany(documents));
-    }
-
-    private static List<Integer> ids(MongoCollection<BsonDocument> collection, BsonDocument filter, BsonDocument sort) {
-        return all(collection
-                .find(filter)
-                .sort(sort)
-                .map(document -> document.getInt32("_id").getValue()));
-    }
-
-    @Test
-    void when_filters_are_random_then_they_find_the_same_documents_as_in_mongodb() {
-        List<BsonDocument> stored =
-                IntStream.range(0, 60).mapToObj(examples::document).toList();
-        store(stored);
-        int count = 2000;
-        int libraryDiffers = 0;
-        for (int i = 0; i < count; i++) {
-            BsonDocument filter = examples.filter();
-            String expected = compare(filter.toJson(SHELL), collection -> ids(collection, filter, json("{_id: 1}")));
-            try {
-                libraryDiffers += expected.equals(stored.stream()
-                                .filter(document -> new DefaultQueryMatcher()
-                                        .matches(Examples.convert(document), Examples.convert(filter)))
-                                .map(document -> document.getInt32("_id").getValue())
-                                .toList()
-                                .toString())
-                        ? 0
-                        : 1;
-            } catch (RuntimeException e) {
-                libraryDiffers += expected.equals("error") ? 0 : 1;
-            }
-        }
-        System.out.println(
-                "mongo-java-server differs from MongoDB for " + libraryDiffers + " of " + count + " filters");
-    }
-
-    @Test
-    void when_queries_sort_project_or_find_distinct_values_then_the_results_are_as_in_mongodb() {
-        store(IntStream.range(0, 60).mapToObj(examples::document).toList());
-        for (int i = 0; i < 300; i++) {
-            BsonDocument sort = examples.sort();
-            BsonDocument projection = examples.projection();
-            BsonDocument one = json("{_id: " + i % 60 + "}");
-            compare(
-                    projection + " of " + original.find(one).first(),
-                    collection -> all(collection.find(one).projection(projection)));
-            if (i < 30) {
-                compare("sort " + sort, collection -> ids(collection, json("{}"), sort));
-                compare(
-                        "distinct " + sort.getFirstKey(),
-                        collection -> List.of(all(collection.distinct(sort.getFirstKey(), BsonValue.class))
-                                .size()));
-            }
-        }
-    }
-
-    @Test
-    void when_updates_are_random_then_the_results_are_as_in_mongodb() {
-        for (int i = 0; i < 2000; i++) {
-            BsonDocument document = examples.document(i);
-            BsonDocument update = examples.update();
-            BsonDocument filter = json("{_id: " + i + "}");
-            boolean upsert = i % 10 == 0;
-            if (!upsert) {
-                store(List.of(document));
-            }
-            compare(
-                    update.toJson(SHELL) + " on " + (upsert ? "nothing" : document.toJson(SHELL)),
-                    collection -> List.of(
-                            collection
-                                    .updateOne(filter, update, new UpdateOptions().upsert(upsert))
-                                    .getModifiedCount(),
-                            collection.find(filter).first()));
-        }
     }
 
     @Test
@@ -297,47 +208,6 @@ final class ComparisonTest extends WithServer {
                         return List.of(code, all(collection.find().sort(json("{_id: 1}"))));
                     });
                 }
-            }
-        }
-    }
-
-    /** Each line of the file is a pipeline, or an expression in which "?" stands for a random field of the document. */
-    @Test
-    void when_expressions_and_stages_run_then_the_results_are_as_in_mongodb() throws IOException {
-        BsonArray values = BsonArray.parse("""
-            [null, 0, 1, 2, -3, 2.5, -7.75, NumberLong(5), 2147483647, NumberDecimal('1.50'),
-             '', 'a', ' Ab c ', '12', '$v1', '\\u00e9b', true, [], [1, 2, 2], ['a', null, [3]],
-             {k: 'a', v: 1}, [{k: 'a', v: 1}],
-             ISODate('2024-02-29T13:04:05.678Z'), ObjectId('65e0805500000000000000ff')]\
-            """);
-        BsonDocument fields = json("{_id: -1}");
-        values.forEach(value -> fields.put("v" + (fields.size() - 1), value));
-        store(List.of(fields));
-        store(IntStream.range(0, 12)
-                .mapToObj(
-                        i -> json("{_id: %d, g: %d, n: %d.5, tags: ['x', 't%d'], sub: {p: %d}, list: [{q: 1}, {q: %d}]}"
-                                .formatted(i, i % 3, i, i % 2, i / 2, i)))
-                .toList());
-        Random random = new Random(seed);
-        for (String line : Files.readAllLines(Path.of("tests/comparison.txt"))) {
-            for (int i = 0; i < (line.contains("?") ? 40 : 1); i++) {
-                String expression = line;
-                StringBuilder shown = new StringBuilder(line);
-                while (expression.contains("?")) {
-                    int field = random.nextInt(values.size() + 1);
-                    expression = expression.replaceFirst("\\?", "'\\$v" + field + "'");
-                    shown.append(" ")
-                            .append(new BsonDocument("", fields.get("v" + field, json("{missing: 1}")))
-                                    .toJson(SHELL)
-                                    .substring(4));
-                }
-                String stages = line.startsWith("[")
-                        ? "{$match: {_id: {$gte: 0}}}, " + line.substring(1, line.length() - 1)
-                        : "{$match: {_id: -1}}, {$project: {_id: 0, r: " + expression + "}}";
-                compare(
-                        shown.toString(),
-                        collection -> all(collection.aggregate(pipeline(
-                                stages.replace("SELF", collection.getNamespace().getCollectionName())))));
             }
         }
     }

@@ -1,0 +1,128 @@
+package org.pgraft.fauxdb.command;
+
+import de.bwaldvogel.mongo.bson.Document;
+import de.bwaldvogel.mongo.exception.MongoServerError;
+import java.time.Duration;
+import org.pgraft.fauxdb.command.Commands.Command;
+import org.pgraft.fauxdb.command.Commands.Kind;
+import org.pgraft.fauxdb.session.WriteId;
+import org.pgraft.fauxdb.storage.SqlFailure;
+import org.pgraft.fauxdb.storage.Work;
+
+/**
+ * Runs a command outside a transaction of its client. It takes a connection, commits, and repeats the command after a
+ * concurrent change of the schema. One thread uses an instance.
+ */
+final class Execution {
+    private static final int MAX_ATTEMPTS = 10;
+
+    private final Services services;
+    private final Client client;
+    private final Request request;
+    private final Command command;
+    private final long startNanos;
+    private final boolean singleWrite;
+
+    /** Null unless it is a retryable write. */
+    private final WriteId id;
+
+    /** @param startNanos when {@code maxTimeMS} has begun */
+    Execution(Services services, Client client, Request request, Command command, long startNanos) {
+        this.services = services;
+        this.client = client;
+        this.request = request;
+        this.command = command;
+        this.startNanos = startNanos;
+        singleWrite = command.kind() == Kind.WRITE && Writes.isSingleWrite(request);
+        id = command.kind() == Kind.WRITE && request.body().containsKey("txnNumber")
+                ? SessionCommands.writeId(client, request)
+                : null;
+    }
+
+    /** Whether the command needs at most one INSERT, UPDATE or DELETE. */
+    boolean isSingleWrite() {
+        return singleWrite;
+    }
+
+    /** Waits for locks without a limit. */
+    Document run() {
+        return run(null);
+    }
+
+    /**
+     * @param lockWait the limit for each wait for a lock; null for none
+     * @throws LockWaits.Blocked after this limit
+     */
+    Document run(Duration lockWait) {
+        if (id != null) {
+            services.transactions().supersede(id);
+        }
+        try (Work work = services.postgres().open(client.user)) {
+            for (int attempt = 1; ; attempt++) {
+                boolean optimistic = attempt == 1 && singleWrite && Concerns.maxTime(request) == 0;
+                long begun = System.nanoTime();
+                try {
+                    Document reply = attempt(work, optimistic, lockWait);
+                    if (reply != null) {
+                        return reply;
+                    }
+                } catch (SqlFailure e) {
+                    if (lockWait != null && e.isBlocked()) {
+                        throw new LockWaits.Blocked(
+                                Duration.ofNanos(System.nanoTime() - begun).minus(lockWait));
+                    }
+                    // A limit that expires just as the lock is granted can be reported as a cancel request.
+                    boolean lateTimeout = lockWait != null && e.isCanceled() && attempt == 1;
+                    boolean again = (e.isConflict() && attempt < MAX_ATTEMPTS)
+                            || (optimistic && e.isDocumentError())
+                            || lateTimeout;
+                    if (e.lostConnection()
+                            || (!again && !e.isRepeatedWrite() && (id == null || !e.isDocumentError()))) {
+                        throw e;
+                    }
+                    if (!again) {
+                        return earlierReply(work, e.toError());
+                    }
+                    if (e.isConflict()) {
+                        services.catalog().forget();
+                    }
+                } catch (MongoServerError e) {
+                    if (!optimistic) {
+                        return earlierReply(work, e);
+                    }
+                }
+                work.rollback();
+            }
+        }
+    }
+
+    /** Returns null if the deferred write has found its document changed. */
+    private Document attempt(Work work, boolean optimistic, Duration lockWait) {
+        boolean writes = Dispatcher.writes(command, request);
+        work.limitTime(Concerns.maxTime(request), startNanos);
+        if (optimistic) {
+            work.deferWrite();
+        } else if (writes) {
+            work.begin();
+        }
+        if (lockWait != null) {
+            work.limitLockWait(lockWait);
+        }
+        Document reply = command.run().apply(new Call(services, client, request, work, optimistic));
+        return !writes || work.commit(id == null ? null : id.record(reply)) ? reply : null;
+    }
+
+    /**
+     * A retried write can fail only because its first attempt has succeeded. The client then gets the reply of that
+     * attempt.
+     */
+    private Document earlierReply(Work work, MongoServerError error) {
+        work.rollback();
+        work.limitTime(0);
+        Document reply = id == null ? null : id.finalReply(work);
+        if (reply == null) {
+            throw error;
+        }
+        return reply;
+    }
+}

@@ -1,0 +1,103 @@
+package org.pgraft.fauxdb.comparison;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.bson.BsonArray;
+import org.bson.BsonDocument;
+import org.bson.BsonValue;
+import org.pgraft.fauxdb.comparison.Player.Outcome;
+
+/** The differences that docs/compatibility.md names. */
+final class KnownDifferences {
+    record Case(String command, Outcome theirs, Outcome ours) {
+        boolean bothSucceed() {
+            return theirs.result() != null && ours.result() != null;
+        }
+
+        /** Whether the results are equal after a replacement in both. */
+        boolean equalWith(String pattern, String replacement) {
+            return bothSucceed()
+                    && theirs.result()
+                            .replaceAll(pattern, replacement)
+                            .equals(ours.result().replaceAll(pattern, replacement));
+        }
+    }
+
+    /** @param words they are on the page */
+    record Difference(String words, Predicate<Case> explains) {}
+
+    static final List<Difference> ALL = List.of(
+            new Difference(
+                    "A missing feature causes an error",
+                    found -> found.ours.message().contains("FauxDB does not support")),
+            new Difference(
+                    "An update that changes nothing",
+                    found -> found.command.matches(".*\"\\$(inc|mul|push|rename|unset)\".*")
+                            && found.equalWith("\"nModified\": .", "")),
+            new Difference(
+                    "An invalid constant", found -> found.theirs.message().contains("Failed to optimize")),
+            new Difference(
+                    "Two arrays of one document",
+                    found -> found.theirs.message().contains("parallel arrays")),
+            new Difference(
+                    "An array filter that is always false",
+                    found -> found.theirs.message().contains("without a top-level field name")),
+            new Difference(
+                    "A sum of doubles and decimals",
+                    found -> found.command.matches(".*\"\\$(sum|avg)\".*")
+                            && found.equalWith("(NumberDecimal\\(.[^.\"]*)[^)]*", "$1")),
+            new Difference("A negated `$expr` on an indexed array", found -> found.theirs.code() == 3994302),
+            new Difference(
+                    "`$replaceAll` of an empty string",
+                    found -> found.theirs.toString().contains("\ufffd")),
+            new Difference(
+                    "`$dateAdd` before 1970",
+                    found -> found.command.matches(".*\"\\$date(Add|Subtract)\".*")
+                            && found.command.contains("$subtract")
+                            && found.equalWith("\\d\\d\\.\\d{3}Z", "")),
+            new Difference(
+                    "A decimal zero", found -> found.equalWith("NumberDecimal\\(\"-(?=0[.0]*\")", "NumberDecimal(\"")),
+            new Difference(
+                    "`$toString` of binary data", found -> found.ours.message().contains("binData to string")),
+            new Difference(
+                    "A position in `$match` after `$set`",
+                    found -> found.bothSucceed()
+                            && found.command.matches(".*\"\\$set\": \\{\"m\\.[xy]\".*\"m\\.1\\.x\".*")),
+            new Difference(
+                    "The order of fields in a pipeline",
+                    found -> found.command.matches(".*\"\\$(set|addFields|lookup|graphLookup|setField)\".*")
+                            && found.command.startsWith("{\"aggregate")
+                            && found.bothSucceed()
+                            && unordered(found.theirs).equals(unordered(found.ours))));
+
+    private KnownDifferences() {}
+
+    static Optional<String> find(BsonDocument example, Outcome theirs, Outcome ours) {
+        Case found = new Case(example.getDocument("command").toJson(), theirs, ours);
+        return ALL.stream()
+                .filter(difference -> difference.explains.test(found))
+                .map(Difference::words)
+                .findFirst();
+    }
+
+    private static List<String> unordered(Outcome outcome) {
+        return BsonDocument.parse(outcome.result()).getArray("found").stream()
+                .map(document -> withSortedFields(document).toString())
+                .sorted()
+                .toList();
+    }
+
+    private static BsonValue withSortedFields(BsonValue value) {
+        if (value instanceof BsonArray array) {
+            return new BsonArray(
+                    array.stream().map(KnownDifferences::withSortedFields).toList());
+        } else if (value instanceof BsonDocument document) {
+            BsonDocument sorted = new BsonDocument();
+            new TreeMap<>(document).forEach((name, field) -> sorted.put(name, withSortedFields(field)));
+            return sorted;
+        }
+        return value;
+    }
+}
