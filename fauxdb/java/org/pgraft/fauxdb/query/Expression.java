@@ -30,8 +30,19 @@ public final class Expression {
 
     /** MongoDB does not evaluate the arguments of these operators that follow a null, so their errors do not count. */
     private static final Set<String> STOP_AT_NULL = Set.of(
-            "$add $multiply $concat $concatArrays $setUnion $setIntersection $dateDiff $indexOfBytes $indexOfCP $slice $trim $ltrim $rtrim"
-                    .split(" "));
+            "$add",
+            "$multiply",
+            "$concat",
+            "$concatArrays",
+            "$setUnion",
+            "$setIntersection",
+            "$dateDiff",
+            "$indexOfBytes",
+            "$indexOfCP",
+            "$slice",
+            "$trim",
+            "$ltrim",
+            "$rtrim");
 
     private final Node node;
     private final Variables variables;
