@@ -34,7 +34,7 @@ final class Pcre2 implements AutoCloseable {
 
     /**
      * The compiler recurses into groups, and an overflow of the stack in native code would end the process. A client
-     * can fill the stack of its own thread, so other threads compile patterns with more groups than this.
+     * can fill the stack of the calling thread, so other threads compile patterns with more groups than this.
      */
     private static final int FEW_GROUPS = 16;
 

@@ -32,7 +32,7 @@ final class Shrinker {
         return smallest;
     }
 
-    /** The value without one of its parts, or with a part that is replaced by one of its own. */
+    /** The value without one of its parts, or with an operator replaced by one of its operands. */
     private static Stream<BsonValue> smaller(BsonValue value) {
         if (value instanceof BsonDocument document) {
             return document.keySet().stream()
