@@ -34,8 +34,9 @@ SET search_path = pg_catalog, pg_temp
 SET DateStyle = ISO
 AS $$
 DECLARE
-    e record;
-    s record;
+    -- plpgsql_validator() resolves these types with the search_path of its caller, and the session keeps the result.
+    e pg_catalog.record;
+    s pg_catalog.record;
 BEGIN
     IF index < 0 THEN
         RAISE invalid_parameter_value USING MESSAGE = 'index must not be negative';

@@ -60,6 +60,11 @@ GRANT EXECUTE ON FUNCTION pgraft_get_nodes(), pgraft_get_nodes_from_raft(), pgra
     pgraft_get_applied_index(), pgraft_log_get_stats(), pgraft_log_get_replication_status(),
     pgraft_log_get_entry(bigint) TO pgraft_application;
 SET ROLE pgraft_application;
+-- The validator ignores SET search_path, and the session keeps its result. No variable may get a type of the caller.
+CREATE DOMAIN pg_temp.record AS integer CHECK (false);
+SELECT count(plpgsql_validator('pgraft_log_get_entry'::regproc));
+SELECT pgraft_log_get_entry(pgraft_get_applied_index()) IS NOT NULL AS found;
+DROP DOMAIN pg_temp.record;
 SELECT count(*) FROM pgraft_get_nodes(), pgraft_get_nodes_from_raft(), pgraft_get_cluster_status(),
     pgraft_log_get_stats(), pgraft_log_get_replication_status(), pgraft_log_get_entry(pgraft_get_applied_index());
 RESET ROLE;
