@@ -272,7 +272,7 @@ COMMENT ON FUNCTION fauxdb.enable_change_streams(interval, text) IS
 CREATE OR REPLACE FUNCTION fauxdb.disable_change_streams() RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    active record;
+    active pg_catalog.record;
 BEGIN
     UPDATE fauxdb.change_log SET enabled = false;
     FOR active IN SELECT tgrelid, tgname FROM pg_trigger
@@ -291,7 +291,7 @@ LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET enable_seqscan = off 
 DECLARE
     last_position bigint := greatest(now_nanos, (SELECT horizon FROM fauxdb.change_log FOR NO KEY UPDATE));
     total bigint;
-    change record;
+    change pg_catalog.record;
 BEGIN
     SELECT position, total_bytes INTO change FROM fauxdb.changes
      WHERE position IS NOT NULL ORDER BY position DESC LIMIT 1;
@@ -362,7 +362,7 @@ DECLARE
     log fauxdb.change_log;
     least_position bigint;
     least_bytes bigint;
-    change record;
+    change pg_catalog.record;
     last_old bigint;
 BEGIN
     SELECT * INTO log FROM fauxdb.change_log;
@@ -392,12 +392,12 @@ CREATE OR REPLACE FUNCTION fauxdb.read_changes(after bigint, must_exist boolean,
     in_database text, in_collection text, max_count bigint)
 RETURNS SETOF fauxdb.changes LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    reader oid := fauxdb.caller();
+    reader pg_catalog.oid := fauxdb.caller();
     head bigint := (SELECT max(position) FROM fauxdb.changes);
     change fauxdb.changes;
     progress fauxdb.changes;
     log fauxdb.change_log;
-    checked oid;
+    checked pg_catalog.oid;
     allowed boolean;
     size bigint;
     bytes bigint := 0;

@@ -5,8 +5,10 @@
  * A key is a text that sorts in the collation "C" as its value sorts in MongoDB. Indexes store keys, so the key of a
  * value must never change. Keys.java computes the same keys for the values in filters.
  *
- * PL/pgSQL resolves the types of variables once per session, with the search_path of the first caller. A later caller
- * can have more privileges. So each function either sets search_path or qualifies these types.
+ * Each DECLARE of a function must qualify its types and collations, including "record". Only keywords such as "int" and
+ * "boolean" need no schema. PL/pgSQL resolves these names once per session. A role can make it do so with
+ * plpgsql_validator(), which ignores SET search_path. The constraint of that role's domain would then run with the
+ * privileges of a later caller. TrustTest checks this rule.
  *
  * pg_restore builds an index as the owner of its table, before it has restored the grant for this schema. So a function
  * in an index either calls no other one, or has SECURITY DEFINER. The latter is too slow for fauxdb.key(), which has a
@@ -39,8 +41,8 @@ GRANT USAGE ON SCHEMA fauxdb TO PUBLIC;
 CREATE OR REPLACE PROCEDURE fauxdb.revoke_default_grants()
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    role text;
-    relation regclass;
+    role pg_catalog.text;
+    relation pg_catalog.regclass;
 BEGIN
     FOR role IN SELECT DISTINCT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
                   FROM pg_default_acl, aclexplode(defaclacl)
@@ -265,7 +267,7 @@ COMMENT ON FUNCTION fauxdb.keys(jsonb, text[], boolean) IS
 CREATE OR REPLACE FUNCTION fauxdb.any_between(keys text[], low text, high text) RETURNS boolean
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE AS $$
 DECLARE
-    key pg_catalog.text COLLATE "C";
+    key pg_catalog.text COLLATE pg_catalog."C";
 BEGIN
     FOREACH key IN ARRAY keys LOOP
         IF key >= low COLLATE "C" AND key < high COLLATE "C" THEN
@@ -386,8 +388,8 @@ CREATE OR REPLACE FUNCTION fauxdb.project(bson bytea, names bytea[], keep boolea
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     -- A copy, so that a compressed value is unpacked only once.
-    bytes bytea := bson || ''::bytea;
-    fields bytea[] := '{}';
+    bytes pg_catalog.bytea := bson || ''::bytea;
+    fields pg_catalog.bytea[] := '{}';
     field int := 4;
     kind int;
     value int;
@@ -486,7 +488,7 @@ COMMENT ON FUNCTION fauxdb.expire_sessions() IS 'delete the replies of sessions 
 CREATE OR REPLACE FUNCTION fauxdb.standbys(OUT primary_position bigint, OUT positions bigint[], OUT synchronous integer)
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    names text := current_setting('synchronous_standby_names');
+    names pg_catalog.text := current_setting('synchronous_standby_names');
 BEGIN
     -- A standby that has reconnected can have two senders.
     -- A logical sender has a database; pg_basebackup and pg_receivewal replay nothing.

@@ -28,16 +28,16 @@ RETURNS text[]
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     -- TextSearch.java has the same languages.
-    codes CONSTANT text[] := '{da,nl,en,fi,fr,de,hu,it,nb,pt,ro,ru,es,sv,tr}';
-    names CONSTANT text[] := '{danish,dutch,english,finnish,french,german,hungarian,italian,norwegian,portuguese,'
-                             'romanian,russian,spanish,swedish,turkish}';
-    separators CONSTANT text := E'[\\u0001-/:-@\\[-^`{-\u00a9\u00ab-\u00b1\u00bb\u00bf\u060c\u2000-\u206f'
-                                '\u3000-\u3003\u3008-\u3011\uff01\uff0c\uff1a\uff1b\uff1f]+';
-    chosen text := lower(language COLLATE "C");
-    stemmer regdictionary;
-    word text;
-    stem text;
-    terms text[] := '{}';
+    codes CONSTANT pg_catalog.text[] := '{da,nl,en,fi,fr,de,hu,it,nb,pt,ro,ru,es,sv,tr}';
+    names CONSTANT pg_catalog.text[] := '{danish,dutch,english,finnish,french,german,hungarian,italian,norwegian,'
+                                        'portuguese,romanian,russian,spanish,swedish,turkish}';
+    separators CONSTANT pg_catalog.text := E'[\\u0001-/:-@\\[-^`{-\u00a9\u00ab-\u00b1\u00bb\u00bf\u060c\u2000-\u206f'
+                                           '\u3000-\u3003\u3008-\u3011\uff01\uff0c\uff1a\uff1b\uff1f]+';
+    chosen pg_catalog.text := lower(language COLLATE pg_catalog."C");
+    stemmer pg_catalog.regdictionary;
+    word pg_catalog.text;
+    stem pg_catalog.text;
+    terms pg_catalog.text[] := '{}';
 BEGIN
     chosen := coalesce(names[array_position(codes, chosen)], chosen);
     IF chosen <> 'none' AND chosen <> ALL (names) THEN
@@ -61,8 +61,8 @@ CREATE OR REPLACE FUNCTION fauxdb.text_fields(value jsonb, options jsonb, path t
 RETURNS TABLE (content text, language text, weight int)
 LANGUAGE plpgsql IMMUTABLE PARALLEL SAFE ROWS 3 SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    child jsonb;
-    child_path text;
+    child pg_catalog.jsonb;
+    child_path pg_catalog.text;
 BEGIN
     language := coalesce(value ->> (options ->> 'override'), inherited, options ->> 'language');
     FOR child_path, child IN
@@ -100,12 +100,12 @@ CREATE OR REPLACE FUNCTION fauxdb.text_score(doc jsonb, options jsonb, terms tex
     phrases text[], excluded_phrases text[], keep_case boolean, keep_accents boolean) RETURNS float8
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE COST 5000 SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    field record;
-    present text[];
-    folded text;
-    wanted text;
-    hits float8;
-    score float8 := 0;
+    field pg_catalog.record;
+    present pg_catalog.text[];
+    folded pg_catalog.text;
+    wanted pg_catalog.text;
+    hits pg_catalog.float8;
+    score pg_catalog.float8 := 0;
 BEGIN
     FOR field IN SELECT * FROM fauxdb.text_fields(doc, options, NULL, NULL) LOOP
         present := fauxdb.text_terms(field.content, field.language, keep_case, keep_accents);
@@ -140,11 +140,11 @@ COMMENT ON FUNCTION fauxdb.text_score(jsonb, jsonb, text[], text[], text[], text
 CREATE OR REPLACE FUNCTION fauxdb.geo_points(locations jsonb[], spherical boolean) RETURNS point[]
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    list jsonb;
-    place jsonb;
-    x jsonb;
-    y jsonb;
-    points point[];
+    list pg_catalog.jsonb;
+    place pg_catalog.jsonb;
+    x pg_catalog.jsonb;
+    y pg_catalog.jsonb;
+    points pg_catalog.point[];
 BEGIN
     FOREACH list IN ARRAY locations LOOP
         CONTINUE WHEN list IS NULL OR list IN ('null', '[]', '{}');
@@ -178,7 +178,7 @@ COMMENT ON FUNCTION fauxdb.geo_points(jsonb[], boolean) IS 'points in the values
 CREATE OR REPLACE FUNCTION fauxdb.geo_box(points point[]) RETURNS box
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    result box := box(points[1]);
+    result pg_catalog.box := box(points[1]);
 BEGIN
     FOR i IN 2 .. cardinality(points) LOOP
         result := bound_box(result, box(points[i]));
@@ -191,8 +191,8 @@ COMMENT ON FUNCTION fauxdb.geo_box(point[]) IS 'the smallest box around the poin
 CREATE OR REPLACE FUNCTION fauxdb.geo_distance(points point[], center point, radius float8) RETURNS float8
 LANGUAGE plpgsql IMMUTABLE STRICT PARALLEL SAFE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    p point;
-    result float8;
+    p pg_catalog.point;
+    result pg_catalog.float8;
 BEGIN
     FOREACH p IN ARRAY points LOOP
         -- The haversine formula is precise for short distances. The operator adds its squares without an underflow.

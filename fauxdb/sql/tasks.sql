@@ -14,9 +14,9 @@ SET LOCAL client_min_messages = warning;
 CREATE OR REPLACE FUNCTION fauxdb.run_as_owner(collection regclass, task text) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    source record;
-    task_view text;
-    created regclass;
+    source pg_catalog.record;
+    task_view pg_catalog.text;
+    created pg_catalog.regclass;
     result boolean;
 BEGIN
     SELECT relowner::regrole AS owner, relnamespace::regnamespace AS schema INTO source FROM pg_class c
@@ -47,7 +47,7 @@ CREATE OR REPLACE FUNCTION fauxdb.delete_expired(collection regclass) RETURNS bo
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET quote_all_identifiers = off AS $$
 DECLARE
     batch CONSTANT int := 5000;
-    part record;
+    part pg_catalog.record;
     deleted int;
     more boolean := false;
 BEGIN

@@ -61,7 +61,7 @@ COMMENT ON FUNCTION fauxdb.trusts IS
 CREATE OR REPLACE FUNCTION fauxdb.require_trust(collection regclass) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    other record;
+    other pg_catalog.record;
 BEGIN
     -- A write also changes the key tables of unique indexes, and the owner of the schema can replace these.
     -- A foreign key can make a write fire the triggers of another table.

@@ -26,9 +26,9 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
      */
     private static final String TRIGGER = """
         DECLARE
-            before jsonb[];
-            after jsonb[];
-            entry record;
+            before pg_catalog.jsonb[];
+            after pg_catalog.jsonb[];
+            entry pg_catalog.record;
         BEGIN
             IF TG_OP = 'TRUNCATE' THEN
                 TRUNCATE %1$s;
