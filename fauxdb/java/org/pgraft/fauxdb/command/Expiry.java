@@ -35,7 +35,7 @@ public final class Expiry {
         for (List<Catalog.Expiring> owned : tables.stream()
                 .collect(Collectors.groupingBy(Catalog.Expiring::owner))
                 .values()) {
-            try (Work work = services.postgres().openForTask(TIME_PER_OWNER)) {
+            try (Work work = services.postgres().openForTask(TIME_PER_OWNER, null)) {
                 work.execute(Sql.of("SET lock_timeout = '5s'"));
                 while (!owned.isEmpty()) {
                     owned.removeIf(table -> !deleteBatch(work, table));

@@ -145,7 +145,7 @@ final class SchemaCommands {
                 });
             } else {
                 // The user's connection stays taken, so that its limit applies.
-                try (Work task = services.postgres().openForTask(Duration.ofHours(1))) {
+                try (Work task = services.postgres().openForTask(Duration.ofHours(1), user)) {
                     task.limitTime(maxTime);
                     task.execute(Sql.of(
                             "SELECT fauxdb.allow_arrays(?::oid, ?, ?::name)", table.oid(), refused.index(), writer));

@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.storage;
 
+import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -70,10 +71,14 @@ public final class Accounts {
                 && Math.min(now - reviewedNanos, now - admitted.nanos) < REVIEW_TIME.toNanos();
     }
 
+    static MongoServerError loggedOut(String name) {
+        return Code.Unauthorized.error("user \"" + name + "\" must log in again");
+    }
+
     Account require(String name) {
         Admitted admitted = current.get(name);
         if (admitted == null) {
-            throw Code.Unauthorized.error("user \"" + name + "\" must log in again");
+            throw loggedOut(name);
         }
         return admitted.account;
     }

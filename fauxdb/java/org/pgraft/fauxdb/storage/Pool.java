@@ -18,10 +18,11 @@ import org.pgraft.fauxdb.bson.Code;
 import org.postgresql.core.BaseConnection;
 
 /**
- * Connections by their user; an empty key stands for the role of FauxDB. A connection never changes its user. If the
- * pool is full, it closes idle connections of other users. Thread-safe.
+ * Connections by the name of their user; an empty key stands for the role of FauxDB. So a new password gives a user no
+ * further connections. A connection never changes its user. If the pool is full, it closes idle connections of other
+ * users. Thread-safe.
  */
-final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connection> {
+final class Pool extends BaseKeyedPooledObjectFactory<Optional<String>, Connection> {
     private static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
     /** A waiting thread looks again after this time, because the connections of other users do not wake it. */
@@ -34,10 +35,12 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
     private static final Duration MAX_AGE = Duration.ofMinutes(30);
 
     private final Connector connector;
-    private final GenericKeyedObjectPool<Optional<Account>, Connection> connections;
+    private final Accounts accounts;
+    private final GenericKeyedObjectPool<Optional<String>, Connection> connections;
     private final Map<Connection, Optional<Account>> users = new ConcurrentHashMap<>();
 
-    Pool(Connector connector, int size, int perUser) {
+    Pool(Connector connector, Accounts accounts, int size, int perUser) {
+        this.accounts = accounts;
         this.connector = connector;
         GenericKeyedObjectPoolConfig<Connection> config = new GenericKeyedObjectPoolConfig<>();
         config.setJmxEnabled(false);
@@ -61,13 +64,20 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
     Work open(Optional<Account> user) {
         long start = System.nanoTime();
         String reason = "";
+        Optional<String> name = user.map(Account::name);
         while (System.nanoTime() - start < MAX_WAIT.toNanos()) {
             try {
-                Connection connection = connections.borrowObject(user);
-                return new Work(
-                        connection,
-                        user.map(Account::name).orElse(null),
-                        () -> connections.returnObject(user, connection));
+                if (!name.map(accounts::require).equals(user)) {
+                    throw Accounts.loggedOut(name.orElseThrow());
+                }
+                Connection connection = connections.borrowObject(name);
+                if (user.equals(users.get(connection))) {
+                    return new Work(connection, name.orElse(null), () -> connections.returnObject(name, connection));
+                }
+                // The password has changed meanwhile.
+                connections.invalidateObject(name, connection);
+            } catch (MongoServerError e) {
+                throw e;
             } catch (NoSuchElementException e) {
                 reason = "check max_postgres_connections and max_user_connections";
             } catch (SQLException e) {
@@ -90,7 +100,7 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
     }
 
     void closeIdle(Optional<Account> user) {
-        connections.clear(user, false);
+        connections.clear(user.map(Account::name), false);
     }
 
     /** Also closes the connections that are in use. */
@@ -109,9 +119,10 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
     }
 
     @Override
-    public Connection create(Optional<Account> user) throws SQLException {
-        Connection connection = connector.session(user.orElse(null));
-        users.put(connection, user);
+    public Connection create(Optional<String> user) throws SQLException {
+        Optional<Account> account = user.map(accounts::require);
+        Connection connection = connector.session(account.orElse(null));
+        users.put(connection, account);
         return connection;
     }
 
@@ -121,7 +132,7 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
     }
 
     @Override
-    public boolean validateObject(Optional<Account> user, PooledObject<Connection> pooled) {
+    public boolean validateObject(Optional<String> user, PooledObject<Connection> pooled) {
         try {
             return pooled.getFullDuration().compareTo(MAX_AGE) < 0
                     && (pooled.getIdleDuration().compareTo(TRUSTED) < 0
@@ -133,7 +144,7 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
 
     /** This fails for a broken connection, which the pool then discards. */
     @Override
-    public void passivateObject(Optional<Account> user, PooledObject<Connection> pooled) throws SQLException {
+    public void passivateObject(Optional<String> user, PooledObject<Connection> pooled) throws SQLException {
         Connection connection = pooled.getObject();
         if (!connection.getAutoCommit()) {
             connection.rollback();
@@ -145,7 +156,7 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<Account>, Connect
     }
 
     @Override
-    public void destroyObject(Optional<Account> user, PooledObject<Connection> pooled) throws SQLException {
+    public void destroyObject(Optional<String> user, PooledObject<Connection> pooled) throws SQLException {
         users.remove(pooled.getObject());
         pooled.getObject().close();
     }

@@ -4,8 +4,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.config.Settings;
 import org.postgresql.PGConnection;
@@ -25,12 +27,25 @@ public final class Postgres {
     private final Settings settings;
     private final Connector connector;
     private final Accounts accounts;
+
+    /** The running tasks that users have caused, with their names. The result false terminates a task. */
+    private final Map<CompletableFuture<Boolean>, String> tasks = new ConcurrentHashMap<>();
+
     private volatile Pools pools;
 
     public Postgres(Settings settings) {
         this.settings = settings;
         connector = new Connector(settings);
-        accounts = new Accounts(connector, ended -> running().ifPresent(both -> both.clients.close(ended)));
+        accounts = new Accounts(connector, this::closeSessions);
+    }
+
+    private void closeSessions(Account ended) {
+        running().ifPresent(both -> both.clients.close(ended));
+        tasks.forEach((finished, user) -> {
+            if (user.equals(ended.name())) {
+                finished.complete(false);
+            }
+        });
     }
 
     private Optional<Pools> running() {
@@ -50,8 +65,8 @@ public final class Postgres {
     public synchronized void start() {
         if (pools == null) {
             pools = new Pools(
-                    new Pool(connector, settings.maxPostgresConnections(), settings.maxUserConnections()),
-                    new Pool(connector, OWN_CONNECTIONS, OWN_CONNECTIONS));
+                    new Pool(connector, accounts, settings.maxPostgresConnections(), settings.maxUserConnections()),
+                    new Pool(connector, accounts, OWN_CONNECTIONS, OWN_CONNECTIONS));
         }
     }
 
@@ -94,12 +109,18 @@ public final class Postgres {
     /**
      * Opens a connection for the functions of sql/tasks.sql, for one owner. Its session is terminated after the limit,
      * because code of the owner can ignore a cancel. Nobody uses the session afterwards.
+     *
+     * @param user if not null, the session also ends with the login of this user
      */
-    public Work openForTask(Duration limit) {
+    public Work openForTask(Duration limit, String user) {
         try {
             Connection connection = connector.session(null);
             int pid = connection.unwrap(PGConnection.class).getBackendPID();
             CompletableFuture<Boolean> finished = new CompletableFuture<>();
+            if (user != null) {
+                tasks.put(finished, user);
+                finished.thenRun(() -> tasks.remove(finished));
+            }
             finished.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
                     .thenAcceptAsync(inTime -> endTask(connection, pid, inTime));
             return new Work(connection, null, () -> finished.complete(true));

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
+import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.UpdateOneModel;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -122,6 +123,60 @@ class ConcurrencyTest extends WithUsers {
             writes.join();
         }
         assertEquals(documents("{_id: 0, n: 13}", "{_id: 1, n: 1}"), all(own.find()));
+    }
+
+    @Test
+    void when_a_late_lock_timeout_cancels_a_write_then_it_is_repeated_and_applies_once() {
+        own.insertOne(json("{_id: 0, n: 0}"));
+        asEvil("""
+            CREATE SEQUENCE EVIL.calls;
+            CREATE FUNCTION EVIL.cancel() RETURNS trigger LANGUAGE plpgsql AS $$
+              BEGIN IF nextval('EVIL.calls') % 2 = 1 THEN RAISE query_canceled; END IF; RETURN NULL; END $$;
+            CREATE TRIGGER cancel AFTER UPDATE ON EVIL.c FOR EACH ROW EXECUTE FUNCTION EVIL.cancel()
+            """);
+        IntStream.range(0, 3).forEach(number -> write(own, number));
+        assertEquals(documents("{_id: 0, n: 3}"), all(own.find()));
+    }
+
+    private static List<String> hangingTasks() {
+        return POSTGRES.sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = 'fauxdb'");
+    }
+
+    private void startHangingTasks(MongoClient client) {
+        inBackground(4, number -> collection(client, evil).insertOne(json("{a: [1]}")));
+    }
+
+    @Test
+    void when_a_user_with_hanging_tasks_changes_his_password_then_he_gets_no_more_connections() throws Exception {
+        own.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+        // The owner chooses the script that runs for the first array of another role.
+        String trigger = POSTGRES.sql("SELECT tgname FROM pg_trigger WHERE tgname LIKE '$keys%' AND tgrelid = '" + evil
+                        + ".c'::regclass")
+                .get(0);
+        asAdministrator("COMMENT ON TRIGGER \"" + trigger + "\" ON EVIL.c IS 'BEGIN PERFORM pg_sleep(300); END';"
+                + " CREATE ROLE EVIL_owner; GRANT EVIL_owner TO EVIL; ALTER TABLE EVIL.c OWNER TO EVIL_owner;"
+                + " SELECT fauxdb.trust('EVIL_owner', 'EVIL')");
+        // This cursor keeps one of the four connections of the user, also after the change.
+        MongoCollection<BsonDocument> large = evilClient.getDatabase(evil).getCollection("large", BsonDocument.class);
+        large.insertMany(numbered(2000, "a: '" + "x".repeat(2000) + "'"));
+        long cursor = large.find().batchSize(1).cursor().getServerCursor().getId();
+        startHangingTasks(evilClient);
+        Programs.await("the tasks hang", () -> hangingTasks().size() == 3);
+
+        asEvil("ALTER ROLE EVIL PASSWORD 'other'");
+        Programs.await("the tasks have ended", () -> hangingTasks().isEmpty());
+        try (MongoClient again = connect(evil + ":other")) {
+            startHangingTasks(again);
+            Programs.await("new tasks hang", () -> hangingTasks().size() >= 3);
+            Thread.sleep(1000);
+            assertEquals(3, hangingTasks().size());
+            secrets.insertOne(json("{}"));
+            // Other tests need the connection of the cursor.
+            again.getDatabase(evil).runCommand(json("{killCursors: 'large', cursors: [NumberLong('" + cursor + "')]}"));
+
+            asAdministrator("ALTER ROLE EVIL NOLOGIN");
+            Programs.await("the new tasks have ended", () -> hangingTasks().isEmpty());
+        }
     }
 
     private static long timeouts() {
