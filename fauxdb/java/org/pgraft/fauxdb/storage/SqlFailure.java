@@ -106,11 +106,19 @@ public final class SqlFailure extends RuntimeException {
                 : null;
     }
 
+    private String message() {
+        if (details == null) {
+            return getCause().getMessage();
+        } else if (state.equals("2BP01") && details.getDetail() != null) {
+            // The hint of PostgreSQL suggests CASCADE, which commands do not have.
+            return details.getMessage() + ": " + details.getDetail().replace("\n", "; ")
+                    + ". Drop the dependent objects in SQL first, as their owner or as a superuser.";
+        }
+        return details.getMessage() + (details.getHint() == null ? "" : ". " + details.getHint());
+    }
+
     /** The error for the client. */
     public MongoServerError toError() {
-        String message = details == null
-                ? getCause().getMessage()
-                : details.getMessage() + (details.getHint() == null ? "" : ". " + details.getHint());
         Code code = lostConnection()
                 ? Code.InterruptedDueToReplStateChange
                 : isConflict()
@@ -136,6 +144,6 @@ public final class SqlFailure extends RuntimeException {
         String prefix = code == Code.DuplicateKey
                 ? "E11000 duplicate key error: "
                 : code == Code.MaxTimeMSExpired ? "operation exceeded time limit or was canceled: " : "";
-        return code.error(prefix + message + " (SQLSTATE " + state + ")");
+        return code.error(prefix + message() + " (SQLSTATE " + state + ")");
     }
 }
