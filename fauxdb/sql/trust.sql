@@ -90,9 +90,11 @@ BEGIN
                     CASE other.role WHEN 0 THEN 'PUBLIC' ELSE format('role "%s"', pg_get_userbyid(other.role)) END,
                     other.reason
                 USING ERRCODE = 'insufficient_privilege', HINT = concat_ws(' ',
-                    CASE WHEN other.reason LIKE 'has%' THEN 'Revoke the privileges TRIGGER and REFERENCES.' END,
+                    CASE WHEN other.reason LIKE 'has%' THEN 'Revoke the privileges TRIGGER and REFERENCES.'
+                         ELSE format('Ask an administrator to remove %s if you do not expect it.',
+                                     substring(other.reason FROM '^owns (.*)')) END,
                     CASE WHEN other.role <> 0 THEN
-                        format('To let that role act as %I, run SELECT fauxdb.trust(%L, %L).',
+                        format('To let that role act as %I instead, run SELECT fauxdb.trust(%L, %L).',
                                current_user, pg_get_userbyid(other.role), current_user) END);
         END IF;
     END LOOP;

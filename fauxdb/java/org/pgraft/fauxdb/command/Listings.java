@@ -35,6 +35,8 @@ final class Listings {
                             : Arrays.stream(Catalog.sizes(call.work(), table)).sum(),
                     Long::sum);
         }
+        // A dump must fail on these, and not omit them.
+        Catalog.untrustedDatabases(call.work()).forEach(name -> sizes.putIfAbsent(name, 0L));
         List<Document> databases = sizes.entrySet().stream()
                 .map(size -> nameOnly
                         ? new Document("name", size.getKey())

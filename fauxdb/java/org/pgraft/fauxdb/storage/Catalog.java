@@ -129,6 +129,33 @@ public final class Catalog {
                         " AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE') ORDER BY 1, 2"));
     }
 
+    /**
+     * The databases that the role can read without trusting their owners. A grant to PUBLIC does not count. This
+     * neither locks tables nor parses comments, so an owner cannot make it wait or fail.
+     */
+    public static List<String> untrustedDatabases(Work work) {
+        return work
+                .query(
+                        Sql.of("SELECT DISTINCT n.nspname" + TABLES + " AND NOT fauxdb.trusts(n.nspowner)"
+                                + " AND (pg_has_role('pg_read_all_data', 'USAGE') OR EXISTS ("
+                                + "SELECT FROM aclexplode(coalesce(c.relacl, acldefault('r', c.relowner)))"
+                                + " WHERE privilege_type = 'SELECT' AND grantee <> 0"
+                                + " AND pg_has_role(grantee, 'USAGE')))"),
+                        row -> row.getString(1))
+                .stream()
+                .filter(Catalog::isDatabase)
+                .toList();
+    }
+
+    private static boolean isDatabase(String schema) {
+        try {
+            Namespace.checkDatabase(schema);
+            return true;
+        } catch (MongoServerError e) {
+            return false;
+        }
+    }
+
     /** A collection with a TTL index. Its name is that in SQL. */
     public record Expiring(long oid, String name, long owner) {}
 
