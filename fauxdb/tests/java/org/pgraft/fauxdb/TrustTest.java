@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.fauxdb.harness.Programs;
 import org.pgraft.fauxdb.harness.WithUsers;
@@ -85,6 +86,17 @@ class TrustTest extends WithUsers {
     void when_a_tool_lists_all_databases_then_it_does_not_see_those_of_strangers() {
         List<String> names = all(victimClient.listDatabaseNames());
         assertTrue(names.contains(victim) && !names.contains(evil), names::toString);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT ON EVIL.c", "pg_read_all_data", "EVIL"})
+    void when_the_user_has_a_grant_for_an_untrusted_database_then_it_is_listed_and_refused(String grant) {
+        asAdministrator("GRANT " + grant + " TO VICTIM");
+        assertTrue(all(victimClient.listDatabases()).stream().anyMatch(entry -> evil.equals(entry.get("name"))));
+        assertRefused(bait::countDocuments);
+        String message =
+                assertThrows(MongoException.class, bait::countDocuments).getMessage();
+        assertTrue(message.matches(".*remove the table.*fauxdb.trust.*"), message);
     }
 
     @Test
@@ -192,5 +204,77 @@ class TrustTest extends WithUsers {
             assertThrows(MongoException.class, () -> secrets.find(session).first());
         }
         assertFalse(trapHasRun());
+    }
+
+    @Test
+    void when_the_view_of_a_stranger_blocks_a_drop_then_the_error_names_the_view_and_the_remedy() {
+        String oid = POSTGRES.sql("SELECT '" + victim + ".c'::regclass::oid").get(0);
+        asEvil("CREATE VIEW EVIL.pin AS SELECT '" + oid + "'::regclass");
+        String message = assertThrows(MongoException.class, secrets::drop).getMessage();
+        assertTrue(message.contains("view " + evil + ".pin") && message.contains("as a superuser"), message);
+        asAdministrator("DROP VIEW EVIL.pin");
+        secrets.drop();
+    }
+
+    /** The session keeps what the validator has compiled. Its copy serves the calls without a collation. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+        oid   | read_changes | SELECT FROM (SELECT '' COLLATE "C" a, '' COLLATE "POSIX" b) x, \
+                                           fauxdb.read_changes(NULL, false, a, b, 0)
+        bytea | project      | DELETE FROM EVIL.c
+        """)
+    void when_an_attacker_compiles_a_function_with_his_own_type_then_its_constraint_does_not_run(
+            String type, String function, String call) {
+        asAdministrator("SELECT fauxdb.enable_change_streams()");
+        try {
+            asEvil("CREATE DOMAIN pg_temp." + type + " AS pg_catalog." + type
+                    + " CHECK (current_user = 'EVIL' OR nextval('EVIL.calls') > 0);"
+                    + " SELECT plpgsql_validator('fauxdb." + function + "'::regproc); " + call);
+        } finally {
+            asAdministrator("SELECT fauxdb.disable_change_streams()");
+        }
+        assertFalse(trapHasRun());
+    }
+
+    @Test
+    void when_the_caller_shadows_all_types_then_no_function_compiles_with_them() {
+        // This adds a generated function.
+        secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+        secrets.insertOne(json("{a: [1]}"));
+        String functions = "SELECT oid::regproc FROM pg_proc JOIN (SELECT oid AS prolang, lanname FROM pg_language) l"
+                + " USING (prolang) WHERE pronamespace IN ('fauxdb'::regnamespace, '" + victim + "'::regnamespace)";
+        // A variable cannot have a shell type.
+        asAdministrator("""
+            DO $$
+            DECLARE
+                name text;
+                functions oid[] := ARRAY(%s AND lanname = 'plpgsql');
+                function oid;
+                failures text[];
+            BEGIN
+                FOR name IN SELECT typname FROM pg_type WHERE typnamespace = 'pg_catalog'::regnamespace LOOP
+                    EXECUTE format('CREATE TYPE EVIL.%%I', name);
+                END LOOP;
+                SET LOCAL search_path = EVIL, pg_catalog;
+                FOREACH function IN ARRAY functions LOOP
+                    BEGIN
+                        PERFORM plpgsql_validator(function);
+                    EXCEPTION WHEN OTHERS THEN
+                        failures := failures || format('%%s: %%s', function::pg_catalog.regproc, SQLERRM);
+                    END;
+                END LOOP;
+                ASSERT failures IS NULL, failures;
+            END $$
+            """.formatted(functions));
+        // Shell types do not shadow collations and tables.
+        assertEquals(
+                List.of(),
+                POSTGRES.sql(functions + " AND (prosrc ~* '%(ROW)?TYPE'"
+                        + " OR prosrc ~ 'DECLARE((?!BEGIN).)*COLLATE (?!pg_catalog)')"));
+        // PostgreSQL parses an SQL body in quotes for each call, also to inline it.
+        assertEquals(
+                List.of(),
+                POSTGRES.sql(functions + " AND (prosecdef OR lanname = 'sql' AND prosqlbody IS NULL)"
+                        + " AND ('search_path=pg_catalog, pg_temp' = ANY (proconfig)) IS NOT TRUE"));
     }
 }
