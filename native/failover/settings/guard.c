@@ -48,7 +48,7 @@
 
 #define CHECK_NS PGRAFT_NS_PER_S
 
-/* Identifies the file. */
+/* Identifies the file, also for DetachCommand.java.  Never change it. */
 #define FIRST_LINE "This server is a member of a pgraft cluster, and does not start without pgraft.\n"
 
 static const char content[] =

@@ -33,7 +33,10 @@
 
 static emit_log_hook_type previous_log_hook = NULL;
 
-/* Writes the part of this server's history that is older than a timeline. */
+/*
+ * Writes the part of this server's history that is older than a timeline.  The
+ * reason in each line marks the file for History.java, and must never change.
+ */
 static void
 write_history(TimeLineID timeline, List *history, XLogRecPtr end)
 {

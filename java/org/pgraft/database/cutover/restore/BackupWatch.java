@@ -91,7 +91,7 @@ public final class BackupWatch implements AutoCloseable {
             return "";
         } catch (Refusal e) {
             // The options of pgraft restore do not help here.
-            return line(e.getMessage()) + (e.hint().contains("--") ? HINT : e.hint());
+            return line(e.getMessage()) + (e.isByOption() ? HINT : e.hint());
         } catch (IOException | RuntimeException e) {
             return line(e.getClass() == IOException.class ? e.getMessage() : e.toString()) + HINT;
         }

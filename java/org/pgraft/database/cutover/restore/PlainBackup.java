@@ -150,7 +150,7 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
             // The backup only knows where its own copy is.
             final Path location = locations.of(tablespace.getKey(), tablespace.getValue());
             if (location.equals(tablespace.getValue()) && !locations.known().containsKey(tablespace.getKey())) {
-                throw new Refusal(
+                throw Refusal.byOption(
                         "the tablespace in \"" + location + "\" has no directory on this server",
                         "Name one with --tablespace-mapping=" + location + "=DIRECTORY.");
             }
@@ -175,7 +175,7 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
         try {
             recovery.release().run("pg_verifybackup", verify.toArray());
         } catch (IOException e) {
-            throw new Refusal(
+            throw Refusal.byOption(
                     "backup \"" + facts.name() + "\" cannot be used: " + e.getMessage(),
                     "Name an earlier backup with --backup.");
         }

@@ -84,7 +84,7 @@ record RecoveryTarget(Map<String, String> options) {
                 .sorted(Comparator.comparing(backup -> backup.facts().systemId() != state.systemId()))
                 .toList();
         if (earlier.isEmpty()) {
-            throw new Refusal(
+            throw Refusal.byOption(
                     "all base backups are later than the target",
                     "Choose a later target, or name an earlier backup with --backup.");
         }
@@ -96,7 +96,7 @@ record RecoveryTarget(Map<String, String> options) {
                 return new Route(backup, history.get(), choice.guessed());
             }
         }
-        throw new Refusal(
+        throw Refusal.byOption(
                 "according to the archive, no base backup leads to timeline " + choice.timeline(),
                 "Check restore_command. Or name another backup with --backup, or another timeline with --timeline.");
     }

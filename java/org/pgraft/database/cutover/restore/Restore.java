@@ -65,7 +65,7 @@ public final class Restore implements Procedure {
         final String place =
                 job.cutover().options().getOrDefault("backup", job.settings().baseBackup());
         if (place.isEmpty()) {
-            throw new Refusal("no base backup is specified", "Use --backup, or set pgraft.base_backup.");
+            throw Refusal.byOption("no base backup is specified", "Use --backup, or set pgraft.base_backup.");
         }
         return Backup.list(job.settings(), place);
     }
