@@ -1,6 +1,9 @@
 package org.pgraft.harness;
 
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
@@ -45,6 +48,31 @@ public final class Await {
     public static <T> T value(String what, Duration deadline, Callable<T> probe, Predicate<? super T> good)
             throws InterruptedException {
         return poll(what, deadline, PAUSE_MILLIS_MAX, probe, good);
+    }
+
+    /**
+     * Repeats an order until the cluster accepts it. Each new reason for a refusal is printed.
+     *
+     * @param order must have no further effect if it is repeated
+     */
+    @SuppressWarnings("SystemOut") // a repetition must be visible in the output of the test
+    public static <T> T accepted(String what, Callable<T> order) throws InterruptedException {
+        Set<String> reasons = new HashSet<>();
+        return value(
+                what,
+                () -> {
+                    try {
+                        return order.call();
+                    } catch (SQLException refused) {
+                        String reason = refused.getSQLState() + " "
+                                + refused.getMessage().lines().findFirst().orElse("");
+                        if (reasons.add(reason)) {
+                            System.out.println("repeating until " + what + ": " + reason);
+                        }
+                        throw refused;
+                    }
+                },
+                result -> !Boolean.FALSE.equals(result));
     }
 
     /** As {@link #until}, with short pauses only. For measurements, and for states that do not last. */

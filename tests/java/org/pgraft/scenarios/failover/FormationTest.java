@@ -260,14 +260,14 @@ final class FormationTest extends ClusterTest {
         TestNode first = cluster.primary();
         first.rows("CREATE TABLE t AS SELECT generate_series(1, 100) i");
         TestNode added = cluster.startAnother(Map.of("pgraft.failover_priority", "200"));
-        Await.until(
+        Await.accepted(
                 "the server is a member", () -> first.truth("SELECT pgraft_add_node(" + added.sqlArguments() + ")"));
         cluster.assertSameData();
 
         assertEquals(added.name(), first.text("SELECT pgraft_switchover()"), "the server with the highest priority");
         cluster.makePrimary(added);
         cluster.awaitStreaming();
-        Await.until(
+        Await.accepted(
                 "the first server is not a member", () -> added.truth("SELECT pgraft_remove_node(?)", first.number()));
         cluster.awaitLeave(first);
         cluster.stop(first, "fast");
@@ -281,7 +281,7 @@ final class FormationTest extends ClusterTest {
         added.rows("INSERT INTO t VALUES (101)");
         assertEquals(101, added.number("SELECT count(*) FROM t"));
 
-        Await.until(
+        Await.accepted(
                 "the failed server is not a member",
                 () -> added.truth("SELECT pgraft_remove_node(?)", failed.number()));
         CompletableFuture.runAsync(failed::tryStart);
@@ -313,7 +313,7 @@ final class FormationTest extends ClusterTest {
             assertTrue(refused.contains("server \"" + primary.name() + "\" is the primary"), refused);
         }
         // the primary leads, so the outcome of the first call can be unknown
-        Await.until(
+        Await.accepted(
                 "the primary is not a member",
                 () -> standby.truth("SELECT pgraft_remove_node(?, force => true)", primary.number()));
         Await.until("another server takes over", () -> !primary.equals(cluster.primary()));

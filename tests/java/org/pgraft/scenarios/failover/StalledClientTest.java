@@ -133,11 +133,10 @@ final class StalledClientTest extends ClusterTest {
                  WHERE flush_lsn = pg_current_wal_flush_lsn() AND flush_lsn - replay_lsn > 40000000\
                 """));
             // the leader learns a moment later what they have received
-            Await.value(
+            Await.accepted(
                     "the order is accepted",
                     () -> old.text(
-                            "SELECT pgraft_switchover(?)", standbys.get(0).name()),
-                    name -> true);
+                            "SELECT pgraft_switchover(?)", standbys.get(0).name()));
 
             assertEquals(standbys.get(0), cluster.successorOf(old));
             String log = standbys.get(0).log();

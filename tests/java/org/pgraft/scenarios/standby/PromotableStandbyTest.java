@@ -209,7 +209,7 @@ final class PromotableStandbyTest extends ClusterTest {
             open.run("SELECT pgraft_failover_pause()");
             cluster.kill(failed);
         }
-        Await.until(
+        Await.accepted(
                 "the lease of the old primary has expired",
                 () -> chosen.name()
                         .equals(other.text("SELECT pgraft_failover(?, accept_data_loss => true)", chosen.name())));

@@ -85,10 +85,9 @@ final class RestoredServerTest extends ClusterTest {
     }
 
     private void acceptLoss(TestNode winner) throws InterruptedException {
-        Await.value(
+        Await.accepted(
                 "the order is accepted",
-                () -> winner.rows("SELECT pgraft_failover(?, accept_data_loss => true)", winner.name()),
-                rows -> true);
+                () -> winner.rows("SELECT pgraft_failover(?, accept_data_loss => true)", winner.name()));
         assertEquals(winner, cluster.primary());
     }
 
