@@ -55,7 +55,7 @@ nav:
           - Switchover and maintenance: how-to/switch-over.md
           - Add, replace and remove servers: how-to/add-replace-remove.md
           - Repair a server: how-to/repair-a-server.md
-          - Two sites: how-to/two-sites.md
+          - Sites and recovery: how-to/sites-and-recovery.md
       - Move to pgraft:
           - From streaming replication or repmgr: how-to/move-from-streaming-replication.md
           - From Patroni: how-to/move-from-patroni.md
@@ -76,7 +76,6 @@ nav:
           - pgBackRest: how-to/pgbackrest.md
           - Start a copy outside the cluster: how-to/use-a-copy.md
           - Run a delayed standby: how-to/delayed-standby.md
-          - Recover from a lost majority: how-to/recover-from-a-lost-majority.md
           - Upgrade: how-to/upgrade.md
           - Major upgrade: how-to/major-upgrade.md
           - Uninstall: how-to/uninstall.md

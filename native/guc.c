@@ -160,6 +160,10 @@ define_failover(void)
 				  0, 1000, PGC_POSTMASTER, 0);
 	define_switch("pgraft.witness", "This server has no copy of the data, and only votes.", NULL, &pgraft_witness,
 				  false, PGC_POSTMASTER, NULL);
+	define_text("pgraft.site", "Site of this member.", "Only the members at the site of the primary vote.", NULL,
+				"main", PGC_POSTMASTER, 0, pgraft_check_site);
+	define_switch("pgraft.site_read_only", "The site of this member only serves reads.", NULL, NULL, false,
+				  PGC_POSTMASTER, NULL);
 	define_switch("pgraft.failover_on_shutdown", "Promotes another server after a normal shutdown of the primary.",
 				  NULL, NULL, true, PGC_POSTMASTER, NULL);
 	define_text("pgraft.role_command", "Shell command that runs when this server becomes or stops being the primary.",

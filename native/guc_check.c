@@ -50,6 +50,19 @@ pgraft_check_name(char **newval, void **extra, GucSource source)
 }
 
 bool
+pgraft_check_site(char **newval, void **extra, GucSource source)
+{
+	size_t length = strlen(*newval);
+
+	if (length == 0 || length >= NAMEDATALEN || strspn(*newval, "abcdefghijklmnopqrstuvwxyz0123456789_-") != length)
+	{
+		GUC_check_errdetail("The name must have 1 to 63 lower-case letters, digits, underscores or hyphens.");
+		return false;
+	}
+	return true;
+}
+
+bool
 pgraft_check_replication_options(char **newval, void **extra, GucSource source)
 {
 	if (strlen(*newval) > REPLICATION_OPTIONS_MAX)

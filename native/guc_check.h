@@ -5,6 +5,7 @@
 #include "utils/guc.h"
 
 extern bool pgraft_check_name(char **newval, void **extra, GucSource source);
+extern bool pgraft_check_site(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_base_backup(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_replication_options(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_cluster_id(char **newval, void **extra, GucSource source);

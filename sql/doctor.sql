@@ -93,6 +93,16 @@ $$),
      ORDER BY 1, 2
 $$),
 
+('the sites', failover AND has_leader, 5, $$
+    SELECT NULL, format('site %s ', site) || coalesce('is ' || min(lag_seconds) || ' s behind', 'has an unknown lag'),
+           CASE WHEN min(lag_seconds) > 60
+                THEN 'Check the connection to the site. A recovery there would lose as much.' END
+      FROM pgraft_failover_status()
+     WHERE site_state IN ('passive', 'read-only')
+     GROUP BY site
+     ORDER BY 2
+$$),
+
 ('the votes', has_leader, 5, $$
     WITH votes AS (
         SELECT count(*) AS voters, count(*) < 3 AND current_setting('pgraft.failover') = 'on' AS too_few

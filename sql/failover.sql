@@ -6,6 +6,25 @@ LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_switchover(text) IS
     'make another server the primary; returns its name before the switchover begins';
 
+CREATE FUNCTION pgraft_switch_site(site text) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_switch_site'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_switch_site(text) IS
+    'let another site take over without a loss; returns before the switch begins, false if it was already requested';
+
+CREATE FUNCTION pgraft_survivors()
+RETURNS TABLE (name text, site text, state text, timeline bigint, lsn pg_lsn, revision bigint, warning text)
+AS 'MODULE_PATHNAME', 'pgraft_survivors'
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE ROWS 5;
+COMMENT ON FUNCTION pgraft_survivors() IS
+    'what each member has left after the majority is lost; state is chosen, survivor or lost; fails otherwise';
+
+CREATE FUNCTION pgraft_recover(target text) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_recover'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_recover(text) IS
+    'continue with the member that pgraft_survivors() has chosen; can lose commits; returns before its promotion';
+
 CREATE FUNCTION pgraft_failover(target text, accept_data_loss boolean DEFAULT false) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_failover_to'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -65,7 +84,11 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     last_restart text,
     pause text,
     cutover text,
-    warm_percent integer)
+    warm_percent integer,
+    site text,
+    site_state text,
+    lag_seconds bigint,
+    before_recovery boolean)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';
@@ -120,7 +143,7 @@ COMMENT ON FUNCTION pgraft_overridden_settings() IS 'settings for which this ser
 
 CREATE VIEW pgraft.failover_status AS
 SELECT s.name, s.role, s.state, s.since, s.timeline, s.lsn, s.lag_bytes, s.synchronous, s.priority, s.detail, s.hint,
-       s.restart, s.warm_percent
+       s.restart, s.warm_percent, s.site, s.lag_seconds
   FROM pgraft_failover_status() s;
 COMMENT ON VIEW pgraft.failover_status IS 'state of each PostgreSQL server; no rows if failover is turned off';
 COMMENT ON COLUMN pgraft.failover_status.state IS
@@ -128,6 +151,8 @@ COMMENT ON COLUMN pgraft.failover_status.state IS
     'rewinding, copying, failed or unreachable';
 COMMENT ON COLUMN pgraft.failover_status.warm_percent IS
     'how much of the data in the shared buffers of the primary this standby has in memory, 0 to 100; null if unknown';
+COMMENT ON COLUMN pgraft.failover_status.lag_seconds IS
+    'how long ago the primary wrote the first WAL that this server has not received; null if unknown';
 COMMENT ON COLUMN pgraft.failover_status.since IS 'since when the server has this state';
 COMMENT ON COLUMN pgraft.failover_status.detail IS 'explanation of the state; null if there is nothing to report';
 COMMENT ON COLUMN pgraft.failover_status.hint IS 'what to do about it; null if there is nothing to do';
@@ -140,6 +165,9 @@ COMMENT ON VIEW pgraft.failover_history IS 'the last 100 elections of a primary'
 
 REVOKE ALL ON FUNCTION
     pgraft_switchover(text),
+    pgraft_switch_site(text),
+    pgraft_survivors(),
+    pgraft_recover(text),
     pgraft_failover(text, boolean),
     pgraft_failover_pause(),
     pgraft_failover_resume(),

@@ -78,7 +78,8 @@
 	OP(SEND_CREDENTIALS, "send_credentials", 57) \
 	OP(CONFIG_CHANGE, "config_change", 58) \
 	OP(CONFIG_STATUS, "config_status", 59) \
-	OP(CONFIG_HISTORY, "config_history", 60)
+	OP(CONFIG_HISTORY, "config_history", 60) \
+	OP(RECOVER, "recover", 61)
 
 typedef enum PgraftOp
 {
@@ -106,7 +107,8 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_DISABLE = 5,
 	PGRAFT_ORDER_RESTART = 6,
 	PGRAFT_ORDER_RESTART_PENDING = 7,
-	PGRAFT_ORDER_CANCEL_RESTART = 8
+	PGRAFT_ORDER_CANCEL_RESTART = 8,
+	PGRAFT_ORDER_SWITCH_SITE = 9
 } PgraftFailoverOrder;
 
 /* States of a server that C needs.  org.pgraft.database.condition.ServerState has all. */

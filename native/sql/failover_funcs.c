@@ -33,6 +33,9 @@
 #include "sql/rows.h"
 
 PG_FUNCTION_INFO_V1(pgraft_switchover);
+PG_FUNCTION_INFO_V1(pgraft_switch_site);
+PG_FUNCTION_INFO_V1(pgraft_survivors);
+PG_FUNCTION_INFO_V1(pgraft_recover);
 PG_FUNCTION_INFO_V1(pgraft_failover_to);
 PG_FUNCTION_INFO_V1(pgraft_failover_pause);
 PG_FUNCTION_INFO_V1(pgraft_failover_resume);
@@ -103,6 +106,15 @@ pgraft_switchover(PG_FUNCTION_ARGS)
 	PG_RETURN_TEXT_P(successor);
 }
 
+Datum
+pgraft_switch_site(PG_FUNCTION_ARGS)
+{
+	PgraftBytes site = pgraft_value_argument(fcinfo, 0, PGRAFT_TEXT, "site");
+
+	pgraft_commit_await_result();
+	PG_RETURN_BOOL(order("pgraft_switch_site()", PGRAFT_ORDER_SWITCH_SITE, site, false, NULL));
+}
+
 /* pgraft_failover() in SQL. */
 Datum
 pgraft_failover_to(PG_FUNCTION_ARGS)
@@ -151,6 +163,38 @@ Datum
 pgraft_restart_cancel(PG_FUNCTION_ARGS)
 {
 	PG_RETURN_BOOL(order("pgraft_restart_cancel()", PGRAFT_ORDER_CANCEL_RESTART, PGRAFT_NO_BYTES, false, NULL));
+}
+
+/* ---------- recovery from a lost majority ---------- */
+
+/* Returns rows; see org.pgraft.database.recovery.Survivors. */
+static List *
+recover(PgraftBytes founder, int flags)
+{
+	StringInfoData request;
+
+	pgraft_wire_begin(&request, PGRAFT_OP_RECOVER);
+	pgraft_wire_put_bytes(&request, founder);
+	return pgraft_call_rows(&request, PGRAFT_CALL_LARGE | flags, false);
+}
+
+Datum
+pgraft_survivors(PG_FUNCTION_ARGS)
+{
+	InitMaterializedSRF(fcinfo, 0);
+	pgraft_named_rows_emit(fcinfo, recover(PGRAFT_NO_BYTES, 0));
+	return (Datum) 0;
+}
+
+Datum
+pgraft_recover(PG_FUNCTION_ARGS)
+{
+	PgraftBytes founder = server_argument(fcinfo, 0, "target");
+
+	if (!pgraft_sessions_admitted_read_only())
+		pgraft_prevent_write("pgraft_recover()");
+	(void) recover(founder, PGRAFT_CALL_WRITE);
+	PG_RETURN_BOOL(true);
 }
 
 /* ---------- status ---------- */

@@ -86,6 +86,7 @@ pgraft_engine_settings(void)
 	get_parent_directory(programs);
 	lines = add_text(lines, "server_programs", programs);
 	lines = add_number(lines, "server_port", PostPortNumber);
+	lines = add_number(lines, "server_kept_wal", (int64) max_slot_wal_keep_size_mb * 1024 * 1024);
 	lines = add_text(lines, "server_certificate", tls_file("ssl_cert_file"));
 	lines = add_text(lines, "server_authorities", tls_file("ssl_ca_file"));
 	lines = add_text(lines, "server_crl_file", tls_file("ssl_crl_file"));

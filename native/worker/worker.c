@@ -330,7 +330,7 @@ serve(void)
 			return;
 		if (tick == PGRAFT_TICK_STOPPED)
 		{
-			exit_reason = stopping ? STOP_REQUESTED : "restart to apply new settings";
+			exit_reason = stopping ? STOP_REQUESTED : "restart to apply new settings or a recovery";
 			pgraft_backoff_reset();
 			return;
 		}

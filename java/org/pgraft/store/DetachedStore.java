@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.BiConsumer;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
 import org.pgraft.node.runtime.StoreFailedException;
@@ -102,12 +103,30 @@ public final class DetachedStore {
      * @throws StoreFailedException if the copy cannot be changed
      */
     public static void prepareNewCluster(Path directory) throws IOException {
+        prepare(directory, (tables, txn) -> {
+            tables.members().drop(txn);
+            RecordTable.failover(tables.meta()).clear(txn);
+        });
+    }
+
+    /**
+     * Prepares a copy as the initial state of the next generation of the same cluster. This is like
+     * {@link #prepareNewCluster}, but the members stay.
+     *
+     * @param failover the next version of the state of failover
+     */
+    public static void prepareNewGeneration(Path directory, VersionedRecord failover) throws IOException {
+        prepare(
+                directory,
+                (tables, txn) -> RecordTable.failover(tables.meta()).set(txn, failover.version(), failover.state()));
+    }
+
+    private static void prepare(Path directory, BiConsumer<Tables, Txn<ByteBuffer>> change) throws IOException {
         try (Tables tables = Tables.open(directory, limits(directory))) {
             try (Txn<ByteBuffer> txn = tables.env().txnWrite()) {
                 tables.dedupe().drop(txn);
-                tables.members().drop(txn);
                 new LeaderLeaseTable(tables.meta()).clear(txn);
-                RecordTable.failover(tables.meta()).clear(txn);
+                change.accept(tables, txn);
                 final Counters counters = new Counters();
                 counters.load(txn, tables.meta());
                 counters.add(Counter.REVISION, REVISIONS_SKIPPED);

@@ -1,5 +1,6 @@
 package org.pgraft.store;
 
+import java.net.InetSocketAddress;
 import java.util.UUID;
 import org.pgraft.node.protocol.Request;
 
@@ -35,6 +36,20 @@ public record MemberRecord(
     static MemberRecord neverStarted(Request.NodeRemoved request) {
         return new MemberRecord(
                 request.node(), NO_DIRECTORY, NO_START, request.host(), request.port(), "", 0, false, NO_START);
+    }
+
+    /** The same member at another address. */
+    public MemberRecord at(InetSocketAddress address) {
+        return new MemberRecord(
+                node,
+                directory,
+                start,
+                address.getHostString(),
+                address.getPort(),
+                name,
+                featureLevel,
+                removed,
+                retiredStart);
     }
 
     MemberRecord asRemoved() {

@@ -68,6 +68,10 @@ final class RecordTable {
                     SqlState.WRONG_STATE,
                     "the " + name + " state has version " + current.version() + ", not " + (version - 1));
         }
+        set(txn, version, state);
+    }
+
+    void set(Txn<ByteBuffer> txn, long version, ByteBuffer state) {
 
         final ByteBuffer record = table.reserve(txn, key, Long.BYTES + state.remaining());
         record.putLong(0, version).put(record.position() + Long.BYTES, state, state.position(), state.remaining());

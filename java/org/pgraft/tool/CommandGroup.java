@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 import org.pgraft.tool.cluster.FailoverCommand;
 import org.pgraft.tool.cluster.HistoryCommand;
 import org.pgraft.tool.cluster.PauseCommand;
+import org.pgraft.tool.cluster.RecoverCommand;
 import org.pgraft.tool.cluster.ReinitCommand;
 import org.pgraft.tool.cluster.RemoveCommand;
 import org.pgraft.tool.cluster.RestartCommand;
@@ -25,7 +26,7 @@ import org.pgraft.tool.setup.DetachCommand;
 import org.pgraft.tool.setup.InitCommand;
 import org.pgraft.tool.setup.JoinCommand;
 import org.pgraft.tool.setup.LeaveCommand;
-import org.pgraft.tool.setup.RecoverCommand;
+import org.pgraft.tool.setup.MoveCommand;
 import org.pgraft.tool.setup.RotateCommand;
 import org.pgraft.tool.setup.TokenCommand;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,6 +51,7 @@ record CommandGroup(String title, List<Map.Entry<String, Class<?>>> commands) {
                             Map.entry("join", JoinCommand.class),
                             Map.entry("token", TokenCommand.class),
                             Map.entry("leave", LeaveCommand.class),
+                            Map.entry("move", MoveCommand.class),
                             Map.entry("remove", RemoveCommand.class),
                             Map.entry("pooler", PoolerCommand.class))),
             new CommandGroup(

@@ -236,7 +236,7 @@ final class EngineHost {
             page.state(PgraftWorkerState.ERROR, crashReason);
             return PgraftTick.FAILED;
         }
-        if (stopped) {
+        if (stopped || (engine != null && engine.mustRestart())) {
             return PgraftTick.STOPPED;
         }
         if (invalidSettings) {

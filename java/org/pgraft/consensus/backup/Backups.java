@@ -143,13 +143,13 @@ public final class Backups {
     }
 
     /** The directory for copies. Only operations of {@link #work} may use it. */
-    Path staging() {
+    public Path staging() {
         return staging;
     }
 
     /** An operation that uses the staging directory. */
     @FunctionalInterface
-    interface Work {
+    public interface Work {
         ByteBuffer run() throws PgraftException, IOException;
     }
 
@@ -157,7 +157,7 @@ public final class Backups {
      * Runs an operation with an empty staging directory. Errors are responses; the future never completes
      * exceptionally.
      */
-    CompletableFuture<ByteBuffer> work(Work work) {
+    public CompletableFuture<ByteBuffer> work(Work work) {
         return EngineThreads.respond(executor, () -> {
             try {
                 DurableFile.deleteContent(staging);

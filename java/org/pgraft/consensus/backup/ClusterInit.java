@@ -99,7 +99,7 @@ public final class ClusterInit {
             requireOtherCluster(facts);
             requireUnusedDirectory();
             DetachedStore.prepareNewCluster(staging);
-            storage.restore(DetachedStore.file(staging), facts.position(), self);
+            storage.restore(DetachedStore.file(staging), facts.position(), self, List.of());
             LOG.warn(
                     "creating cluster \"{}\" from \"{}\", a backup of cluster \"{}\" by node {} at revision {}",
                     clusterId,

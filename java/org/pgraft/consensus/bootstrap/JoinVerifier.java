@@ -10,6 +10,8 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.consensus.peer.ConnectionFailure;
+import org.pgraft.node.identity.ClusterGeneration;
+import org.pgraft.node.identity.Identity;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.identity.PresentedDirectory;
 import org.pgraft.node.runtime.EngineException;
@@ -169,8 +171,14 @@ public final class JoinVerifier {
 
     private boolean enough() {
         return member
-                ? majorityOf(remembered()) || (!learned.isEmpty() && majorityOf(learned))
+                ? (!awaitsLeader() && majorityOf(remembered())) || (!learned.isEmpty() && majorityOf(learned))
                 : bootstraps() && answered.containsAll(others(initial)) && (initial.size() > 1 || existing.isDecided());
+    }
+
+    /** After a recovery, only the leader can tell this node who the voters are. */
+    private boolean awaitsLeader() {
+        final Identity own = identity.identity();
+        return member && own.generation().current() != 0 && own.members().isEmpty();
     }
 
     /** Whether this node is to bootstrap a cluster, alone or with others, and is not a member of one yet. */
@@ -187,7 +195,7 @@ public final class JoinVerifier {
      */
     Map<Integer, String> remembered() {
         final Map<Integer, String> members = identity.identity().members();
-        return members.isEmpty() ? initial : members;
+        return members.isEmpty() && !awaitsLeader() ? initial : members;
     }
 
     private boolean majorityOf(Map<Integer, String> members) {
@@ -216,6 +224,10 @@ public final class JoinVerifier {
 
     /** What an operator can do about {@link #waitReason}. */
     public synchronized String waitHint() {
+        if (awaitsLeader() && learned.isEmpty()) {
+            return "Wait until the other members reach this server. If it was removed from the cluster meanwhile, run"
+                    + " pgraft leave --force here.";
+        }
         final Map<Integer, String> silent = unanswered();
         silent.remove(self);
         final boolean foreign = silent.keySet().removeAll(outsiders);
@@ -236,6 +248,11 @@ public final class JoinVerifier {
     public synchronized Optional<String> waitReason() {
         if (granted() || (!member && !bootstraps())) {
             return Optional.empty();
+        }
+        if (awaitsLeader() && learned.isEmpty()) {
+            return Optional.of("is fenced, because the cluster was recovered at "
+                    + ClusterGeneration.time(identity.identity().generation().current())
+                    + "; it waits for the new leader");
         }
         if (!member && initial.size() == 1) {
             return Optional.of("waits to see whether members of an existing cluster contact it");

@@ -151,6 +151,8 @@ public final class PeerMessageDecoder implements PeerPort.Handler {
             case BUFFERS -> CompletableFuture.completedFuture(receiver.buffers(message.from(), body));
             case CONFIG -> receiver.config(message.from(), body);
             case VOTE, SNAPSHOT, START_ELECTION -> CompletableFuture.completedFuture(receiver.raft(message));
+            case GENERATION, SURVIVOR, RECOVER, ADDRESSES ->
+                throw new IllegalArgumentException("the engine itself answers " + message.kind());
             case SLOW_DISK -> {
                 receiver.slowDisk(message.from());
                 yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));

@@ -37,7 +37,8 @@ public final class StartFailure {
                 if (reason.contains("Cannot assign requested address")) {
                     return new EngineException(
                             settings.listenHost() + " is not an address of this machine",
-                            "Correct pgraft.listen_address.",
+                            "If the address of the machine has changed, run pgraft move. Otherwise correct"
+                                    + " pgraft.listen_address.",
                             e);
                 }
                 return new EngineException(

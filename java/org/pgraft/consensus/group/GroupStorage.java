@@ -31,13 +31,13 @@ public interface GroupStorage {
     void create(List<Member> members) throws IOException;
 
     /**
-     * Creates the storage of the only member of a group that starts with a snapshot. {@link #create} completes the
+     * Creates the storage of the only voter of a group that starts with a snapshot. {@link #create} completes the
      * storage.
      *
      * @param store the snapshot file; it is moved
      * @param at position of the last log entry in the snapshot
      */
-    void restore(Path store, LogPosition at, Member self) throws IOException;
+    void restore(Path store, LogPosition at, Member self, List<Member> learners) throws IOException;
 
     /**
      * Checks that the votes of a member exist. They must never be created again, because the node could vote twice in a

@@ -24,6 +24,25 @@ public interface RaftGroup {
         return UUID.nameUUIDFromBytes(("pgraft cluster " + clusterId).getBytes(StandardCharsets.UTF_8));
     }
 
+    /**
+     * The id of the group in a {@link org.pgraft.node.identity.ClusterGeneration generation}. The first half is the
+     * same in all of them.
+     */
+    static UUID idOf(String clusterId, long generation) {
+        final UUID first = idOf(clusterId);
+        return new UUID(first.getMostSignificantBits(), first.getLeastSignificantBits() ^ generation);
+    }
+
+    /** Whether two groups belong to the same cluster, in any generation. */
+    static boolean isSameCluster(UUID one, UUID other) {
+        return one.getMostSignificantBits() == other.getMostSignificantBits();
+    }
+
+    /** The generation of another group of the same cluster. */
+    static long generationOf(UUID other, UUID own, long ownGeneration) {
+        return other.getLeastSignificantBits() ^ own.getLeastSignificantBits() ^ ownGeneration;
+    }
+
     /** Whether the log is open. Otherwise, there are no members and no leader. */
     boolean isOpen();
 
@@ -99,10 +118,10 @@ public interface RaftGroup {
     CompletableFuture<Void> create(List<Member> members);
 
     /**
-     * Adds a member, or lets a learner vote, if this node is the leader of exactly these voters. The new member catches
-     * up before the new configuration is appended. The future completes when the change is committed. It fails with a
-     * {@link MemberChangeException} if another change came first, if the new member stops responding, or if this node
-     * is no longer the leader.
+     * Adds a member, or gives or takes its vote, if this node is the leader of exactly these voters. The new member
+     * catches up before the new configuration is appended. The future completes when the change is committed. It fails
+     * with a {@link MemberChangeException} if another change came first, if the new member stops responding, or if this
+     * node is no longer the leader.
      *
      * @param append appends any entry to the log, without waiting. Called if the new member makes no progress
      */

@@ -5,6 +5,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.consensus.group.Member;
+import org.pgraft.consensus.lease.ChangeResult;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
@@ -83,6 +84,10 @@ public final class JoinRequest {
     private static Reply reply(Member newNode, byte[] bytes) {
         try {
             final PeerMessage.Answer answer = PeerMessage.Answer.decode(bytes);
+            if (answer.verdict() == PeerMessage.Verdict.UNKNOWN) {
+                // It restarts its engine for the generation of this cluster.
+                return new Reply(null, ChangeResult.retry());
+            }
             if (answer.verdict() != PeerMessage.Verdict.ANSWERED) {
                 return Reply.refusal(answer.refusal().getReason());
             }

@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * <p>A new node first catches up without a vote ({@link LearnerCatchUp}). Other changes wait until it has done so. It
  * can also remain a learner, until it is added again.
  *
- * <p>A node id permanently belongs to one address. The Ratis server of each member keeps using the first address of an
- * id until it restarts, even if the node has been removed.
+ * <p>A node id belongs to one address, unless the node itself reports that it has moved. The Ratis server of each
+ * member keeps using the first address of an id until it restarts, even if the node has been removed.
  *
  * <p>Thread-safe. {@link LearnerCatchUp} and Raft hold the state of a running change. Only {@link #transferBeforeStop}
  * blocks.
@@ -300,6 +300,30 @@ public final class Membership {
         return quorum.hasMajority()
                 ? result(raft.add(voters, learner, true, () -> {}), timeoutNanos)
                 : withoutQuorum("adding " + labels.of(id), quorum);
+    }
+
+    /** Gives a member a vote, or takes it. A leader that is to lose its vote steps down instead. */
+    public CompletableFuture<PeerMessage.Answer> setVote(int id, boolean votes, long timeoutNanos) {
+        final Optional<Member> member = find(all(), id);
+        if (member.isEmpty()
+                || learnerCatchUp.learner().isPresent()
+                || raft.configurations().size() > 1) {
+            return retry();
+        }
+        final List<Member> voters = raft.voters();
+        if (find(voters, id).isPresent() == votes) {
+            return done();
+        }
+        if (votes) {
+            return promote(member.get(), voters, timeoutNanos);
+        }
+        final ReachableVoters quorum = ReachableVoters.afterRemoving(id, ids(voters), self, members.get());
+        if (!quorum.hasMajority()) {
+            return withoutQuorum("taking the vote of " + labels.of(id), quorum);
+        }
+        return id == self
+                ? stepDownFirst(ChangeResult.retry(), timeoutNanos)
+                : result(raft.add(voters, member.get(), false, () -> {}), timeoutNanos);
     }
 
     /** A new leader may not have contacted all members yet. Then the sender retries. */

@@ -1,6 +1,7 @@
 package org.pgraft.consensus.peer;
 
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -8,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
@@ -25,15 +27,30 @@ public final class PeerClients implements AutoCloseable {
     private final Map<InetSocketAddress, PeerClient> clients = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<byte[]>> inProgress = ConcurrentHashMap.newKeySet();
 
+    private final MovedMembers moved;
+    private volatile Consumer<ByteBuffer> superseded = notice -> {};
+
     /** @param tls empty if connections are not encrypted */
     public PeerClients(Optional<SslContext> tls) {
-        this(PeerChannels.eventLoop("pgraft-calls"), tls, false);
+        this(PeerChannels.eventLoop("pgraft-calls"), tls, new MovedMembers(), false);
     }
 
-    private PeerClients(EventLoopGroup loop, Optional<SslContext> tls, boolean isBulk) {
+    private PeerClients(EventLoopGroup loop, Optional<SslContext> tls, MovedMembers moved, boolean isBulk) {
+        this.moved = moved;
         this.loop = loop;
         this.tls = tls;
-        this.bulk = isBulk ? this : new PeerClients(loop, tls, true);
+        this.bulk = isBulk ? this : new PeerClients(loop, tls, moved, true);
+    }
+
+    /** The members that are no longer at the address with which they were added. */
+    public MovedMembers moved() {
+        return moved;
+    }
+
+    /** Sets the receiver of the bodies of all responses with {@link PeerMessage.Verdict#LATER_GENERATION}. */
+    public void onLaterGeneration(Consumer<ByteBuffer> receiver) {
+        superseded = receiver;
+        bulk.superseded = receiver;
     }
 
     /**
@@ -70,7 +87,12 @@ public final class PeerClients implements AutoCloseable {
         final long deadlineNanos = System.nanoTime() + timeoutNanos;
         final CompletableFuture<byte[]> response = new CompletableFuture<>();
         inProgress.add(response);
-        response.whenComplete((bytes, failure) -> inProgress.remove(response));
+        response.whenComplete((bytes, failure) -> {
+            inProgress.remove(response);
+            if (bytes != null) {
+                PeerMessage.Answer.laterGeneration(bytes).ifPresent(superseded);
+            }
+        });
         if (!execute(() -> client(address).call(request, deadlineNanos, waits, response))) {
             abort(response);
         }

@@ -60,7 +60,15 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         /** Asks the receiver to start an election, for a leadership transfer. */
         START_ELECTION(13),
         /** Asks for the blocks in the shared buffers; see {@code prewarm.proto}. */
-        BUFFERS(14);
+        BUFFERS(14),
+        /** Tells a member of an earlier generation that the cluster was recovered. */
+        GENERATION(15),
+        /** Asks what the receiver has left for a recovery. */
+        SURVIVOR(16),
+        /** Asks the receiver to found a new generation. */
+        RECOVER(17),
+        /** Exchanges the addresses of the members that have moved. */
+        ADDRESSES(18);
 
         private final byte code;
 
@@ -90,7 +98,9 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         /** The request may have been executed, or may still be. To find out, repeat the same batch. */
         UNKNOWN(2),
         /** Permanently rejected. The body is a {@link RefusalProto}. */
-        REFUSED(3);
+        REFUSED(3),
+        /** Rejected, because the receiver belongs to a later generation. The body is a {@code GenerationProto}. */
+        LATER_GENERATION(4);
 
         private final byte code;
 
@@ -157,13 +167,20 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
             try {
                 final Answer answer = decode(call.get());
                 if (answer.verdict() != Verdict.ANSWERED) {
-                    throw new IOException("the member rejected the request: "
-                            + answer.refusal().getReason());
+                    throw new IOException("the member rejected the request"
+                            + (answer.verdict() == Verdict.REFUSED ? ": " + answer.reason() : ""));
                 }
                 return answer.body();
             } catch (ExecutionException | MalformedException e) {
                 throw new IOException(e.getMessage(), e);
             }
+        }
+
+        /** The body of an encoded response, if its verdict is {@link Verdict#LATER_GENERATION}. */
+        static Optional<ByteBuffer> laterGeneration(byte[] bytes) {
+            return bytes.length >= 2 && bytes[0] == VERSION && bytes[1] == Verdict.LATER_GENERATION.code
+                    ? Optional.of(ByteBuffer.wrap(bytes, 2, bytes.length - 2).slice())
+                    : Optional.empty();
         }
 
         /** @throws MalformedException if the bytes are not a response of this version */

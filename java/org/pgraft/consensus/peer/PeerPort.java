@@ -19,6 +19,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
+import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.node.runtime.EngineThreads;
 
 /**
@@ -46,6 +47,13 @@ public final class PeerPort implements AutoCloseable {
         CompletionStage<byte[]> handle(byte[] request, long timeoutNanos);
     }
 
+    /** Responds to the calls that do not depend on whether this node participates. */
+    @FunctionalInterface
+    public interface Filter {
+        /** Like {@link Handler#handle}; empty if the handler shall respond. */
+        Optional<CompletionStage<byte[]>> handle(byte[] request);
+    }
+
     private final InetSocketAddress address;
     private final UUID cluster;
     private final ConnectionLimiter limiter;
@@ -54,6 +62,7 @@ public final class PeerPort implements AutoCloseable {
 
     private volatile CompletableFuture<Handler> handler = new CompletableFuture<>();
     private volatile Optional<Function<Channel, ChannelFuture>> logReceiver = Optional.empty();
+    private volatile Filter filter = request -> Optional.empty();
     private Channel listening;
 
     /** Does not open the port yet. A connection counts as that of a member after a message of this cluster. */
@@ -94,6 +103,11 @@ public final class PeerPort implements AutoCloseable {
         listening = bound.channel();
     }
 
+    /** Shows all further calls to a filter first. */
+    public void filter(Filter first) {
+        filter = first;
+    }
+
     /** Lets all further calls wait for the next {@link #serve}. */
     public synchronized void pause() {
         if (handler.isDone()) {
@@ -121,7 +135,7 @@ public final class PeerPort implements AutoCloseable {
 
     boolean isOfThisCluster(byte[] request) {
         try {
-            return PeerMessage.decode(request).cluster().equals(cluster);
+            return RaftGroup.isSameCluster(PeerMessage.decode(request).cluster(), cluster);
         } catch (PeerMessage.MalformedException e) {
             return false;
         }
@@ -134,7 +148,8 @@ public final class PeerPort implements AutoCloseable {
                 current -> {
                     final long waitedNanos = System.nanoTime() - receivedNanos;
                     return waitedNanos < timeoutNanos
-                            ? current.handle(request, timeoutNanos - waitedNanos)
+                            ? filter.handle(request)
+                                    .orElseGet(() -> current.handle(request, timeoutNanos - waitedNanos))
                             : CompletableFuture.failedFuture(new TimeoutException(ConnectionFailure.NO_RESPONSE));
                 },
                 handlers);

@@ -132,7 +132,7 @@ public final class LeaderClient {
             switch (verdict) {
                 case ANSWERED -> response.complete(uncertain ? policy.afterUncertain(answer.body()) : answer.body());
                 case REFUSED -> response.complete(Responses.error(Errors.wrongState(answer.reason(), "")));
-                case NOT_LEADER -> retry();
+                case NOT_LEADER, LATER_GENERATION -> retry();
                 case UNKNOWN -> {
                     if (failure != null) {
                         LOG.debug("the leader did not respond to a request: {}", failure.toString());

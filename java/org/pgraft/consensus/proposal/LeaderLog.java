@@ -84,7 +84,7 @@ public final class LeaderLog implements ProposalQueue.Leader {
             final PeerMessage.Answer answer = PeerMessage.Answer.decode(bytes);
             return switch (answer.verdict()) {
                 case ANSWERED -> ProposalResult.done(BatchResult.decode(answer.body()));
-                case NOT_LEADER -> ProposalResult.NOT_APPENDED;
+                case NOT_LEADER, LATER_GENERATION -> ProposalResult.NOT_APPENDED;
                 case UNKNOWN -> ProposalResult.UNKNOWN;
                 case REFUSED -> {
                     LOG.warn("the leader rejected a batch: {}", answer.reason());

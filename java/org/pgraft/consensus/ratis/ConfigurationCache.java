@@ -9,6 +9,7 @@ import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
+import org.pgraft.consensus.peer.MovedMembers;
 import org.pgraft.shared.os.HostPort;
 
 /**
@@ -20,11 +21,17 @@ import org.pgraft.shared.os.HostPort;
 final class ConfigurationCache {
     private record Known(
             RaftConfiguration configuration,
+            Map<Integer, MovedMembers.Move> moves,
             Map<Integer, InetSocketAddress> addresses,
             List<Set<Integer>> voters,
             Set<Integer> learners) {}
 
-    private volatile Known last = new Known(null, Map.of(), List.of(), Set.of());
+    private volatile Known last = new Known(null, Map.of(), Map.of(), List.of(), Set.of());
+    private final MovedMembers moved;
+
+    ConfigurationCache(MovedMembers moved) {
+        this.moved = moved;
+    }
 
     /**
      * The addresses by node id, in the order of the configuration. During a membership change, this includes the
@@ -46,11 +53,13 @@ final class ConfigurationCache {
     private Known known(RaftConfiguration configuration) {
         Known known = last;
         // Configurations are immutable.
-        if (known.configuration() != configuration) {
+        final Map<Integer, MovedMembers.Move> moves = moved.all();
+        if (known.configuration() != configuration || !known.moves().equals(moves)) {
             final Set<Integer> current = RatisPeers.nodes(configuration.getCurrentPeers());
             final Set<Integer> previous = RatisPeers.nodes(configuration.getPreviousPeers());
             known = new Known(
                     configuration,
+                    moves,
                     parse(configuration),
                     previous.isEmpty() ? List.of(current) : List.of(current, previous),
                     RatisPeers.nodes(configuration.getCurrentPeers(RaftPeerRole.LISTENER)));
@@ -59,11 +68,12 @@ final class ConfigurationCache {
         return known;
     }
 
-    private static Map<Integer, InetSocketAddress> parse(RaftConfiguration configuration) {
+    private Map<Integer, InetSocketAddress> parse(RaftConfiguration configuration) {
         final Map<Integer, InetSocketAddress> addresses = new LinkedHashMap<>();
         for (RaftPeerRole role : List.of(RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER)) {
             for (RaftPeer peer : configuration.getAllPeers(role)) {
-                addresses.put(RatisPeers.node(peer.getId()), HostPort.parse(peer.getAddress()));
+                final int node = RatisPeers.node(peer.getId());
+                addresses.put(node, HostPort.parse(moved.of(node, peer.getAddress())));
             }
         }
         return Collections.unmodifiableMap(addresses);

@@ -104,7 +104,7 @@ public final class GroupFiles implements GroupStorage {
     @Override
     public synchronized void create(List<Member> members) throws IOException {
         if (!exists()) {
-            make(members, FIRST_ENTRY, Optional.empty());
+            make(members, List.of(), FIRST_ENTRY, Optional.empty());
         } else if (!Set.copyOf(members()).equals(Set.copyOf(members))) {
             throw new FileAlreadyExistsException(
                     target.toString(), null, "the storage belongs to a group with other members");
@@ -114,11 +114,13 @@ public final class GroupFiles implements GroupStorage {
 
     /** The files are the same as if Ratis had taken a snapshot and purged the log before it (Raft paper, section 7). */
     @Override
-    public synchronized void restore(Path store, LogPosition at, Member self) throws IOException {
-        make(List.of(self), at, Optional.of(store));
+    public synchronized void restore(Path store, LogPosition at, Member self, List<Member> learners)
+            throws IOException {
+        make(List.of(self), learners, at, Optional.of(store));
     }
 
-    private void make(List<Member> members, LogPosition at, Optional<Path> store) throws IOException {
+    private void make(List<Member> members, List<Member> learners, LogPosition at, Optional<Path> store)
+            throws IOException {
         DurableFile.deleteContent(staging);
         final Path created = Files.createDirectory(staging.resolve(target.getFileName()));
         try (RaftStorageImpl storage = StorageImplUtils.newRaftStorage(
@@ -135,7 +137,7 @@ public final class GroupFiles implements GroupStorage {
             }
         }
         if (!members.isEmpty()) {
-            ConfigurationFile.makeDurable(current(created), configuration(members, at));
+            ConfigurationFile.makeDurable(current(created), configuration(members, learners, at));
         }
         syncAll(created);
         sync.sync(staging);
@@ -143,10 +145,11 @@ public final class GroupFiles implements GroupStorage {
         Files.move(created, target, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    private static LogEntryProto configuration(List<Member> members, LogPosition at) {
+    private static LogEntryProto configuration(List<Member> members, List<Member> learners, LogPosition at) {
         final RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
         members.forEach(member -> configuration.addPeers(
                 RatisPeers.peer(member.node(), member.address()).getRaftPeerProto()));
+        RatisPeers.peers(learners).forEach(learner -> configuration.addListeners(learner.getRaftPeerProto()));
         return LogEntryProto.newBuilder()
                 .setTerm(at.term())
                 .setIndex(at.index())

@@ -14,6 +14,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.Timestamp;
+import org.pgraft.consensus.peer.MovedMembers;
 import org.pgraft.node.runtime.HostNames;
 import org.pgraft.shared.os.HostPort;
 import org.slf4j.Logger;
@@ -41,13 +42,16 @@ final class LeaderProcess {
     private final Supplier<Optional<RaftServer.Division>> group;
     private final long silenceMillis;
     private final Runnable ended;
+    private final MovedMembers moved;
 
     /**
      * @param group this node's Raft group; empty if there is none
      * @param silenceMillis how long a leader must be silent before this node votes for another one
      * @param ended called when the process of the leader has ended
      */
-    LeaderProcess(Supplier<Optional<RaftServer.Division>> group, long silenceMillis, Runnable ended) {
+    LeaderProcess(
+            Supplier<Optional<RaftServer.Division>> group, MovedMembers moved, long silenceMillis, Runnable ended) {
+        this.moved = moved;
         this.group = group;
         this.silenceMillis = silenceMillis;
         this.ended = ended;
@@ -67,7 +71,7 @@ final class LeaderProcess {
 
     private void check(RaftServer.Division member, RaftPeerId leader) {
         final RaftPeer peer = member.getRaftConf().getPeer(leader);
-        if (peer == null || !refusesConnections(HostPort.parse(peer.getAddress()))) {
+        if (peer == null || !refusesConnections(HostPort.parse(moved.of(RatisPeers.node(leader), peer.getAddress())))) {
             return;
         }
         awaitWrites(member, leader);

@@ -62,7 +62,7 @@ final class RatisGroup implements RaftGroup {
     private final VoterChanges voterChanges;
     private final Snapshots snapshots;
     private final ScheduledExecutorService timer;
-    private final ConfigurationCache cache = new ConfigurationCache();
+    private final ConfigurationCache cache;
 
     /**
      * @param timer runs timeouts. It should have tasks that are due earlier, because otherwise each entry wakes it up.
@@ -78,6 +78,7 @@ final class RatisGroup implements RaftGroup {
             ScheduledExecutorService timer) {
         this.node = node;
         this.server = server;
+        this.cache = new ConfigurationCache(server.moved());
         this.requests = requests;
         this.transport = transport;
         this.commitNotifier = commitNotifier;
@@ -171,7 +172,7 @@ final class RatisGroup implements RaftGroup {
                         ? open.getPeer()
                         : open.getRaftConf()
                                 .getPeer(RatisPeers.id(member), RaftPeerRole.FOLLOWER, RaftPeerRole.LISTENER))
-                .map(peer -> HostPort.parse(peer.getAddress()));
+                .map(peer -> HostPort.parse(server.moved().of(member, peer.getAddress())));
     }
 
     @Override
@@ -179,6 +180,7 @@ final class RatisGroup implements RaftGroup {
         return server.division()
                 .map(open -> open.getRaftConf().getCurrentPeers().stream()
                         .map(RatisPeers::member)
+                        .map(voter -> new Member(voter.node(), server.moved().of(voter.node(), voter.address())))
                         .toList())
                 .orElse(List.of());
     }

@@ -7,6 +7,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,6 +33,7 @@ import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.group.RaftEvents;
 import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.peer.MovedMembers;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerPort;
@@ -86,6 +88,7 @@ public final class RatisServer implements AutoCloseable {
     /**
      * What a server needs before it starts.
      *
+     * @param group the id of the group in this node's generation
      * @param storage storage of this node's member of the group
      * @param applied the last applied entry
      * @param clientTls TLS configuration for connections to other members; empty if they are not encrypted
@@ -96,6 +99,8 @@ public final class RatisServer implements AutoCloseable {
      */
     public record Parts(
             Settings settings,
+            UUID group,
+            MovedMembers moved,
             DataDirectory files,
             StoreDirectory store,
             GroupStorage storage,
@@ -137,7 +142,7 @@ public final class RatisServer implements AutoCloseable {
         this.parts = parts;
         this.settings = parts.settings();
         this.node = settings.nodeId();
-        this.groupId = RaftGroupId.valueOf(RaftGroup.idOf(settings.clusterId()));
+        this.groupId = RaftGroupId.valueOf(parts.group());
         this.requests = new RatisRequests(RatisPeers.id(node), groupId);
         this.segments = new LogSegments(parts.sync());
         this.transport =
@@ -215,8 +220,8 @@ public final class RatisServer implements AutoCloseable {
         adjustMember();
         final ElectionTimer elections = new ElectionTimer(this::division, properties, parts.timer());
         elections.start();
-        transport.onDisconnect(
-                new LeaderProcess(this::division, elections.silenceMillis(), elections::leaderEnded)::disconnected);
+        transport.onDisconnect(new LeaderProcess(
+                this::division, parts.moved(), elections.silenceMillis(), elections::leaderEnded)::disconnected);
         voterChanges.begun(group.configurations());
         listen(peers, votes, newMemberVotes);
     }
@@ -312,6 +317,10 @@ public final class RatisServer implements AutoCloseable {
 
     int node() {
         return node;
+    }
+
+    MovedMembers moved() {
+        return parts.moved();
     }
 
     RatisHealth health() {

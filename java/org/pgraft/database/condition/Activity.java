@@ -53,6 +53,11 @@ public enum Activity {
             "has user data of another cluster",
             "If you do not need this data, stop {server}, move its data directory away, create a new one with initdb,"
                     + " and start it. It then copies the primary."),
+    OLD_GENERATION(
+            ServerState.FAILED,
+            "has data from before the recovery, which the primary lacks",
+            "To read this data, connect to {server} as a superuser, and run SET pgraft.fence_reads = off. To let it"
+                    + " follow the primary, run pgraft reinit {server}. Its present files are kept."),
     OLD_DATA(
             ServerState.WAITING,
             "has the data from before the last upgrade or restore",

@@ -127,9 +127,16 @@ public final class ConnectionWatch implements AutoCloseable {
     /** The column {@code connections} of {@code pgraft_failover_status()}. */
     public String column() {
         final StringJoiner json = new StringJoiner(",", "{", "}");
-        connections.forEach((node, connection) ->
-                connection.found().ifPresent(obstacle -> json.add("\"" + node + "\":" + obstacle.isNone())));
+        results().forEach((node, works) -> json.add("\"" + node + "\":" + works));
         return json.toString();
+    }
+
+    /** Whether the connections to each member work, in the order of the node ids. Untested ones are absent. */
+    public Map<Integer, Boolean> results() {
+        final Map<Integer, Boolean> results = new TreeMap<>();
+        connections.forEach(
+                (node, connection) -> connection.found().ifPresent(obstacle -> results.put(node, obstacle.isNone())));
+        return results;
     }
 
     /** Ends the programs of the tests, which must not outlive the worker. */

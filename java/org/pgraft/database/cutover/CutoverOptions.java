@@ -24,6 +24,8 @@ final class CutoverOptions {
                             PATH,
                             "keep",
                             ANY,
+                            "copy_sites",
+                            "on",
                             "trust_functions",
                             "on",
                             "max_pause",

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Kind;
@@ -16,10 +17,11 @@ import org.pgraft.database.rules.Cutover.Roles;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
-import org.pgraft.database.rules.OperatorRequests;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.sites.VoteDecision;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
@@ -46,6 +48,9 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
             case "rollback" -> record(rollback(options));
             case "begin" -> {
                 CutoverOptions.require(options, "id");
+                if (current().kind() == Kind.UPGRADE && !current().options().containsKey("copy_sites")) {
+                    requireCurrentSites();
+                }
                 yield record(begin());
             }
             case "cancel" -> cancel();
@@ -103,7 +108,9 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         if (state.orders().paused()) {
             throw refused("failover is paused", "Run pgraft resume first.");
         }
-        if (state.orders().restart().isActive() || (state.orders().successor() != 0 && !state.awaitsNewData())) {
+        if (state.orders().restart().isActive()
+                || !state.orders().sites().target().isEmpty()
+                || (state.orders().successor() != 0 && !state.awaitsNewData())) {
             throw refused("a rolling restart or a switchover is in progress", "Retry when it has finished.");
         }
     }
@@ -114,6 +121,9 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         final int kept = options.containsKey("keep") ? member(options.get("keep")) : 0;
         final int source = standbys(kept).stream().findFirst().orElse(state.primary());
         final Set<Integer> responding = responding();
+        if (!options.containsKey("copy_sites")) {
+            requireCurrentSites();
+        }
         final List<Finding> absent = cluster.members().stream()
                 .filter(node -> !responding.contains(node))
                 .map(node -> new Finding(
@@ -136,6 +146,21 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         return cutover;
     }
 
+    /** A server that lacks the last WAL must copy the primary. Another site would have no usable data meanwhile. */
+    private void requireCurrentSites() throws PgraftException {
+        final ServerReport primary = cluster.reports().get(state.primary());
+        for (int node :
+                cluster.members().stream().filter(state::isPassive).sorted().toList()) {
+            final ServerReport server = cluster.reports().get(node);
+            if (server == null || (primary != null && !VoteDecision.isReady(server, state, cluster))) {
+                throw refused(
+                        server(node) + " of site \"" + state.orders().sites().of(node) + "\" "
+                                + (server == null ? "does not respond" : "does not stream, or is far behind"),
+                        "Wait until it streams. If it may copy all data again after the upgrade, use --copy-sites.");
+            }
+        }
+    }
+
     private boolean hasPrimary() {
         final ServerReport primary = cluster.reports().get(state.primary());
         return primary != null && primary.serving().admitted();
@@ -154,7 +179,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .filter(server -> rules.mayJoinQuorum(
                         server.promotable() && !server.outdated(),
                         server.member().priority()))
-                .sorted(Comparator.comparing((ServerReport server) -> OperatorRequests.isFarBehind(
+                .sorted(Comparator.comparing((ServerReport server) -> ReplayLag.isFar(
                                 server.end().position(), primary.end().position()))
                         .thenComparing(server -> !state.isSynchronous(server.node()))
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE.reversed())

@@ -1,6 +1,7 @@
 package org.pgraft.database.datadir;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -100,8 +101,27 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
         return Optional.of(source.connection());
     }
 
-    /** Counts the commits in a part of this server's WAL. */
-    long commits(long timeline, long from, long to) throws IOException, InterruptedException {
+    /** Counts the commits in this server's WAL after a fork. They can be on several timelines. */
+    long commits(WalEnd fork, WalEnd end) throws IOException, InterruptedException {
+        final List<WalEnd> parts = new ArrayList<>();
+        if (end.epoch() != fork.epoch()) {
+            parts.addAll(WalEnd.forks(Files.readString(
+                    files.data().resolve("pg_wal/%08X.history".formatted(end.epoch())), StandardCharsets.ISO_8859_1)));
+        }
+        parts.add(end);
+        long commits = 0;
+        long begin = 0;
+        for (WalEnd part : parts) {
+            final long from = part.epoch() == fork.epoch() ? fork.position() : begin;
+            if (part.epoch() >= fork.epoch() && from < part.position()) {
+                commits += commits(part.epoch(), from, part.position());
+            }
+            begin = part.position();
+        }
+        return commits;
+    }
+
+    private long commits(long timeline, long from, long to) throws IOException, InterruptedException {
         final AtomicLong commits = new AtomicLong();
         Program.of(
                         programs.resolve("pg_waldump"),

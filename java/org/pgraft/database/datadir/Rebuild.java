@@ -32,11 +32,11 @@ public interface Rebuild {
     /**
      * Counts the commits that the primary does not have, before they are removed.
      *
-     * @param from the position at which the primary's timeline forked
-     * @param to end of this server's WAL
+     * @param fork where the primary's timeline forked
+     * @param end end of this server's WAL
      * @return the number, or {@link Promotion#UNCOUNTABLE}; empty until it is known
      */
-    OptionalLong lostCommits(long timeline, long from, long to);
+    OptionalLong lostCommits(WalEnd fork, WalEnd end);
 
     /**
      * Ends a rebuild, because this server becomes the primary.

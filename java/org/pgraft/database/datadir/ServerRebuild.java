@@ -82,6 +82,15 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         planned = Plan.exists(files);
     }
 
+    /** Before the start: gives up a rewind or a copy whose source is no longer the primary of this cluster. */
+    public static void forgetSource(Path data) throws IOException {
+        final ServerFiles files = new ServerFiles(data);
+        if (Plan.exists(files)) {
+            Plan.cancel(files);
+        }
+        files.forgetCopied();
+    }
+
     /** A task that can fail and is repeated then. */
     private interface Work {
         void run() throws IOException, InterruptedException;
@@ -208,8 +217,8 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     }
 
     @Override
-    public OptionalLong lostCommits(long timeline, long from, long to) {
-        if (from >= to) {
+    public OptionalLong lostCommits(WalEnd fork, WalEnd end) {
+        if (fork.compareTo(end) >= 0) {
             return OptionalLong.of(0);
         }
         if (planned) {
@@ -220,14 +229,14 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
                     ServerState.REWINDING,
                     "counting the commits that the primary does not have",
                     "",
-                    () -> lost = OptionalLong.of(count(timeline, from, to)));
+                    () -> lost = OptionalLong.of(count(fork, end)));
         }
         return lost;
     }
 
-    private long count(long timeline, long from, long to) throws InterruptedException {
+    private long count(WalEnd fork, WalEnd end) throws InterruptedException {
         try {
-            return copy.commits(timeline, from, to);
+            return copy.commits(fork, end);
         } catch (IOException e) {
             LOG.warn("could not count the commits that the primary does not have: {}", e.getMessage());
             return Promotion.UNCOUNTABLE;

@@ -33,6 +33,8 @@ public record ElectionResult(
         PAUSED_WITH_LESS_DATA,
         /** The missing servers can have commits that must not be lost. */
         REPORTS_MISSING,
+        /** All voters have restarted, and the missing members of another site can have taken over meanwhile. */
+        SITE_SILENT,
         /** Only these servers have all data, and they may not become the primary. */
         PRIORITY_ZERO
     }

@@ -96,6 +96,26 @@ public record FailoverState(
         return gone ? promotions.get(last - 1).node() : 0;
     }
 
+    /** The site of the last primary; empty if it is not recorded. */
+    public String activeSite() {
+        return orders.sites().of(lastPrimary());
+    }
+
+    /**
+     * Whether a member belongs to a site that neither is active nor shall take over. It then has no vote. The site that
+     * has handed over is passive only when the switch has ended.
+     */
+    public boolean isPassive(int node) {
+        final String site = orders.sites().of(node);
+        final String target = orders.sites().target();
+        return !site.isEmpty() && !site.equals(activeSite()) && !site.equals(target) && !target.equals(activeSite());
+    }
+
+    /** Whether the first primary after a {@link Recovery} is not elected yet. */
+    public boolean isRecovering() {
+        return lastEpoch() < orders.recovery().epoch();
+    }
+
     /** The first primary, which alone counts for durability. */
     FailoverState create(ServerReport first, long firstEpoch, long nowMillis) {
         return new FailoverState(
@@ -387,9 +407,12 @@ public record FailoverState(
     /**
      * Whether a server has written WAL on a timeline for which it was not elected, because somebody promoted it without
      * pgraft. Its log cannot be compared with others then. Another primary can have a timeline with the same number,
-     * also later.
+     * also later. The same can be true for a server that is pending after a {@link Recovery}.
      */
     boolean hasOwnTimeline(ServerReport server) {
+        if (orders.recovery().isPending(server.node())) {
+            return true;
+        }
         final long timeline = server.end().epoch();
         return server.ownWal() != 0
                 && timeline
@@ -457,7 +480,11 @@ public record FailoverState(
      */
     public WalEnd fork(ServerReport server) {
         final long timeline = server.end().epoch();
-        if (primary() == 0 || timeline >= lastEpoch() || !isCopy(server) || mayLackCommitsOf(server.end())) {
+        if (primary() == 0
+                || timeline >= lastEpoch()
+                || !isCopy(server)
+                || orders.recovery().isPending(server.node())
+                || mayLackCommitsOf(server.end())) {
             return WalEnd.EMPTY;
         }
         return new WalEnd(timeline, commonWith(new WalEnd(timeline, Long.MAX_VALUE)));
@@ -467,7 +494,7 @@ public record FailoverState(
      * The position up to which a log is the same as that of the last primary; 0 if one of their timelines is too old to
      * be known.
      */
-    long commonWith(WalEnd end) {
+    public long commonWith(WalEnd end) {
         long own = lastEpoch();
         long other = end.epoch();
         long common = end.position();

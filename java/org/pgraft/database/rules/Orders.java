@@ -12,7 +12,14 @@ import java.util.Set;
  * @param copies node ids of the servers that shall replace their data by a copy of the primary
  */
 public record Orders(
-        Mode mode, int successor, boolean acceptLoss, Set<Integer> copies, RollingRestart restart, Cutover cutover) {
+        Mode mode,
+        int successor,
+        boolean acceptLoss,
+        Set<Integer> copies,
+        RollingRestart restart,
+        Cutover cutover,
+        Sites sites,
+        Recovery recovery) {
     /** Whether another server may be promoted if the primary fails. */
     public enum Mode {
         ACTIVE,
@@ -28,7 +35,8 @@ public record Orders(
     }
 
     /** No requests. */
-    public static final Orders NONE = new Orders(Mode.ACTIVE, 0, false, Set.of(), RollingRestart.NONE, Cutover.NONE);
+    public static final Orders NONE =
+            new Orders(Mode.ACTIVE, 0, false, Set.of(), RollingRestart.NONE, Cutover.NONE, Sites.NONE, Recovery.NONE);
 
     public Orders {
         copies = Set.copyOf(copies);
@@ -40,19 +48,27 @@ public record Orders(
     }
 
     public Orders withMode(Mode wanted) {
-        return new Orders(wanted, successor, acceptLoss, copies, restart, cutover);
+        return new Orders(wanted, successor, acceptLoss, copies, restart, cutover, sites, recovery);
     }
 
     public Orders withSuccessor(int node, boolean mayLose) {
-        return new Orders(mode, node, mayLose, copies, restart, cutover);
+        return new Orders(mode, node, mayLose, copies, restart, cutover, sites.withWaived(false), recovery);
     }
 
     public Orders withRestart(RollingRestart wanted) {
-        return new Orders(mode, successor, acceptLoss, copies, wanted, cutover);
+        return new Orders(mode, successor, acceptLoss, copies, wanted, cutover, sites, recovery);
     }
 
     public Orders with(Cutover wanted) {
-        return new Orders(mode, successor, acceptLoss, copies, restart, wanted);
+        return new Orders(mode, successor, acceptLoss, copies, restart, wanted, sites, recovery);
+    }
+
+    public Orders with(Sites changed) {
+        return new Orders(mode, successor, acceptLoss, copies, restart, cutover, changed, recovery);
+    }
+
+    public Orders with(Recovery changed) {
+        return new Orders(mode, successor, acceptLoss, copies, restart, cutover, sites, changed);
     }
 
     public Orders withCopy(int node, boolean wanted) {
@@ -62,6 +78,6 @@ public record Orders(
         } else {
             changed.remove(node);
         }
-        return new Orders(mode, successor, acceptLoss, changed, restart, cutover);
+        return new Orders(mode, successor, acceptLoss, changed, restart, cutover, sites, recovery);
     }
 }

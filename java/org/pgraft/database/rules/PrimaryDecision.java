@@ -85,8 +85,18 @@ public final class PrimaryDecision {
 
     /** Returns the next change, or why there is none. */
     public ElectionResult next(FailoverState state, Cluster cluster) {
+        final ElectionResult result = withinSite(state, cluster);
+        final List<Integer> awaited =
+                result.change().isPresent() ? ColdStart.awaited(rules, state, cluster) : List.of();
+        return awaited.isEmpty() ? result : nobody(Cause.SITE_SILENT, awaited, List.of());
+    }
+
+    private ElectionResult withinSite(FailoverState state, Cluster cluster) {
         if (state.epoch() == 0) {
             return create(state, cluster);
+        }
+        if (state.isRecovering() && cluster.archived() >= state.epoch()) {
+            return ElectionResult.of(state.openElection(Reason.FORCED, cluster.archived()));
         }
         if (state.electing().isPresent()) {
             return rules.mayElect(state.orders().cutover().phase()) ? elect(state, cluster) : nobody(Cause.CUTOVER);
@@ -133,7 +143,7 @@ public final class PrimaryDecision {
                 && cutover.phase().isFrozen()
                 && cluster.reports().values().stream()
                         .filter(server -> server.upstream().receiving())
-                        .anyMatch(server -> !OperatorRequests.isFarBehind(
+                        .anyMatch(server -> !ReplayLag.isFar(
                                 server.flushed().position(), cluster.written().position()));
     }
 

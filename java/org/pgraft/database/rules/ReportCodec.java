@@ -28,6 +28,7 @@ import org.pgraft.node.proto.FailoverProtos.ObstacleProto;
 import org.pgraft.node.proto.FailoverProtos.RespondingServerProto;
 import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
 import org.pgraft.node.proto.FailoverProtos.ServingProto;
+import org.pgraft.node.proto.FailoverProtos.SiteReportProto;
 import org.pgraft.node.proto.FailoverProtos.StandbyProto;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
@@ -57,6 +58,7 @@ final class ReportCodec {
                 .setNode(server.node())
                 .setAddress(server.member().address())
                 .setPriority(server.member().priority())
+                .setSite(write(server.member().site()))
                 .setSystemId(server.systemId())
                 .setOwnWal(server.ownWal())
                 .setUserData(
@@ -79,7 +81,11 @@ final class ReportCodec {
 
     private static ServerReport read(ServerReportProto in) {
         return new ServerReport(
-                new Member(in.getNode(), in.getAddress(), in.getPriority()),
+                new Member(
+                        in.getNode(),
+                        in.getAddress(),
+                        in.getPriority(),
+                        in.hasSite() ? read(in.getSite()) : SiteReport.DEFAULT),
                 new Data(
                         in.getSystemId(),
                         in.getOwnWal(),
@@ -92,6 +98,28 @@ final class ReportCodec {
                 new Condition(ServerState.of(in.getState()), read(in.getObstacle())),
                 new Flushed(in.getFlushed(), in.getOutdated()),
                 in.getColumns());
+    }
+
+    private static SiteReportProto.Builder write(SiteReport site) {
+        return SiteReportProto.newBuilder()
+                .setName(site.name())
+                .setReadOnly(site.readOnly())
+                .setMayLead(site.mayLead())
+                .setRoundTripMillis(site.roundTripMillis())
+                .setCold(site.cold())
+                .setConfigured(site.configured())
+                .putAllConnections(site.connections());
+    }
+
+    private static SiteReport read(SiteReportProto in) {
+        return new SiteReport(
+                in.getName(),
+                in.getReadOnly(),
+                in.getMayLead(),
+                in.getCold(),
+                in.getConfigured(),
+                in.getRoundTripMillis(),
+                in.getConnectionsMap());
     }
 
     private static ServingProto.Builder write(Serving serving) {

@@ -73,7 +73,7 @@ public record RestartDecision(
     }
 
     /** Whether a majority remains without a node. A single member has no other way to restart. */
-    static boolean canSpare(int node, Set<Integer> voters, IntPredicate counts) {
+    public static boolean canSpare(int node, Set<Integer> voters, IntPredicate counts) {
         return voters.equals(Set.of(node))
                 || voters.stream()
                                 .filter(other -> other != node && counts.test(other))
@@ -95,7 +95,7 @@ public record RestartDecision(
     }
 
     /** Ends the current turn, and cancels its switchover. */
-    static Orders end(FailoverState state, RollingRestart next) {
+    public static Orders end(FailoverState state, RollingRestart next) {
         final Orders orders = state.orders();
         final Turn turn = orders.restart().turn();
         final boolean switching =
@@ -117,6 +117,11 @@ public record RestartDecision(
         }
         if (order().hasRestarted(self, local.start())) {
             return counts() ? propose(order().finishedBy(self)) : Step.NONE;
+        }
+        final Optional<Integer> distant =
+                order().servers().stream().filter(this::isLeftBehind).findAny();
+        if (isPrimary() && distant.isPresent()) {
+            return propose(order().without(distant.get()));
         }
         if (order().isActive() && isPrimary() && local.stalled()) {
             // Operators no longer expect a restart.
@@ -146,6 +151,16 @@ public record RestartDecision(
             return order().turn().node() == self ? primaryInTurn() : primary();
         }
         return own.role() == Role.PRIMARY || state.primary() == self ? Step.NONE : standby();
+    }
+
+    /** The voters do not wait for a server of another site that is disconnected or far behind. */
+    private boolean isLeftBehind(int node) {
+        final LeaderView.Server server = seen.servers().get(node);
+        final long primaryEnd = own.end().position();
+        return state.isPassive(node)
+                && (server == null
+                        ? stateOf(node, seen) == ServerState.UNREACHABLE
+                        : stateOf(node, seen) == ServerState.STREAMING && ReplayLag.isFar(server.end(), primaryEnd));
     }
 
     private Step standby() {
@@ -235,7 +250,7 @@ public record RestartDecision(
         return primary != null
                 && works(node, seen)
                 && standby.promotable()
-                && !OperatorRequests.isFarBehind(standby.end(), primary.end())
+                && !ReplayLag.isFar(standby.end(), primary.end())
                 && (state.isSynchronous(node) || state.lossMax() != FailoverSettings.NO_LOSS);
     }
 

@@ -58,7 +58,7 @@ public record RollingRestart(
         servers = Set.copyOf(servers);
     }
 
-    static RollingRestart begin(long id, boolean pendingOnly, Set<Integer> servers) {
+    public static RollingRestart begin(long id, boolean pendingOnly, Set<Integer> servers) {
         return new RollingRestart(
                 id, pendingOnly, servers, new Prepared(0, WalEnd.EMPTY), Turn.NONE, new Result(Set.of(), Set.of(), 0));
     }
@@ -127,7 +127,7 @@ public record RollingRestart(
     }
 
     /** Also forgets a failure. It does not change a restart that has ended otherwise. */
-    RollingRestart canceled() {
+    public RollingRestart canceled() {
         return stoppedAt(0);
     }
 }

@@ -142,6 +142,32 @@ public class Rules {
         return recorded.stream().noneMatch(quorum -> quorum.servers().contains(server));
     }
 
+    /**
+     * Whether a member may lose its vote: only while its server is in no recorded quorum. It can no longer become the
+     * primary, so an election could find that only this server has all commits.
+     */
+    public boolean mayLoseVote(Collection<CommitQuorum> recorded, int server) {
+        return recorded.stream().noneMatch(quorum -> quorum.servers().contains(server));
+    }
+
+    /** Whether enough members of another site have reported to show that it has not taken over. */
+    public boolean mayElectAfterColdStart(int members, long reporting) {
+        return reporting > members / 2;
+    }
+
+    /**
+     * Whether the WAL of a member can be compared after a recovery: only if it comes from the generation that was
+     * recovered. Two recoveries at once can choose the same timeline.
+     */
+    public boolean mayTrustGeneration(long left, long recovered) {
+        return left == recovered;
+    }
+
+    /** The same for its timeline. The old generation can have reached the numbers of the new one. */
+    public boolean mayTrustTimeline(long timeline, long firstUntrusted) {
+        return timeline < firstUntrusted;
+    }
+
     /** Whether a primary may be elected: not while a cutover makes new data from the present data. */
     public boolean mayElect(Cutover.Phase phase) {
         return !phase.isFrozen();

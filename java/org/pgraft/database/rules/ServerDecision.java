@@ -118,6 +118,9 @@ public final class ServerDecision {
         }
         final boolean diverged = !copyOfCluster || !state.contains(server);
         final boolean ordered = state.orders().copies().contains(server.node());
+        if (copyOfCluster && state.orders().recovery().isPending(server.node()) && !ordered) {
+            return new Desired(state.epoch(), Action.WAIT_DIVERGED, Activity.OLD_GENERATION);
+        }
         final boolean mayRebuild = rules.mayRebuild(state.quorums(), server.node());
         if (rules.mayFollow(diverged) && !(mayRebuild && (tooOld || ordered))) {
             return new Desired(state.epoch(), Action.FOLLOW, Activity.STREAMING);

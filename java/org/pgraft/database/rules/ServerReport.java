@@ -96,7 +96,16 @@ public record ServerReport(
      * @param priority the server with the highest priority wins an election between servers with the same log; with 0,
      *     the server never becomes the primary; {@link FailoverSettings#WITNESS} for a witness
      */
-    public record Member(int node, String address, int priority) {
+    public record Member(int node, String address, int priority, SiteReport site) {
+        /** A member of a cluster without sites. */
+        public Member(int node, String address, int priority) {
+            this(node, address, priority, SiteReport.DEFAULT);
+        }
+
+        public Member with(SiteReport changed) {
+            return new Member(node, address, priority, changed);
+        }
+
         /** Whether the server has no copy of the data, and only votes. */
         public boolean isWitness() {
             return priority == FailoverSettings.WITNESS;
@@ -104,12 +113,12 @@ public record ServerReport(
 
         /** Returns the same server with the lowest priority in elections. */
         public Member withLowestPriority() {
-            return new Member(node, address, Math.min(priority, 1));
+            return new Member(node, address, Math.min(priority, 1), site);
         }
 
         /** The same for a member without a vote, which must not become the primary. */
         public Member asLearner() {
-            return new Member(node, address, Math.min(priority, 0));
+            return new Member(node, address, Math.min(priority, 0), site);
         }
     }
 

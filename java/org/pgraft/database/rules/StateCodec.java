@@ -102,6 +102,12 @@ final class StateCodec {
         if (orders.cutover().id() != 0) {
             out.setCutover(CutoverCodec.write(orders.cutover()));
         }
+        if (!orders.sites().equals(Sites.NONE)) {
+            out.setSites(SitesCodec.write(orders.sites()));
+        }
+        if (orders.recovery().epoch() != 0) {
+            out.setRecovery(SitesCodec.write(orders.recovery()));
+        }
         return orders.restart().id() == 0 ? out : out.setRestart(write(orders.restart()));
     }
 
@@ -112,7 +118,9 @@ final class StateCodec {
                 in.getAcceptLoss(),
                 Set.copyOf(in.getCopiesList()),
                 in.hasRestart() ? read(in.getRestart()) : RollingRestart.NONE,
-                in.hasCutover() ? CutoverCodec.read(in.getCutover()) : Cutover.NONE);
+                in.hasCutover() ? CutoverCodec.read(in.getCutover()) : Cutover.NONE,
+                SitesCodec.read(in.getSites()),
+                SitesCodec.read(in.getRecovery()));
     }
 
     private static RollingRestartProto.Builder write(RollingRestart restart) {

@@ -267,6 +267,12 @@ public interface PostgresServer {
     /** If the lease has expired, sessions no longer wait for its renewal. They end. */
     void giveUpLease(long nowNanos);
 
+    /** Ends the sessions and the streaming of a server that no longer knows its cluster, until the next action. */
+    default void isolate(long nowNanos) {
+        giveUpLease(nowNanos);
+        report(new ServerReport.Member(0, "", 0)).ifPresent(own -> apply(own.promised(), Action.FENCE, ""));
+    }
+
     /**
      * Whether the sessions of the primary of an epoch work, or wait for the renewal of its lease. Otherwise they end.
      *

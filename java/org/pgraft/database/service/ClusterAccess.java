@@ -34,6 +34,12 @@ public interface ClusterAccess {
     /** Transfers the Raft leadership to a node; with 0, to any other member. */
     void transferLeadership(int node);
 
+    /** As the leader: gives a member a vote, or takes it. The result is whether that has succeeded. */
+    CompletableFuture<Boolean> setVote(int node, boolean votes);
+
+    /** The generation of the cluster that this node has left last; 0 if it has left none, or the first one. */
+    long previousGeneration();
+
     /** The names of the nodes. */
     NodeNames names();
 

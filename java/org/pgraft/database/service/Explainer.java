@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -15,8 +16,10 @@ import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.recovery.NewGeneration;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -100,7 +103,7 @@ final class Explainer {
     }
 
     /** Whether no leader answers this node. */
-    private boolean isLeaderSilent() {
+    boolean isLeaderSilent() {
         return group.leader() == 0 || silenceNanos() > SILENCE_NANOS;
     }
 
@@ -110,10 +113,11 @@ final class Explainer {
             return NoLeader.REMOVED;
         }
         final int leader = group.leader();
-        final Map<Integer, Obstacle> silent =
-                group.silent().stream().collect(Collectors.toMap(node -> node, group::silence));
+        final Map<Integer, Obstacle> silent = group.silent().stream()
+                .filter(group.voters()::contains)
+                .collect(Collectors.toMap(node -> node, group::silence));
         final Obstacle found = NoLeader.explain(
-                leader == self.node() ? 0 : leader, silent, group.members().size(), names);
+                leader == self.node() ? 0 : leader, silent, group.voters().size(), names);
         return group.members().isEmpty()
                 ? new Obstacle(found.cause(), (found.hint() + " " + group.foundClusterHint()).strip())
                 : withSlowDisks(found);
@@ -191,7 +195,26 @@ final class Explainer {
                         warnings.stream().map(Obstacle::hint).collect(Collectors.joining(" "))));
     }
 
+    private Condition withOwnCommits(ServerReport own, FailoverState state) {
+        final OptionalLong commits = NewGeneration.fork(state, own)
+                .map(fork -> rebuild.lostCommits(fork, own.end()))
+                .orElse(OptionalLong.of(Promotion.UNCOUNTABLE));
+        final String number = commits.isEmpty()
+                ? "its commits are being counted"
+                : commits.getAsLong() < 0
+                        ? "its commits cannot be counted"
+                        : commits.getAsLong() + (commits.getAsLong() == 1 ? " commit" : " commits");
+        final Condition held = Activity.OLD_GENERATION.condition();
+        return new Condition(
+                held.state(),
+                new Obstacle(
+                        held.obstacle().cause() + ": " + number, held.obstacle().hint()));
+    }
+
     private Condition withoutProblem(ServerReport own, Activity desired, FailoverState state, Condition primary) {
+        if (desired == Activity.OLD_GENERATION) {
+            return withOwnCommits(own, state);
+        }
         final Optional<Condition> progress = rebuild.progress();
         final Optional<PostgresServer.FailedRecovery> failed = server.failedRecovery();
         if (failed.isPresent() && progress.isEmpty()) {

@@ -64,6 +64,7 @@ final class FailoverLeader {
     private final PrimaryDecision decision;
     private final IntFunction<String> names;
     private final IntPredicate ended;
+    private final IntPredicate isLearner;
     private final Supplier<Set<Integer>> slowDisks;
     private final BootClock clock;
     private final LongSupplier wallMillis;
@@ -115,6 +116,7 @@ final class FailoverLeader {
             PrimaryDecision decision,
             IntFunction<String> names,
             IntPredicate ended,
+            IntPredicate isLearner,
             Supplier<Set<Integer>> slowDisks,
             BootClock clock,
             LongSupplier wallMillis,
@@ -123,6 +125,7 @@ final class FailoverLeader {
         this.decision = decision;
         this.names = names;
         this.ended = ended;
+        this.isLearner = isLearner;
         this.slowDisks = slowDisks;
         this.clock = clock;
         this.wallMillis = wallMillis;
@@ -234,7 +237,12 @@ final class FailoverLeader {
                 primary == null ? 0 : primary.serving().oldest(),
                 primary == null ? 0 : primary.serving().unarchived(),
                 NoPrimary.explain(decision, state, cluster(state, members, now), names),
-                restarts.mayRestart(report.node(), restart, running(fresh.keySet()), members, now),
+                restarts.mayRestart(
+                        report.node(),
+                        restart && !isLearner.test(report.node()),
+                        running(fresh.keySet()),
+                        voters(members),
+                        now),
                 servers,
                 states.all(),
                 flushed);
@@ -293,12 +301,12 @@ final class FailoverLeader {
         final boolean leased = leaseState(state, now) == PrimaryLease.State.VALID;
         // Before the replacement of the primary began, it has returned. So no commit needs to be lost.
         final boolean returned = state.orders().acceptLoss() && lease.wasRenewed(state) && leased;
-        if (returned || isSwitchoverLate(state, now)) {
+        if (!state.isRecovering() && (returned || isSwitchoverLate(state, now))) {
             return Optional.of(state.withOrders(state.orders().withSuccessor(0, false)));
         }
         final boolean waitsForLease = leased && state.electing().isPresent() && mayServe(state, now);
         if (waitsForLease
-                || !knowsStandbys(state, members, now)
+                || !knowsStandbys(state, voters(members), now)
                 || isTargetPreparing(state, now)
                 || isNewDataStarting(state, now)) {
             return Optional.empty();
@@ -338,14 +346,19 @@ final class FailoverLeader {
      * take over can be missing. A majority must report in any case, because any member can know that a server is
      * outdated.
      */
-    private boolean knowsStandbys(FailoverState state, Set<Integer> members, long now) {
-        final Set<Integer> silent = new HashSet<>(members);
+    private boolean knowsStandbys(FailoverState state, Set<Integer> voters, long now) {
+        final Set<Integer> silent = new HashSet<>(voters);
         silent.removeAll(fresh(now).keySet());
+        final boolean majority = voters.size() - silent.size() > voters.size() / 2;
         silent.remove(state.lastPrimary());
         final boolean known = state.lossMax() == FailoverSettings.NO_LOSS
                 ? !silent.contains(state.orders().successor())
                 : silent.isEmpty();
-        return (known && fresh(now).size() > members.size() / 2) || now - termNanos > reportNanos;
+        return (known && majority) || now - termNanos > reportNanos;
+    }
+
+    private Set<Integer> voters(Set<Integer> members) {
+        return members.stream().filter(node -> !isLearner.test(node)).collect(Collectors.toSet());
     }
 
     /**

@@ -115,14 +115,17 @@ final class FailoverPrimary {
      */
     void prepare(FailoverState state, int self, Set<Integer> members) {
         final CommitQuorum first = quorums.first(state, self);
-        server.countBy(first, standbyNames(first, copiesMin(members), self));
+        server.countBy(first, standbyNames(first, copiesMin(state, members), self));
     }
 
     /**
      * With strict durability, commits wait until a majority of all members that can count have them. If only this
      * server can count, they wait too, because the only copy could be lost.
      */
-    private int copiesMin(Set<Integer> members) {
+    private int copiesMin(FailoverState state, Set<Integer> voters) {
+        // After a switch, the old site keeps its votes until it no longer counts.
+        final Set<Integer> members =
+                voters.stream().filter(node -> !state.isPassive(node)).collect(Collectors.toSet());
         return settings.strict() && members.size() > 1 ? Math.max(1, candidates(members) / 2) : 0;
     }
 
@@ -170,7 +173,7 @@ final class FailoverPrimary {
         if (!rules.mayServe(state.lossMax(), lossMax)) {
             return Optional.of(state.withLossMax(lossMax));
         }
-        final int copiesMin = copiesMin(members);
+        final int copiesMin = copiesMin(state, members);
         final PrimaryQuorum.Counting counting = server.counting();
         final PrimaryQuorum.Step step = quorums.next(state, own, counting, standbys(state, own, seen, now), copiesMin);
         server.countBy(step.countBy(), standbyNames(step.countBy(), copiesMin, own.node()));
@@ -257,6 +260,7 @@ final class FailoverPrimary {
             }
         });
         standbys.removeAll(state.orders().copies());
+        standbys.removeIf(state::isPassive);
         standbys.remove(own.node());
         // Without one server of an odd number, commits are on as many servers as with it.
         if (standbys.size() % 2 == 0) {

@@ -17,13 +17,14 @@ import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.prewarm.Prewarmer;
+import org.pgraft.database.recovery.NewGeneration;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
-import org.pgraft.database.rules.OperatorRequests;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.PrimaryDecision;
+import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerDecision;
 import org.pgraft.database.rules.ServerReport;
@@ -31,6 +32,7 @@ import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.server.PostgresServer;
 import org.pgraft.database.server.PostgresServer.Problem;
 import org.pgraft.database.server.SlotName;
+import org.pgraft.database.sites.SiteLag;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.NoPrimary;
 import org.pgraft.database.status.ServerHealth;
@@ -99,6 +101,9 @@ public final class FailoverService {
     private final PlannedRestarts restarts;
     private final CutoverService cutovers;
     private final LeaderPlacement placement;
+    private final SiteKeeper sites;
+    private final NewGeneration generation;
+    private final SiteLags lags = new SiteLags();
     private final StandbyFreshness freshness = new StandbyFreshness();
     private final OutageMeter outages = new OutageMeter();
     private final ClientProbe probe;
@@ -186,11 +191,14 @@ public final class FailoverService {
         cutovers.onChange(rounds::request);
         connections.onChange(rounds::request);
         placement = new LeaderPlacement(self.node(), group::slowDisks, group::transferLeadership);
+        sites = new SiteKeeper(settings, options.rules(), group, this::propose, rounds::request);
+        generation = new NewGeneration(options.rules());
         decision = new PrimaryDecision(options.rules(), settings.afterShutdown());
         leader = new FailoverLeader(
                 decision,
                 names,
                 group::refusesConnections,
+                group::isLearner,
                 group::slowDisks,
                 clock,
                 wallMillis,
@@ -257,7 +265,8 @@ public final class FailoverService {
                 rounds.changed();
             }
             final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
-            final ServerReport.Member member = group.isLearner(self.node()) ? self.asLearner() : self;
+            final ServerReport.Member member =
+                    sites.describe(self, server.maintenance().isConfigured(), connections.results());
             final Optional<ServerReport> own =
                     server.report(usable ? member : member.withLowestPriority()).map(found -> found.withFault(fault));
             if (own.isPresent()) {
@@ -284,8 +293,12 @@ public final class FailoverService {
         observed = new Observed(
                 own, server.isReplaying() && open && freshness.hasStreamed(), current ? state : FailoverState.INITIAL);
         reporter.rebuilt(rebuild.copied());
+        sites.see(state, clock.nanos());
+        lags.see(state, seen, clock.nanos());
         outages.see(seen, state, group.heardNanos(clock.nanos()), clock.nanos());
-        archive.round(Math.max(state.epoch(), own.end().epoch()), clock.nanos());
+        // A recovery skips timelines, which the old generation can have archived.
+        archive.round(
+                Math.max(state.isRecovering() ? 0 : state.epoch(), own.end().epoch()), clock.nanos());
         prewarmer.round(
                 mayPrewarm(own) ? state.primary() : 0,
                 state.orders().successor(),
@@ -307,7 +320,7 @@ public final class FailoverService {
         report(withColumns(described));
         coordinate(own);
         if (knowsServers()) {
-            servers(state);
+            leader.servers(state, group.members(), group::silence);
         } else if (lease.heldNanos(clock.nanos()) == 0) {
             leader.follow(view);
         }
@@ -336,6 +349,11 @@ public final class FailoverService {
         return NoPrimary.explain(decision, current, cluster, names);
     }
 
+    /** Whether a leader with a lease answers the reports of this node. */
+    public boolean isAnswered() {
+        return view.version() != LeaderView.NONE.version() && !explainer.isLeaderSilent();
+    }
+
     /** Why no leader answers. */
     public Obstacle withoutLeader() {
         return explainer.withoutLeader();
@@ -361,6 +379,13 @@ public final class FailoverService {
     }
 
     private void act(ServerReport own, LeaderView seen) {
+        final Optional<FailoverState> accepted =
+                generation.accept(state, own, group.previousGeneration(), rebuild.copied());
+        if (accepted.isPresent()) {
+            // The server follows only afterwards. With WAL of the new timeline, it could no longer be checked.
+            propose(accepted.get());
+            return;
+        }
         final FailoverState current = withoutFinishedCopy();
         control.withdrawRestart();
         primary.see(seen);
@@ -408,7 +433,7 @@ public final class FailoverService {
         final Map<Integer, LeaderView.Server> servers = view.servers();
         final LeaderView.Server source = servers.get(state.primary());
         final LeaderView.Server standby = servers.get(node);
-        return source != null && standby != null && OperatorRequests.isFarBehind(standby.end(), source.end());
+        return source != null && standby != null && ReplayLag.isFar(standby.end(), source.end());
     }
 
     private boolean isLedElsewhere() {
@@ -455,6 +480,7 @@ public final class FailoverService {
             }
             final LeaderView before = view;
             view = answer;
+            sites.answered(answer, clock.nanos() - sent);
             explainer.answered();
             if (!answer.served() || !answer.hasSameServers(before)) {
                 rounds.changed();
@@ -485,7 +511,19 @@ public final class FailoverService {
 
     /** As the leader: what operators see of the servers. */
     public List<ServerStatus> servers(FailoverState current) {
-        return leader.servers(current, group.members(), group::silence);
+        return leader.servers(current, group.members(), group::silence).stream()
+                .map(server -> lags.describe(server, current, clock.nanos()))
+                .toList();
+    }
+
+    /** See {@link SiteLags#setKeptBytes}. */
+    public void setKeptWal(long bytes) {
+        lags.setKeptBytes(bytes);
+    }
+
+    /** How far the other sites are behind; empty while no leader answers. */
+    public List<SiteLag> siteLags() {
+        return explainer.silenceNanos() < LAG_NANOS ? lags.bySite(state, clock.nanos()) : List.of();
     }
 
     /** The replicated state. */
@@ -498,7 +536,7 @@ public final class FailoverService {
         final long now = clock.nanos();
         final long held = lease.heldTerm(now);
         // The timeline of the first primary can be in the archive already, for example after a restore.
-        if (held == 0 || (state.epoch() == 0 && !archive.hasSearched())) {
+        if (held == 0 || ((state.epoch() == 0 || state.isRecovering()) && !archive.hasSearched())) {
             return;
         }
         leader.archived(archive.latest());
@@ -508,6 +546,9 @@ public final class FailoverService {
             propose(next.get());
         } else if (state.lastOutageUnknown()) {
             outages.before(state.epoch()).ifPresent(millis -> propose(state.withOutage(millis)));
+        }
+        if (next.isEmpty() && view.served() && knowsServers() && sites.lead(self.node(), state, cluster(state), now)) {
+            rounds.changed();
         }
         final boolean hangs =
                 !own.serving().fault().allowsReads(); // a former primary that hangs cannot restart as a standby

@@ -50,7 +50,12 @@ public final class FlushedWalFile implements AutoCloseable {
 
     /** @param directory the pgraft directory */
     public FlushedWalFile(Path directory) {
-        file = directory.resolve("flushed_wal");
+        file = in(directory);
+    }
+
+    /** The file in a pgraft directory. */
+    public static Path in(Path directory) {
+        return directory.resolve("flushed_wal");
     }
 
     /** Returns the content, or {@link FlushedWal#NONE} if there is none that is valid. */

@@ -89,6 +89,7 @@ final class HandOver {
     boolean forCutover(FailoverState state, Set<Integer> responding) {
         final Set<Integer> first = state.orders().cutover().roles().first();
         final int best = responding.stream()
+                .filter(node -> !state.isPassive(node))
                 .filter(node -> node != state.primary() && !first.contains(node) && !isBehind.test(node))
                 .min(Integer::compare)
                 .orElse(ANY_MEMBER);

@@ -49,7 +49,9 @@ enum Pace {
         if (awaitsFiles(own, state)) {
             return STEADY;
         }
-        if (!seen.served() || state.lossMax() != FailoverSettings.NO_LOSS) {
+        if (!seen.served()
+                || state.lossMax() != FailoverSettings.NO_LOSS
+                || !state.orders().sites().target().isEmpty()) {
             return FAST;
         }
         if (own.leads(state.epoch())) {

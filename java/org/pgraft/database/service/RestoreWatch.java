@@ -75,7 +75,9 @@ public final class RestoreWatch {
             backup = Files.exists(label) ? Backup.YES : Backup.NO;
         }
         final ServerReport checked = known.check(own, state, rules);
-        if (checked.outdated() && own.promotable() && !catchingUp && !warned) {
+        // Standbys can report the new timeline before this server reports the end of its promotion.
+        final boolean promoting = own.promoting() != 0 && own.promoting() == state.epoch();
+        if (checked.outdated() && own.promotable() && !promoting && !catchingUp && !warned) {
             warned = true;
             final WalEnd required = known.required(own.node(), state);
             LOG.warn(

@@ -188,10 +188,7 @@ final class ServerControl {
         final Optional<Promotion> lossy = current.uncounted(own);
         lossy.ifPresent(next -> (own.outdated()
                         ? OptionalLong.of(Promotion.UNCOUNTABLE)
-                        : rebuild.lostCommits(
-                                own.end().epoch(),
-                                next.start().position(),
-                                own.end().position()))
+                        : rebuild.lostCommits(next.start(), own.end()))
                 .ifPresent(commits -> propose.accept(current.withLostCommits(next.epoch(), commits))));
         return lossy.isEmpty();
     }

@@ -9,10 +9,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.ElectionResult;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.OperatorRequests;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.PrimaryDecision;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
@@ -93,6 +93,7 @@ public final class NoPrimary {
                 new Obstacle(
                         "failover is paused, and " + last() + " has less data than another server", anotherPrimary());
             case REPORTS_MISSING -> reportsMissing(missing);
+            case SITE_SILENT -> siteSilent(missing);
             case PRIORITY_ZERO -> priorityZero(servers, missing);
         };
     }
@@ -121,6 +122,19 @@ public final class NoPrimary {
         return new Obstacle(
                 "failover is paused, and " + last() + " is not ready: " + delay.cause(),
                 sentences(delay.hint(), anotherPrimary()));
+    }
+
+    private Obstacle siteSilent(List<Integer> missing) {
+        final String site = "site " + state.orders().sites().of(missing.get(0));
+        final String best = cluster.reports().values().stream()
+                .filter(server -> server.member().priority() > 0 && state.isComparable(server))
+                .max(Comparator.comparing(ServerReport::end).thenComparing(server -> -server.node()))
+                .map(server -> names.apply(server.node()))
+                .orElseGet(this::last);
+        return new Obstacle(
+                "all voters have restarted, and " + site + " may have taken over; " + waitingFor(missing),
+                "Restore the connection to " + site + ". If you are sure that nobody has run pgraft recover there, run"
+                        + " pgraft failover " + best + ".");
     }
 
     private Obstacle priorityZero(List<ServerReport> complete, List<Integer> missing) {
@@ -238,7 +252,7 @@ public final class NoPrimary {
 
     /** Why a server that responds does not take part. */
     private Obstacle delay(ServerReport server) {
-        if (state.origin().supersedes(server)) {
+        if (state.origin().supersedes(server) || state.orders().recovery().isPending(server.node())) {
             return server.condition().obstacle();
         }
         if (server.role() != Role.FAILED && server.ready() && !state.isComparable(server)) {

@@ -235,6 +235,40 @@ public record ServerStatus(
                 node, name, address, role, shown, known.sinceMillis(), columns, lagBytes, synchronous, priority);
     }
 
+    /** Returns the same server with one more column. An empty value is null. */
+    public ServerStatus withColumn(String column, String value) {
+        return new ServerStatus(
+                node,
+                name,
+                address,
+                role,
+                condition,
+                sinceMillis,
+                columns + column(column, value),
+                lagBytes,
+                synchronous,
+                priority);
+    }
+
+    /** Returns the same server with a further detail. */
+    public ServerStatus withWarning(Obstacle warning) {
+        final Obstacle found = condition.obstacle();
+        final Obstacle both = found.isNone()
+                ? warning
+                : new Obstacle(found.cause() + "; " + warning.cause(), found.hint() + " " + warning.hint());
+        return new ServerStatus(
+                node,
+                name,
+                address,
+                role,
+                new Condition(condition.state(), both),
+                sinceMillis,
+                columns,
+                lagBytes,
+                synchronous,
+                priority);
+    }
+
     private Obstacle restarting(ServerState before) {
         return new Obstacle(
                 condition.obstacle().cause() + "; its last state was " + before.word(),

@@ -30,33 +30,57 @@ public record Identity(
         long run,
         boolean member,
         Map<Integer, String> members,
-        Map<Integer, KnownDirectory> peerDirectories) {
+        Map<Integer, KnownDirectory> peerDirectories,
+        ClusterGeneration generation) {
     public Identity {
         members = Map.copyOf(members);
         peerDirectories = Map.copyOf(peerDirectories);
     }
 
     static Identity fresh(String clusterId, int nodeId) {
-        return new Identity(clusterId, nodeId, UUID.randomUUID(), Optional.empty(), 0, false, Map.of(), Map.of());
+        return new Identity(
+                clusterId,
+                nodeId,
+                UUID.randomUUID(),
+                Optional.empty(),
+                0,
+                false,
+                Map.of(),
+                Map.of(),
+                ClusterGeneration.FIRST);
     }
 
     Identity inRun(long begun) {
-        return new Identity(clusterId, nodeId, directory, predecessor, begun, member, members, peerDirectories);
+        return new Identity(
+                clusterId, nodeId, directory, predecessor, begun, member, members, peerDirectories, generation);
     }
 
     Identity asMember(Optional<UUID> removed) {
         return new Identity(
-                clusterId, nodeId, directory, removed.or(() -> predecessor), run, true, members, peerDirectories);
+                clusterId,
+                nodeId,
+                directory,
+                removed.or(() -> predecessor),
+                run,
+                true,
+                members,
+                peerDirectories,
+                generation);
     }
 
     Identity withMembers(Map<Integer, String> current) {
-        return new Identity(clusterId, nodeId, directory, predecessor, run, member, current, peerDirectories);
+        return new Identity(
+                clusterId, nodeId, directory, predecessor, run, member, current, peerDirectories, generation);
+    }
+
+    Identity in(ClusterGeneration changed) {
+        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, changed);
     }
 
     Identity withPeerDirectory(int node, KnownDirectory known) {
         final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
         all.put(node, known);
-        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, all);
+        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, all, generation);
     }
 
     /** The members as one line, in the order of their ids: {@code 1=host:port,2=host:port}. */

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.pgraft.node.runtime.DataDirectory;
@@ -149,6 +150,31 @@ public final class IdentityFiles {
         }
     }
 
+    /**
+     * Records durably that this node belongs to another generation. Its voters are unknown then.
+     *
+     * @return false if the node is already leaving its generation
+     */
+    public synchronized boolean enter(long generation) throws IOException {
+        if (current.generation().changing()) {
+            return false;
+        }
+        store(current.withMembers(Map.of())
+                .in(new ClusterGeneration(generation, current.generation().current(), true)));
+        return true;
+    }
+
+    /** Records durably that this node is the only voter of the generation that it enters. */
+    public synchronized void rememberFounder(String address) throws IOException {
+        store(current.withMembers(Map.of(current.nodeId(), address)));
+    }
+
+    /** Records durably that the files of this node belong to its generation. */
+    public synchronized void entered() throws IOException {
+        final ClusterGeneration generation = current.generation();
+        store(current.in(new ClusterGeneration(generation.current(), generation.previous(), false)));
+    }
+
     /** Records durably that this node is a member. */
     public void becomeMember() throws IOException {
         becomeMember(Optional.empty());
@@ -176,6 +202,10 @@ public final class IdentityFiles {
      */
     public synchronized void rememberMembers(Map<Integer, String> members, IntFunction<Optional<KnownDirectory>> table)
             throws IOException {
+        if (current.generation().changing()) {
+            // These are the members of the generation that the node has left.
+            return;
+        }
         Identity next = current.withMembers(members);
         for (int id : members.keySet()) {
             final KnownDirectory recorded = current.peerDirectories().get(id);
@@ -188,6 +218,15 @@ public final class IdentityFiles {
         }
         if (!next.equals(current)) {
             store(next);
+        }
+    }
+
+    /** Replaces the recorded addresses of the members by the results of a function of node and address. */
+    public synchronized void moveMembers(BiFunction<Integer, String, String> address) throws IOException {
+        final Map<Integer, String> members = new HashMap<>(current.members());
+        members.replaceAll(address);
+        if (!members.equals(current.members())) {
+            store(current.withMembers(members));
         }
     }
 
@@ -251,6 +290,15 @@ public final class IdentityFiles {
         properties.setProperty("member", Boolean.toString(identity.member()));
         properties.setProperty("members", identity.membersLine());
         properties.setProperty("introduced", identity.peerDirectoriesLine());
+        if (!identity.generation().equals(ClusterGeneration.FIRST)) {
+            properties.setProperty(
+                    "generation", Long.toString(identity.generation().current()));
+            properties.setProperty(
+                    "previous_generation", Long.toString(identity.generation().previous()));
+            properties.setProperty(
+                    "changing_generation",
+                    Boolean.toString(identity.generation().changing()));
+        }
         properties.setProperty(CHECKSUM, checksum(properties));
         // Properties.store adds the date, for which the JVM would load the names of all time zones.
         final StringBuilder text =
@@ -293,7 +341,11 @@ public final class IdentityFiles {
                     Long.parseLong(required(properties, "run")),
                     Boolean.parseBoolean(required(properties, "member")),
                     members(properties.getProperty("members", "")),
-                    peerDirectories(properties.getProperty("introduced", ""))));
+                    peerDirectories(properties.getProperty("introduced", "")),
+                    new ClusterGeneration(
+                            Long.parseLong(properties.getProperty("generation", "0")),
+                            Long.parseLong(properties.getProperty("previous_generation", "0")),
+                            Boolean.parseBoolean(properties.getProperty("changing_generation")))));
         } catch (IllegalArgumentException e) {
             throw corrupted(file, e);
         }

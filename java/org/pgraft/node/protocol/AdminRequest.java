@@ -11,6 +11,14 @@ public sealed interface AdminRequest extends Request {
     /** Creates a cluster from a backup. Body: path. */
     record Restore(String path) implements AdminRequest {}
 
+    /**
+     * Lists the survivors of a lost majority, or continues with one of them. Body: name. Response: a {@link Row} for
+     * each member.
+     *
+     * @param founder the name of the member that continues; empty to change nothing
+     */
+    record Recover(String founder) implements AdminRequest {}
+
     /** Adds a member. Body: node (4), host, port (4). */
     record AddNode(int node, String host, int port) implements AdminRequest {}
 

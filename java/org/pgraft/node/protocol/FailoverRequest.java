@@ -34,7 +34,9 @@ public sealed interface FailoverRequest extends Request {
         RESTART,
         /** The same for those that need a restart. */
         RESTART_PENDING,
-        CANCEL_RESTART
+        CANCEL_RESTART,
+        /** Another site takes over, and no commit is lost. The order names the site instead of a server. */
+        SWITCH_SITE
     }
 
     /**

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.List;
 import org.pgraft.shared.os.DurableFile;
 
 /**
@@ -30,6 +32,25 @@ public record DataDirectory(Path root) {
     /** Working directory of backup and restore; otherwise empty. */
     public Path staging() {
         return root.resolve("staging");
+    }
+
+    /** The first store of a generation that this node founds, until the Raft group has it. */
+    public Path recovered(long generation) {
+        return root.resolve("recovered-" + generation);
+    }
+
+    /** The files that this node had before it entered a generation of the cluster. */
+    public Path retired(long generation) {
+        return root.resolve("before-" + generation);
+    }
+
+    /** All of these directories, the latest first. */
+    public List<DataDirectory> retired() throws IOException {
+        return DurableFile.list(root).stream()
+                .filter(path -> path.getFileName().toString().matches("before-\\d+"))
+                .sorted(Comparator.reverseOrder())
+                .map(DataDirectory::new)
+                .toList();
     }
 
     /**

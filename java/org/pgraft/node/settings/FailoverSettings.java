@@ -20,6 +20,8 @@ import org.pgraft.shared.os.HostPort;
  *     {@link #WITNESS} for a server without a copy of the data
  * @param afterShutdown whether another server is promoted after a normal shutdown of the primary
  * @param tablespaceMapping directories of this server for tablespaces that have other ones on the primary
+ * @param site the site of this member
+ * @param siteReadOnly whether this site shall never take over as planned
  */
 public record FailoverSettings(
         boolean enabled,
@@ -32,7 +34,12 @@ public record FailoverSettings(
         int fenceWaitMillis,
         int priority,
         boolean afterShutdown,
-        String tablespaceMapping) {
+        String tablespaceMapping,
+        String site,
+        boolean siteReadOnly) {
+    /** The site of a member that names none. */
+    public static final String DEFAULT_SITE = "main";
+
     /** The priority of a server that only votes. */
     public static final int WITNESS = -1;
 
@@ -51,7 +58,9 @@ public record FailoverSettings(
                 raw.integer("fence_wait"),
                 raw.on("witness") ? WITNESS : raw.integer("failover_priority"),
                 raw.on("failover_on_shutdown"),
-                raw.text("tablespace_mapping"));
+                raw.text("tablespace_mapping"),
+                raw.text("site"),
+                raw.on("site_read_only"));
     }
 
     /**

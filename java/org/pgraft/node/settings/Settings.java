@@ -65,6 +65,11 @@ public final class Settings {
         return raw.text("cluster_id");
     }
 
+    /** How many bytes of WAL the server keeps for a standby; negative if there is no limit. */
+    public long keptWalBytes() {
+        return raw.number("server_kept_wal");
+    }
+
     /** Id of this node, starting at 1. */
     public int nodeId() {
         return self.nodeId();

@@ -35,7 +35,7 @@ public enum Sharing {
     | (data|log)_directory | (config|hba|ident|hosts|external_pid)_file | krb_server_keyfile
     | dynamic_library_path | extension_(control_path|destdir) | ssl_\\w+_(file|dir) | ssl_passphrase_\\w+
     | pgraft\\.(name | node_id | initial_cluster | \\w*(address|port|_file|_dir) | witness | failover_priority
-        | libjvm | jvm_options | tablespace_mapping | metrics_enabled)
+        | site | site_read_only | libjvm | jvm_options | tablespace_mapping | metrics_enabled)
     """);
 
     /** With a wrong value, a server could not receive the correction. */

@@ -100,6 +100,15 @@ public final class StoreDirectory {
     }
 
     /**
+     * Makes the next {@link #open} rebuild the store. Its directory stays until then, because sessions that have it
+     * open must find another number.
+     */
+    public static void abandon(Path root) throws IOException {
+        StoreMark.delete(root);
+        DurableFile.sync(root);
+    }
+
+    /**
      * Whether {@link #open} created or rebuilt the store, so that it may contain fewer entries than the node has
      * applied before.
      */

@@ -22,22 +22,24 @@ public record FaultTolerance(Boolean survives, String message) {
     }
 
     static FaultTolerance of(Members cluster) {
-        final List<Member> all = cluster.all();
-        final List<Member> voters = all.stream().filter(Member::votes).toList();
+        final List<Member> all =
+                cluster.all().stream().filter(Member::isAtActiveSite).toList();
+        final List<Member> voters = cluster.all().stream().filter(Member::votes).toList();
         if (cluster.leader().isEmpty()) {
             return new FaultTolerance(false, "This server knows no leader. " + Members.NO_LEADER_HINT);
         }
         if (voters.size() < VOTERS_NEEDED) {
+            final String subject = cluster.sites().size() > 1 ? "its active site" : "it";
             final String command = cluster.hasFailover() ? "pgraft join." : "pgraft_add_node().";
             return new FaultTolerance(
                     false,
                     "The cluster cannot yet survive the failure of a server: "
                             + switch (all.size()) {
-                                case 1 -> "it has only one member. Add two more with " + command;
-                                case 2 -> "it has only two members. Add one more with " + command;
+                                case 1 -> subject + " has only one member. Add two more with " + command;
+                                case 2 -> subject + " has only two members. Add one more with " + command;
                                 default ->
-                                    "fewer than three members vote. Start all members, and repeat pgraft join"
-                                            + " on the last one.";
+                                    "fewer than three members vote. Start the others, or replace lost ones with"
+                                            + " pgraft join --replace.";
                             });
         }
         final List<Member> missing =

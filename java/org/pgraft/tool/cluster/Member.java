@@ -77,6 +77,34 @@ public record Member(Row row) {
         return !row.text("raft_role").equals("learner");
     }
 
+    /** Null until the leader has recorded it. */
+    public String site() {
+        return row.text("site");
+    }
+
+    /** Whether it belongs to the site whose members vote, as far as that is known. */
+    public boolean isAtActiveSite() {
+        return !"passive".equals(siteState()) && !isAtReadOnlySite();
+    }
+
+    public boolean isAtReadOnlySite() {
+        return "read-only".equals(siteState());
+    }
+
+    /** Whether its site is taking over. */
+    boolean isSwitching() {
+        return "switching".equals(siteState());
+    }
+
+    /** Whether its data is from before the last recovery, and was neither checked nor replaced. */
+    public boolean isFromBeforeRecovery() {
+        return row.is("before_recovery");
+    }
+
+    private String siteState() {
+        return row.text("site_state");
+    }
+
     boolean leads() {
         return row.text("raft_role").equals("leader");
     }

@@ -124,6 +124,20 @@ public record Members(List<Member> all) {
                 : name;
     }
 
+    /** The names of the sites, as far as they are known. */
+    public List<String> sites() {
+        return all.stream()
+                .map(Member::site)
+                .filter(Objects::nonNull)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    List<Member> at(String site) {
+        return all.stream().filter(member -> site.equals(member.site())).toList();
+    }
+
     String names() {
         return all.stream().map(Member::name).collect(Collectors.joining(", "));
     }
@@ -183,15 +197,14 @@ public record Members(List<Member> all) {
     /**
      * What the servers do or wait for.
      *
-     * @param restarting a server that is expected not to respond, or null
+     * @param absent whether a server is expected not to respond
      */
-    List<String> activities(String restarting) {
+    List<String> activities(Predicate<String> absent) {
         final boolean primaryRestarts =
                 primary().filter(member -> member.is(Restart.RESTARTING)).isPresent();
         return all.stream()
                 .filter(member -> !member.is(State.UNKNOWN) && !member.works())
-                .filter(member ->
-                        !(member.is(State.UNREACHABLE) && member.name().equals(restarting)))
+                .filter(member -> !(member.is(State.UNREACHABLE) && absent.test(member.name())))
                 .filter(member -> !(member.is(State.CONNECTING) && primaryRestarts))
                 // Without a primary, all wait for the same.
                 .map(member -> (member.is(State.WAITING) && primary().isEmpty() ? "" : member.name() + ": ")

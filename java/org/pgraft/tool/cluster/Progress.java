@@ -25,7 +25,7 @@ public final class Progress {
     private final Output out;
     private final Supplier<Members> source;
     private Members last = new Members(List.of());
-    private String restarting;
+    private Predicate<String> absent = name -> false;
 
     Progress(Output out, Supplier<Members> source) {
         this.out = out;
@@ -48,7 +48,12 @@ public final class Progress {
 
     /** Does not report that this server is unreachable. */
     public void expectRestart(String name) {
-        restarting = name;
+        absent = other -> other.equals(name);
+    }
+
+    /** Does not report any server that is unreachable. */
+    void ignoreUnreachable() {
+        absent = name -> true;
     }
 
     /**
@@ -62,7 +67,7 @@ public final class Progress {
             if (condition.test(last)) {
                 return true;
             }
-            last.activities(restarting).forEach(out::progress);
+            last.activities(absent).forEach(out::progress);
             return false;
         });
     }

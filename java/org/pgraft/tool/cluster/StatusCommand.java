@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -49,13 +50,14 @@ public final class StatusCommand implements Action {
         cluster.all().stream()
                 .filter(server -> server.detail() != null)
                 .forEach(server -> out.say(server.name() + ": " + server.detail()));
-        final List<Member> members = cluster.all();
-        if (cluster.hasFailover() && members.size() > 2) {
-            members.stream()
+        final List<Member> active =
+                cluster.all().stream().filter(Member::isAtActiveSite).toList();
+        if (cluster.hasFailover() && cluster.areKnown() && active.size() > 2) {
+            active.stream()
                     .filter(member -> !member.votes())
-                    .forEach(member ->
-                            out.say(member.name() + " has no vote yet; if pgraft join was interrupted, repeat it"));
+                    .forEach(member -> out.say(member.name() + " has no vote yet"));
         }
+        showSites(cluster, out);
         showRestart(cluster, out);
         cutover.forEach(out::say);
         showReleases(cluster, out);
@@ -76,6 +78,23 @@ public final class StatusCommand implements Action {
                             : ""));
         } catch (ToolException e) {
             return List.of("it is unknown whether an upgrade or a restore is in progress: " + e.getMessage());
+        }
+    }
+
+    private static void showSites(Members cluster, Output out) {
+        for (String site : cluster.sites()) {
+            final List<Member> members = cluster.at(site);
+            if (members.get(0).isSwitching()) {
+                out.say("site " + site + " is taking over");
+            } else if (!members.get(0).isAtActiveSite()) {
+                out.say("site " + site + (members.get(0).isAtReadOnlySite() ? " is read-only, and " : " ")
+                        + members.stream()
+                                .map(member -> (Long) member.row().values().get("lag_seconds"))
+                                .filter(Objects::nonNull)
+                                .min(Long::compare)
+                                .map(seconds -> "is " + seconds + " s behind")
+                                .orElse("has an unknown lag"));
+            }
         }
     }
 
@@ -106,6 +125,9 @@ public final class StatusCommand implements Action {
         final Map<String, Object> row = new LinkedHashMap<>();
         final Consumer<String> copy = column -> row.put(column, values.get(column));
         List.of("name", "address").forEach(copy);
+        if (complete || cluster.sites().size() > 1) {
+            copy.accept("site");
+        }
         if (cluster.hasFailover()) {
             List.of("role", "state", "lag_bytes").forEach(copy);
         } else {
@@ -116,7 +138,8 @@ public final class StatusCommand implements Action {
         if (complete) {
             List.of("id", "port", "raft_role", "health", "term", "applied", "lag", "contact_ms")
                     .forEach(copy);
-            List.of("synchronous", "detail", "hint", "restart", "release").forEach(copy);
+            List.of("synchronous", "detail", "hint", "restart", "release", "lag_seconds")
+                    .forEach(copy);
         }
         return row;
     }

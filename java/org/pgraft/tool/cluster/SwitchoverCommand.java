@@ -11,6 +11,7 @@ import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft switchover}. */
@@ -20,6 +21,9 @@ import picocli.CommandLine.Parameters;
 public final class SwitchoverCommand implements Action {
     /** The primary cancels a switchover after 90 seconds. */
     private static final Duration USUAL_LIMIT = Duration.ofSeconds(100);
+
+    /** The leader cancels a switch to another site after three minutes. */
+    private static final Duration SITE_LIMIT = Duration.ofSeconds(200);
 
     @Mixin
     private Target target;
@@ -33,12 +37,25 @@ public final class SwitchoverCommand implements Action {
             description = "The new primary. Default: the standby with the highest pgraft.failover_priority.")
     private String name;
 
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            description = "Let this site take over: the primary and the votes move there.")
+    private String site;
+
     @Override
     public void run(Output out) throws IOException, InterruptedException {
+        if (site != null && name != null) {
+            throw ToolException.usage("specify either a server or a site", "Switch to the site first.");
+        }
         final Optional<String> unchecked = checkDatabases();
         out.field("databases_checked", unchecked.isEmpty());
         unchecked.ifPresent(reason -> out.say("warning: it is unknown whether the standbys have all locales and"
                 + " libraries, so their last result counts: " + reason));
+        if (site != null) {
+            switchSite(out);
+            return;
+        }
         final String old;
         final String successor;
         try (Session session = target.connect()) {
@@ -86,6 +103,49 @@ public final class SwitchoverCommand implements Action {
         }
     }
 
+    private void switchSite(Output out) throws IOException, InterruptedException {
+        final Optional<Member> old;
+        try (Session session = target.connect()) {
+            old = Members.withServers(session).primary();
+            if (old.filter(primary -> site.equals(primary.site()) && !primary.isSwitching())
+                    .isPresent()) {
+                out.say("site " + site + " is already active");
+            } else {
+                session.rows("SELECT pgraft_switch_site($1)", site);
+                out.say("site " + site + " takes over");
+            }
+        }
+        final Progress progress = Progress.through(target.sessions(), out);
+        old.ifPresent(primary -> progress.expectRestart(primary.name()));
+        final Duration patience = limit.or(SITE_LIMIT);
+        if (!progress.await(
+                        patience,
+                        servers -> servers.primary()
+                                .filter(primary -> servers.at(site).stream().noneMatch(Member::isSwitching))
+                                .isPresent())
+                || !site.equals(progress.servers().primary().orElseThrow().site())) {
+            throw ToolException.unknown(
+                    "site " + site + " has not taken over",
+                    "Run pgraft status. A switch that takes longer than three minutes is canceled.");
+        }
+        final String successor = progress.servers().primary().orElseThrow().name();
+        out.say(successor + " is the primary");
+        if (!progress.await(
+                patience,
+                servers -> servers.all().stream().noneMatch(member -> member.votes() && !site.equals(member.site())))) {
+            throw ToolException.unknown(
+                    "members of another site still vote", "The leader continues. Run pgraft status.");
+        }
+        out.say("only the members of site " + site + " vote");
+        out.field("site", site);
+        out.field("primary", successor);
+        out.field("old_primary", old.map(Member::name).orElse(null));
+        if (old.isPresent() && !site.equals(old.get().site())) {
+            finish(progress, old.get().name(), successor, out);
+        }
+        FaultTolerance.of(progress.servers()).report(out);
+    }
+
     private void follow(String old, String successor, Output out) throws IOException, InterruptedException {
         out.say(successor + " takes over from " + old);
         final Progress progress = Progress.through(target.sessions(), out);
@@ -94,6 +154,11 @@ public final class SwitchoverCommand implements Action {
                 successor,
                 limit.or(USUAL_LIMIT),
                 "After 90 seconds, the switchover is canceled. Then the server log of " + old + " says so.");
+        finish(progress, old, successor, out);
+    }
+
+    private void finish(Progress progress, String old, String successor, Output out)
+            throws IOException, InterruptedException {
         if (!awaitStreaming(progress, old)) {
             throw ToolException.failed(
                     successor + " is the primary, but " + old + " does not stream yet",

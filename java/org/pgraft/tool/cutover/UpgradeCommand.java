@@ -75,6 +75,11 @@ public final class UpgradeCommand implements Action {
             description = "Accept that pg_upgrade can run functions of other roles as a superuser.")
     private boolean trustFunctions;
 
+    @Option(
+            names = "--copy-sites",
+            description = "Accept that a site which lags or does not respond copies all data again.")
+    private boolean copySites;
+
     @Option(names = "--keep", paramLabel = "NAME", description = "Leave this standby on the old release.")
     private String keep;
 
@@ -169,7 +174,8 @@ public final class UpgradeCommand implements Action {
             throw ToolException.usage(
                     "specify one of RELEASE, --cancel, --finish and --rollback", "An example is pgraft upgrade 18.");
         }
-        if (release == null && (check || trustFunctions || maxPause != null || keep != null || archive.areGiven())) {
+        if (release == null
+                && (check || trustFunctions || copySites || maxPause != null || keep != null || archive.areGiven())) {
             throw ToolException.usage("these options need a release", "See pgraft upgrade --help.");
         }
         if ((cancel || finish) && (programs != null || confirmation.isDryRun())) {
@@ -227,6 +233,7 @@ public final class UpgradeCommand implements Action {
                         option("programs", programs),
                         option("max_pause", maxPause),
                         option("trust_functions", trustFunctions ? "on" : null),
+                        option("copy_sites", copySites ? "on" : null),
                         option("keep", kept))
                 .flatMap(Optional::stream)
                 .toList();

@@ -16,28 +16,32 @@ import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.TestedConnections;
 import org.pgraft.tool.sql.Session;
 
-/** Adds a configured server to its cluster: as a learner first, and as a voter when it has the data. */
+/** Adds a configured server to its cluster: as a learner. The leader gives it a vote when it has the data. */
 record Admission(Machine machine, Service service, Node node, Primary primary, Output out) {
+    private static final Duration RESTART = Duration.ofSeconds(10);
+
     void run() throws IOException, InterruptedException {
         awaitPeerPort();
         service.reload();
-        primary.run(this::add);
+        addLearner();
         await(Member::isReady);
         final ReceivedConfig config = ReceivedConfig.awaitRestart(machine, node.name(), primary);
         await(Member::isReady);
         TestedConnections.awaitLearners(primary::rows);
-        // Another learner can be restarting just now.
-        Wait.until(Duration.ofSeconds(10), () -> {
-            try (Session session = primary.connect()) {
-                return promote(session);
-            }
-        });
+        final Member known = await(member -> member.site() != null);
+        if (known.isAtActiveSite()) {
+            awaitVote();
+        }
         final boolean neverCounts =
                 machine.server().setting("pgraft.failover_priority").equals("0");
         final Member own = await(member -> member.isReady() && (!member.votes() || member.counts() || neverCounts));
         out.say(node.name()
                 + (node.witness() ? " is a witness" : " streams from the primary")
-                + (own.votes() ? "" : "; it gets its vote when three members are ready"));
+                + (own.votes()
+                        ? ""
+                        : own.isAtActiveSite()
+                                ? "; it gets its vote when three members are ready"
+                                : "; it belongs to site " + own.site() + ", and has no vote"));
         out.field("member", node.name());
         out.field("votes", own.votes());
         config.requireUsable();
@@ -49,28 +53,47 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         primary.ask(FaultTolerance::of).report(out);
     }
 
-    /** Returns false if there are enough members, but too few are ready. */
-    private boolean promote(Session session) {
-        final List<Member> members = Members.measured(session);
-        final List<Member> learners = toPromote(members);
-        for (Member learner : learners) {
-            session.rows("SELECT pgraft_add_node($1, $2, $3)", learner.id(), learner.host(), learner.port());
-            out.progress(learner.name() + " has a vote");
+    /** The leader gives the votes. Two voters would both be needed for a majority, so it waits for three members. */
+    private void awaitVote() throws InterruptedException {
+        final List<String> before = learners(primary.ask(Members::measured));
+        final boolean ended = awaitVotes();
+        final List<String> after = learners(primary.ask(Members::measured));
+        before.stream().filter(name -> !after.contains(name)).forEach(name -> out.progress(name + " has a vote"));
+        if (!ended && after.contains(node.name())) {
+            throw ToolException.unknown(
+                    node.name() + " streams, but has no vote yet",
+                    "It gets one when enough other members respond. Start those that are down, or remove them. See"
+                            + " pgraft status.");
         }
-        return members.size() < 3
-                || !learners.isEmpty()
-                || members.stream().anyMatch(member -> member.id() == node.id() && member.votes());
     }
 
-    /**
-     * The learners that get their votes now. Two voters would both be needed for a majority. So the second member gets
-     * its vote together with the third.
-     */
-    private static List<Member> toPromote(List<Member> members) {
-        final List<Member> ready = members.stream()
-                .filter(member -> !member.votes() && member.isReady())
+    /** Returns false if members that are ready still have no vote after the time limit. */
+    private boolean awaitVotes() throws InterruptedException {
+        final long begin = System.nanoTime();
+        while (System.nanoTime() - begin < Primary.PATIENCE.toNanos()) {
+            final List<Member> members = primary.ask(Members::measured).stream()
+                    .filter(Member::isAtActiveSite)
+                    .toList();
+            final boolean enough = members.stream()
+                            .filter(member -> member.votes() || member.isReady())
+                            .count()
+                    >= 3;
+            // Another learner can be restarting just now.
+            if (enough
+                    ? members.stream().noneMatch(member -> !member.votes() && member.isReady())
+                    : members.size() < 3 || System.nanoTime() - begin > RESTART.toNanos()) {
+                return true;
+            }
+            TimeUnit.MILLISECONDS.sleep(250);
+        }
+        return false;
+    }
+
+    private static List<String> learners(List<Member> members) {
+        return members.stream()
+                .filter(member -> !member.votes())
+                .map(Member::name)
                 .toList();
-        return members.stream().filter(Member::votes).count() + ready.size() >= 3 ? ready : List.of();
     }
 
     private void awaitPeerPort() throws IOException, InterruptedException {
@@ -79,6 +102,16 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
             throw ToolException.failed(
                     "pgraft has not started on this server",
                     "Find the reason in " + service.logName() + ", and repeat the command.");
+        }
+    }
+
+    /** If the cluster was recovered, the first contact makes the worker of this server restart for its generation. */
+    private void addLearner() throws IOException, InterruptedException {
+        try {
+            primary.run(this::add);
+        } catch (ToolException first) {
+            awaitPeerPort();
+            primary.run(this::add);
         }
     }
 

@@ -59,8 +59,8 @@ public final class InitCommand implements Action {
             throw ToolException.failed(
                     "this server has the data of the member " + node.name()
                             + ", but not its pgraft directory or its address",
-                    "If its cluster exists, use pgraft join, with --replace or another --name. Otherwise run"
-                            + " pgraft leave --force.");
+                    "If only its address has changed, run pgraft move. If its cluster exists, use pgraft join, with"
+                            + " --replace or another --name. Otherwise run pgraft leave --force.");
         }
         options.requireSame(node);
         final SharedCredentials shared = isNew && !machine.node().equals(Optional.of(node))
@@ -120,7 +120,18 @@ public final class InitCommand implements Action {
                 ? earlier.get().clusterId()
                 : Node.newClusterId();
         return new Node(
-                cluster, 1, options.name(earlier.map(Node::name)), host, options.port(earlier, host), false, true);
+                cluster,
+                1,
+                options.name(earlier.map(Node::name)),
+                host,
+                options.port(earlier, host),
+                false,
+                true,
+                new Site(
+                        options.site()
+                                .or(() -> earlier.map(node -> node.site().name()))
+                                .orElse(Site.DEFAULT),
+                        false));
     }
 
     private static void inspect(Machine machine, Plan plan) throws IOException, InterruptedException {

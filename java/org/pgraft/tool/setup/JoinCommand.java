@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "The server must be empty, or a standby of the primary. The command asks for a token, shows its"
                     + " changes, and returns when the server streams and counts. The second member gets its"
-                    + " vote together with the third. Run it as root.",
+                    + " vote together with the third. Members of another site get none. Run it as root.",
             "On a member that was off during pgraft rotate, it fetches the new credentials."
         })
 public final class JoinCommand implements Action {
@@ -67,6 +67,9 @@ public final class JoinCommand implements Action {
             paramLabel = "NAME",
             description = "Take the place and the name of a member whose machine is lost or reinstalled.")
     private String replace;
+
+    @Option(names = "--read-only", description = "The new site only serves reads. It is not expected to take over.")
+    private boolean readOnly;
 
     @Mixin
     private NodeOptions options;
@@ -122,7 +125,10 @@ public final class JoinCommand implements Action {
         setup.addTo(plan, machine.configFiles(), out);
         if (!earlier.equals(Optional.of(node))) {
             plan.note("add " + node.name() + " to the cluster, as a "
-                    + (node.witness() ? "witness" : "standby with a copy of the primary"));
+                    + (node.witness() ? "witness" : "standby with a copy of the primary")
+                    + (node.site().name().equals(Site.DEFAULT)
+                            ? ""
+                            : ", at site " + node.site().name()));
             if (!node.witness() && primary.ask(ClusterConfig::latestVersion) > 0) {
                 plan.note("use the settings and access rules of the cluster, and remove this server's copies of them");
             }
@@ -226,6 +232,17 @@ public final class JoinCommand implements Action {
         final String name = options.name(Optional.ofNullable(replace).or(() -> earlier.map(Node::name)));
         final String host = options.host(earlier, Optional.of(connections.contact()));
         final int port = options.port(earlier, host);
+        final Optional<String> replaced = members.stream()
+                .filter(member -> member.serverName().equals(replace))
+                .findAny()
+                .map(Member::site);
+        final Site site = Site.among(
+                members,
+                options.site()
+                        .or(() -> replaced)
+                        .or(() -> earlier.filter(node -> node.clusterId().equals(cluster))
+                                .map(node -> node.site().name())),
+                readOnly);
         connections.requireOutgoing();
         for (Member member : members) {
             if (!member.serverName().equals(replace)
@@ -241,7 +258,7 @@ public final class JoinCommand implements Action {
         final int id = confirmation.isDryRun()
                 ? members.get(members.size() - 1).id() + 1
                 : primary.ask(session -> new MemberRoles(session).nextNodeId());
-        return new Node(cluster, id, name, host, port, connections.witness(), false);
+        return new Node(cluster, id, name, host, port, connections.witness(), false, site);
     }
 
     private void planReplacement(Plan plan, List<Member> members, Primary primary) {

@@ -34,22 +34,10 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
         return credentials.path().resolve("leaving");
     }
 
-    /** Exists while {@code recover} has not finished. */
-    Path recovering() {
-        return credentials.path().resolve("recovering");
-    }
-
-    /** Whether {@code recover} has written the settings of the new cluster. Before that, it need not be completed. */
-    boolean isRecovering() throws IOException {
-        return Files.exists(recovering())
-                && node.map(Node::clusterId).equals(Optional.of(Files.readString(recovering())));
-    }
-
     /** Fails while another command must be completed first. */
-    Machine settled() throws IOException {
-        if (Files.exists(leaving()) || isRecovering()) {
-            final String command = Files.exists(leaving()) ? "pgraft leave" : "pgraft recover";
-            throw ToolException.failed(command + " was interrupted on this machine", "Repeat " + command + " first.");
+    Machine settled() {
+        if (Files.exists(leaving())) {
+            throw ToolException.failed("pgraft leave was interrupted on this machine", "Repeat pgraft leave first.");
         }
         return this;
     }

@@ -15,7 +15,7 @@ import org.pgraft.tool.machine.NodeFiles;
  * @param port the peer port
  * @param first whether it forms the cluster at its first start
  */
-record Node(String clusterId, int id, String name, String host, int port, boolean witness, boolean first) {
+record Node(String clusterId, int id, String name, String host, int port, boolean witness, boolean first, Site site) {
     static String newClusterId() {
         return "pgraft-" + Generation.random(4);
     }
@@ -31,8 +31,18 @@ record Node(String clusterId, int id, String name, String host, int port, boolea
                         server.setting("pgraft.name"),
                         server.setting("pgraft.address"),
                         Integer.parseInt(server.setting("pgraft.port")),
-                        server.setting("pgraft.witness").matches("(?i)on|true|yes|1"),
-                        !server.setting("pgraft.initial_cluster").isEmpty()));
+                        isOn(server.setting("pgraft.witness")),
+                        !server.setting("pgraft.initial_cluster").isEmpty(),
+                        new Site(server.setting("pgraft.site"), isOn(server.setting("pgraft.site_read_only")))));
+    }
+
+    private static boolean isOn(String value) {
+        return value.matches("(?i)on|true|yes|1");
+    }
+
+    /** The same member at another address. */
+    Node at(String otherHost) {
+        return new Node(clusterId, id, name, otherHost, port, witness, first, site);
     }
 
     /** Whether the pgraft directory belongs to this node. */
@@ -52,6 +62,8 @@ record Node(String clusterId, int id, String name, String host, int port, boolea
         settings.put("pgraft.listen_address", host);
         settings.put("pgraft.initial_cluster", first ? name + "=" + HostPort.format(host, port) : "");
         settings.put("pgraft.witness", witness ? "on" : "");
+        settings.put("pgraft.site", site.name().equals(Site.DEFAULT) ? "" : site.name());
+        settings.put("pgraft.site_read_only", site.readOnly() ? "on" : "");
         return settings;
     }
 }

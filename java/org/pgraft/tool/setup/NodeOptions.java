@@ -31,6 +31,24 @@ final class NodeOptions {
             description = "Enable the status page, metrics and health checks, with TLS and a password.")
     private boolean statusPage;
 
+    @Option(
+            names = "--site",
+            paramLabel = "SITE",
+            description =
+                    "Site of this member. Only the members at the site of the primary vote. Default: main for init,"
+                            + " and the only site of the cluster for join.")
+    private String site;
+
+    /** The site in the options, if there is one. */
+    Optional<String> site() {
+        if (site != null && !site.matches("[a-z0-9_-]{1,63}")) {
+            throw ToolException.usage(
+                    "invalid site: \"" + site + "\"",
+                    "Use at most 63 lower-case letters, digits, hyphens and underscores.");
+        }
+        return Optional.ofNullable(site);
+    }
+
     boolean statusPage() {
         return statusPage;
     }
@@ -52,6 +70,11 @@ final class NodeOptions {
         if (host == null) {
             return earlier.isPresent() && isHere(earlier.get()) ? earlier.get().host() : Addresses.detect(member);
         }
+        return checked(host);
+    }
+
+    /** Returns the value of the option --address, if it is an address of this machine. */
+    static String checked(String host) throws IOException {
         final String bare = HostPort.withoutBrackets(host);
         final InetAddress address = resolve(bare);
         // Debian's /etc/hosts has the name of the machine as 127.0.1.1.
@@ -87,7 +110,11 @@ final class NodeOptions {
             throw ToolException.usage(
                     "this server is already the member " + member.name() + " at "
                             + HostPort.format(member.host(), member.port()),
-                    "To change its name or address, run pgraft leave first.");
+                    "To change its address, run pgraft move. To change its name or its port, run pgraft leave first.");
+        }
+        if (site().filter(other -> !other.equals(member.site().name())).isPresent()) {
+            throw ToolException.usage(
+                    member.name() + " has joined site " + member.site().name(), "Run pgraft leave first.");
         }
     }
 

@@ -70,6 +70,7 @@ public final class RotateCommand implements Action {
         // Only now has the leader noticed a member that has just failed.
         final List<Member> members = machine.primary().ask(Members::measured);
         checkMajority(members, off);
+        checkFenced(members, off);
 
         final Plan plan = new Plan();
         plan.add("revoke all tokens", () -> MemberRoles.revoke(machine, role -> role.startsWith(Token.ROLE_PREFIX)));
@@ -98,6 +99,20 @@ public final class RotateCommand implements Action {
                     "the cluster needs " + String.join(", ", off)
                             + ", which cannot receive credentials from this member",
                     "Find the reason with SELECT * FROM pgraft_send_credentials().");
+        }
+    }
+
+    /** A member that refuses the new credentials could never learn of the recovery. */
+    private static void checkFenced(List<Member> members, List<String> off) {
+        final List<String> lost = members.stream()
+                .filter(member -> member.isFromBeforeRecovery() && off.contains(member.serverName()))
+                .map(Member::name)
+                .toList();
+        if (!lost.isEmpty()) {
+            throw ToolException.notAccepted(
+                            "some members have not returned since the recovery: " + String.join(", ", lost),
+                            "Let them return first. If they are lost for good, run pgraft remove.")
+                    .withDetail("With new credentials, this cluster could no longer fence them.");
         }
     }
 

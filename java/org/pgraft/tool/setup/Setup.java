@@ -20,7 +20,7 @@ import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Session;
 
-/** Plans what init, join and recover have in common: the credentials, the settings, and the restart. */
+/** Plans what init, join and move have in common: the credentials, the settings, and the restart. */
 record Setup(Machine machine, Service service, Node node, SharedCredentials shared, boolean statusPage) {
     private static final String METRICS_PORT = "9100";
 

@@ -3,19 +3,25 @@ package org.pgraft.worker.engine;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.backup.Backups;
+import org.pgraft.consensus.backup.GenerationFiles;
 import org.pgraft.consensus.backup.ServerPath;
+import org.pgraft.consensus.bootstrap.AddressExchange;
 import org.pgraft.consensus.bootstrap.Bootstrap;
 import org.pgraft.consensus.bootstrap.ExistingCluster;
+import org.pgraft.consensus.bootstrap.GenerationGuard;
 import org.pgraft.consensus.bootstrap.HandshakeClient;
 import org.pgraft.consensus.bootstrap.HandshakeOnlyServer;
 import org.pgraft.consensus.bootstrap.JoinVerifier;
@@ -32,17 +38,27 @@ import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.consensus.ratis.GroupFiles;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.recovery.RecoveryService;
 import org.pgraft.database.server.PostgresServer;
+import org.pgraft.database.service.FlushedWalFile;
+import org.pgraft.database.sites.SiteLag;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.ServerHealth;
+import org.pgraft.node.identity.Identity;
 import org.pgraft.node.identity.IdentityFiles;
+import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Incarnations;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.DiskError;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.Phase;
+import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.EventKind;
 import org.pgraft.node.runtime.Latencies;
@@ -53,6 +69,8 @@ import org.pgraft.node.tls.TlsAcceptor;
 import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.store.Store;
+import org.pgraft.worker.repair.OfflineNode;
+import org.pgraft.worker.repair.RepairMessages;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,11 +90,13 @@ public final class Engine {
     /** Store readers reserved for threads of the engine, in addition to those for sessions. */
     private static final int ENGINE_READERS = 32;
 
+    /** The time for a last response before the engine restarts. */
+    private static final long RESPONSE_MILLIS = 300;
+
     private final Settings settings;
     private final Host host;
     private final DirectorySync sync;
     private final int self;
-    private final UUID cluster;
     private final DataDirectory files;
 
     private final AtomicReference<EngineException> failure = new AtomicReference<>();
@@ -86,6 +106,7 @@ public final class Engine {
     private final Backups backups;
     private final OfflineNode offline;
     private volatile Phase phase = Phase.STARTING;
+    private volatile boolean leaving;
     private final CompletableFuture<Replica> ready = new CompletableFuture<>();
 
     /** The newest settings. Only those that can change while the engine runs are read from here. */
@@ -114,14 +135,13 @@ public final class Engine {
         this.host = host;
         this.sync = sync;
         this.self = settings.nodeId();
-        this.cluster = RaftGroup.idOf(settings.clusterId());
         this.files = new DataDirectory(settings.dataDir());
         this.network = new Network(
                 credentials,
                 new CredentialKeeper(settings, credentials),
                 new PeerPort(
                         new InetSocketAddress(settings.listenHost(), settings.port()),
-                        cluster,
+                        RaftGroup.idOf(settings.clusterId()),
                         new ConnectionLimiter(
                                 ConnectionLimiter.Limits.ofThisProcess(),
                                 host.clock(),
@@ -158,8 +178,13 @@ public final class Engine {
         threads.routing().scheduleWithFixedDelay(network.keeper()::check, 1, 1, TimeUnit.HOURS);
         final IdentityFiles identity =
                 IdentityFiles.claim(files.root(), settings.pgdata(), settings.clusterId(), self, sync);
+        final UUID cluster = RaftGroup.idOf(
+                settings.clusterId(), identity.identity().generation().current());
         final GroupStorage storage = new GroupFiles(files, cluster, identity, sync);
+        final RepairMessages repair = repairMessages(cluster, identity);
         try {
+            repair.addresses().start();
+            enterGeneration(identity, storage);
             storage.confirm();
             OpenPort.check(settings, identity.identity().member());
         } catch (IOException e) {
@@ -181,7 +206,11 @@ public final class Engine {
                 settings::nameOf,
                 new HandshakeClient(self, cluster, network.clients()),
                 network.existing());
-        run = new Run(identity, storage, joinVerifier, previous, number);
+        run = new Run(identity, storage, joinVerifier, repair, previous, number);
+        network.port().filter(repair);
+        network.clients()
+                .onLaterGeneration(notice -> EngineThreads.blocking("pgraft-generation")
+                        .execute(() -> repair.guard().received(notice)));
         final Bootstrap bootstrap = new Bootstrap(
                 joinVerifier,
                 new HandshakeOnlyServer(self, cluster, network.port(), identity, joinVerifier, network.existing()),
@@ -200,6 +229,66 @@ public final class Engine {
             throw StartFailure.of(e, settings, files.root());
         }
         host.wakeWorker().run();
+    }
+
+    private RepairMessages repairMessages(UUID cluster, IdentityFiles identity) {
+        final Supplier<Optional<Replica>> running = () -> Optional.ofNullable(ready.isDone() ? replica : null);
+        final PeerClients clients = network.clients();
+        final SurvivingNode node = new SurvivingNode(
+                settings,
+                host.server(),
+                identity,
+                offline,
+                (directory, group) -> new GroupFiles(directory, group, identity, DirectorySync.FSYNC),
+                running,
+                () -> threads.routing().schedule(this::leaveGeneration, RESPONSE_MILLIS, TimeUnit.MILLISECONDS));
+        return new RepairMessages(
+                cluster,
+                new GenerationGuard(
+                        cluster,
+                        identity,
+                        id -> running.get().flatMap(open -> open.member(id)),
+                        clients,
+                        this::leaveGeneration),
+                new RecoveryService(cluster, files, identity, node, backups, clients, host.clock()),
+                new AddressExchange(
+                        cluster,
+                        files.root(),
+                        identity,
+                        clients,
+                        () -> running.get().map(Replica::addresses).orElse(Map.of()),
+                        threads.slow()));
+    }
+
+    /** The worker exits without closing anything. So nothing can renew the leases afterwards. */
+    private void leaveGeneration() {
+        leaving = true;
+        Optional.ofNullable(replica)
+                .ifPresent(current -> current.access().lease().lost("the cluster was recovered"));
+        host.wakeWorker().run();
+    }
+
+    /** Whether this node has entered another generation of its cluster. Its process must then restart at once. */
+    public boolean mustRestart() {
+        return leaving;
+    }
+
+    /** Completes a change of the generation. The server stays fenced until the new leader lets it follow. */
+    private void enterGeneration(IdentityFiles identity, GroupStorage storage) throws IOException {
+        final Identity own = identity.identity();
+        if (own.member()
+                && own.generation().current() != 0
+                && (own.generation().changing() || own.members().isEmpty())) {
+            host.server().isolate(host.clock().nanos());
+        }
+        if (own.generation().changing()) {
+            if (own.member()) {
+                Files.deleteIfExists(FlushedWalFile.in(files.root()));
+                ServerRebuild.forgetSource(settings.pgdata());
+                new GenerationFiles(files, identity, storage, network.clients().moved()).replaceGroup();
+            }
+            identity.entered();
+        }
     }
 
     /** Opens the log and the store. From now on, this node votes and follows the leader. */
@@ -276,6 +365,9 @@ public final class Engine {
      * @return the encoded response; completes normally, soon after the deadline at the latest
      */
     public CompletableFuture<ByteBuffer> submit(ByteBuffer request, long deadlineNanos) {
+        if (Requests.peek(request).filter(Op.Local.RECOVER::equals).isPresent()) {
+            return recover(request, deadlineNanos);
+        }
         final Replica current = replica;
         return ready.isDone() && current != null
                 ? current.submit(request, deadlineNanos)
@@ -288,6 +380,22 @@ public final class Engine {
                                         : CompletableFuture.completedFuture(Responses.error(Errors.notJoinedYet(
                                                 waitReason().orElse("is still starting"), waitHint()))))
                                 .thenCompose(Function.identity()));
+    }
+
+    private CompletableFuture<ByteBuffer> recover(ByteBuffer request, long deadlineNanos) {
+        try {
+            final String founder = ((AdminRequest.Recover) Requests.decode(request)).founder();
+            return run.isMember()
+                    ? run.repair().recovery().recover(founder, deadlineNanos)
+                    : Responses.failed(Errors.notInitialized());
+        } catch (PgraftException e) {
+            return Responses.failed(e.failure());
+        }
+    }
+
+    /** How many seconds each passive site is behind. */
+    public List<SiteLag> siteLags() {
+        return Optional.ofNullable(replica).map(Replica::siteLags).orElse(List.of());
     }
 
     /** The current status of this node. */

@@ -49,7 +49,7 @@ record LeaderAccess(
             PeerStatusTable peerStatus) {
         final Settings settings = parts.settings();
         final int self = settings.nodeId();
-        final UUID cluster = RaftGroup.idOf(settings.clusterId());
+        final UUID cluster = parts.run().cluster();
         final BootClock clock = parts.host().clock();
         final Threads threads = parts.threads();
         final RequestCounters requestCounters = new RequestCounters();

@@ -12,8 +12,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
+import org.pgraft.consensus.membership.Membership;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.peer.SlowDisks;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.ConfigKeeper;
@@ -36,6 +38,7 @@ import org.pgraft.database.service.NodeNames;
 import org.pgraft.database.service.RestoreWatch;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.BusyDisk;
@@ -77,7 +80,8 @@ record LocalFailover(
             ConfigKeeper config,
             CatalogPeers catalogs,
             Leader leader,
-            IntConsumer transferLeadership)
+            IntConsumer transferLeadership,
+            Membership membership)
             throws IOException {
         final Settings settings = parts.settings();
         final FailoverSettings failover = settings.failover();
@@ -100,7 +104,9 @@ record LocalFailover(
                 parts.network(),
                 store,
                 names,
-                transferLeadership);
+                transferLeadership,
+                membership,
+                parts.run().identity().identity().generation().previous());
         final Rules rules = new Rules();
         final TaskRunner tasks = new TaskRunner(config::settings, catalogs, group::replicationRole);
         final CutoverService cutovers = new CutoverService(rules, tasks, rebuild::cancel, raft::expectRestarts);
@@ -115,7 +121,7 @@ record LocalFailover(
                 parts.host().server().buffers(),
                 new BufferPeers(
                         self.node(),
-                        RaftGroup.idOf(settings.clusterId()),
+                        parts.run().cluster(),
                         raft,
                         parts.network().clients()),
                 parts.host().clock());
@@ -151,7 +157,7 @@ record LocalFailover(
                         settings.failover(),
                         raft::members,
                         parts.network().clients()::unconnected,
-                        () -> KnownPeers.request(RaftGroup.idOf(settings.clusterId()), settings.nodeId()),
+                        () -> KnownPeers.request(parts.run().cluster(), settings.nodeId()),
                         group::replicationRole));
     }
 
@@ -165,8 +171,12 @@ record LocalFailover(
             Network network,
             Supplier<Optional<Store>> store,
             NodeNames names,
-            IntConsumer transfer)
+            IntConsumer transfer,
+            Membership membership,
+            long previousGeneration)
             implements ClusterAccess {
+        private static final long VOTE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
         @Override
         public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
             final CompletableFuture<ByteBuffer> response = ask(memberView.report(server), timeoutNanos);
@@ -199,6 +209,14 @@ record LocalFailover(
         @Override
         public void transferLeadership(int node) {
             transfer.accept(node);
+        }
+
+        @Override
+        public CompletableFuture<Boolean> setVote(int node, boolean votes) {
+            return membership
+                    .setVote(node, votes, VOTE_NANOS)
+                    .handle((answer, failure) ->
+                            failure == null && answer.verdict() == Verdict.ANSWERED && Responses.isOk(answer.body()));
         }
 
         @Override

@@ -12,11 +12,12 @@ import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.cutover.CutoverOrders;
 import org.pgraft.database.cutover.CutoverView;
+import org.pgraft.database.orders.MemberRemoval;
+import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.MemberRemoval;
-import org.pgraft.database.rules.OperatorRequests;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.service.FailoverService;
+import org.pgraft.database.sites.SiteSwitch;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.FailoverOverview.Election;
 import org.pgraft.database.status.ServerStatus;
@@ -27,6 +28,7 @@ import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.settings.Settings;
 import org.pgraft.store.Store;
 
 /**
@@ -37,19 +39,21 @@ import org.pgraft.store.Store;
  */
 final class OperatorRequestHandler {
     private final boolean enabled;
+    private final SiteSwitch.Limits limits;
     private final FailoverService failover;
     private final IntFunction<String> names;
     private final OperatorRequests requests;
     private final Supplier<Set<Integer>> voters;
 
-    /**
-     * @param enabled whether failover is turned on
-     * @param names the names of the nodes
-     */
+    /** @param names the names of the nodes */
     OperatorRequestHandler(
-            boolean enabled, FailoverService failover, IntFunction<String> names, Supplier<Set<Integer>> voters) {
+            Settings settings, FailoverService failover, IntFunction<String> names, Supplier<Set<Integer>> voters) {
         this.voters = voters;
-        this.enabled = enabled;
+        this.enabled = settings.failover().enabled();
+        this.limits = new SiteSwitch.Limits(
+                settings.leaseMillis(),
+                settings.electionTimeoutMillis(),
+                settings.failover().strict());
         this.failover = failover;
         this.names = names;
         requests = new OperatorRequests(new Rules(), names, failover::withoutPrimary);
@@ -115,8 +119,7 @@ final class OperatorRequestHandler {
                 final Row id = new Row().value("id", next.orders().cutover().id());
                 return record(next, new Answer(Verdict.ANSWERED, Row.response(List.of(id))), open, timeoutNanos);
             }
-            final OperatorRequests.Accepted accepted =
-                    requests.check((FailoverRequest.Order) order, state, failover.cluster(state), voters.get());
+            final OperatorRequests.Accepted accepted = check((FailoverRequest.Order) order, state);
             final boolean changes = !accepted.orders().equals(state.orders());
             final Answer done = new Answer(
                     Verdict.ANSWERED,
@@ -130,6 +133,14 @@ final class OperatorRequestHandler {
         } catch (PgraftException e) {
             return CompletableFuture.completedFuture(ChangeResult.failed(e.failure()));
         }
+    }
+
+    private OperatorRequests.Accepted check(FailoverRequest.Order order, FailoverState state) throws PgraftException {
+        return order.kind() == FailoverRequest.Kind.SWITCH_SITE
+                ? new OperatorRequests.Accepted(
+                        new SiteSwitch(state, failover.cluster(state), voters.get(), limits, names).to(order.server()),
+                        0)
+                : requests.check(order, state, failover.cluster(state), voters.get());
     }
 
     /**

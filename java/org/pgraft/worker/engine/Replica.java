@@ -2,6 +2,10 @@ package org.pgraft.worker.engine;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -9,7 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.pgraft.consensus.backup.Backups;
+import org.pgraft.consensus.backup.RescueCopy;
 import org.pgraft.consensus.bootstrap.DirectoryProbe;
 import org.pgraft.consensus.bootstrap.OpenPort;
 import org.pgraft.consensus.bootstrap.PeerMessageDecoder;
@@ -23,6 +29,7 @@ import org.pgraft.consensus.membership.Membership;
 import org.pgraft.consensus.membership.MembershipEvents;
 import org.pgraft.consensus.membership.NodeJoin;
 import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.MovedMembers;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerStatusTable;
 import org.pgraft.consensus.peer.SlowDisks;
@@ -31,18 +38,22 @@ import org.pgraft.consensus.ratis.RatisServer;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.config.ConfigRequests;
 import org.pgraft.database.config.ConfigStore;
+import org.pgraft.database.sites.SiteLag;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.ServerHealth;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.DataDirectory;
+import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.Latencies;
 import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.BusyDisk;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DiskSpeed;
+import org.pgraft.shared.os.HostPort;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.files.StoreDirectory;
@@ -118,7 +129,7 @@ final class Replica {
         this.parts = parts;
         this.settings = parts.settings();
         this.self = settings.nodeId();
-        this.cluster = RaftGroup.idOf(settings.clusterId());
+        this.cluster = parts.run().cluster();
         final Host host = parts.host();
         final BootClock clock = host.clock();
         final Threads threads = parts.threads();
@@ -133,6 +144,8 @@ final class Replica {
         disk = new DiskSpeed(settings.fsyncTimeoutMillis());
         server = new RatisServer(new RatisServer.Parts(
                 settings,
+                cluster,
+                clients.moved(),
                 parts.files(),
                 new StoreDirectory(parts.files().store(), parts.limits()),
                 parts.run().storage(),
@@ -154,8 +167,7 @@ final class Replica {
         final MemberView members =
                 new MemberView(self, raft, store::get, applied, peerStatus, clock, settings.electionTimeoutMillis());
         access = LeaderAccess.create(parts, raft, store::get, applied, peerStatus);
-        final IntFunction<Optional<MemberRecord>> memberTable =
-                node -> store.get().flatMap(open -> open.member(node));
+        final IntFunction<Optional<MemberRecord>> memberTable = this::member;
         membership = new Membership(
                 self,
                 raft,
@@ -198,7 +210,8 @@ final class Replica {
                 config,
                 catalogs,
                 this::askLeader,
-                this::transferIfLeader);
+                this::transferIfLeader,
+                membership);
         final Lessor lessor = new Lessor(
                 store::get,
                 () -> access.lease().heldTerm(clock.nanos()),
@@ -211,8 +224,8 @@ final class Replica {
                 settings.compactionThreshold(),
                 settings.compactionAgeMillis(),
                 settings.maxStoreBytes());
-        final OperatorRequestHandler operators = new OperatorRequestHandler(
-                settings.failover().enabled(), failover.service(), failover.names(), failover.group()::voters);
+        final OperatorRequestHandler operators =
+                new OperatorRequestHandler(settings, failover.service(), failover.names(), failover.group()::voters);
         final LeaderRequestHandler leaderRequests = new LeaderRequestHandler(
                 store::get, applied, members, membership, lessor, failover.service(), operators, access.log());
 
@@ -377,12 +390,45 @@ final class Replica {
     private void keepConnected() {
         if (raft.isMember()) {
             knownPeers.keepConnected();
+            parts.run().repair().guard().contactSilent(raft);
         }
     }
 
     /** See {@link Engine#submit}. */
     CompletableFuture<ByteBuffer> submit(ByteBuffer request, long deadlineNanos) {
         return requestRouter.submit(request, deadlineNanos);
+    }
+
+    /** The record of a node in the member table, with its present address. */
+    Optional<MemberRecord> member(int node) {
+        final MovedMembers.Move move = parts.network().clients().moved().all().get(node);
+        return store.get()
+                .flatMap(open -> open.member(node))
+                .map(found -> move == null ? found : found.at(HostPort.parse(move.address())));
+    }
+
+    /** Host and port of each member. */
+    Map<Integer, String> addresses() {
+        final Map<Integer, String> addresses = new HashMap<>();
+        raft.members().forEach((node, at) -> addresses.put(node, HostPort.format(at.getHostString(), at.getPort())));
+        return addresses;
+    }
+
+    /** A leader without a majority keeps its role for a while, but not its lease. */
+    boolean hasLeader() {
+        return raft.leader() == self
+                ? access.lease().isHeld()
+                : failover.service().isAnswered();
+    }
+
+    /** See {@link RescueCopy#copyInto}. Blocks. */
+    void copyStore(Path directory) throws PgraftException, IOException {
+        final Supplier<PgraftException> closed = () -> new PgraftException(Errors.installingSnapshot());
+        RescueCopy.copy(store.get().orElseThrow(closed), raft.log().orElseThrow(closed), directory);
+    }
+
+    List<SiteLag> siteLags() {
+        return failover.service().siteLags();
     }
 
     RaftGroup raft() {
@@ -439,6 +485,7 @@ final class Replica {
         autoCompactor.setHistory(changed.compactionThreshold(), changed.compactionAgeMillis());
         failover.archive().setCommand(changed.restoreCommand());
         failover.prewarmer().setRate(changed.prewarmRate());
+        failover.service().setKeptWal(changed.keptWalBytes());
         config.reload(changed);
     }
 

@@ -186,6 +186,7 @@ final class RequestRouter {
             case BACKUP_VERIFY -> backups.verify((AdminRequest.BackupVerify) request, deadlineNanos);
             case SEND_CREDENTIALS -> credentials.send();
             case CONFIG_CHANGE, CONFIG_STATUS, CONFIG_HISTORY -> config.submit((ConfigRequest) request, deadlineNanos);
+            case RECOVER -> throw new IllegalArgumentException("the engine itself carries out " + op);
             case TEST -> selfTest.run(deadlineNanos);
             // The worker carries it out: only the worker knows the server log.
             case SET_DEBUG ->

@@ -8,8 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.config.ConfigKeeper;
+import org.pgraft.database.sites.SiteLag;
 import org.pgraft.database.status.ServerHealth;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EngineStatus;
@@ -216,6 +218,19 @@ final class EngineMetrics extends Collector {
             }
         }
         metrics.add(states);
+        final GaugeMetricFamily sites = new GaugeMetricFamily(
+                "pgraft_site_lag_seconds",
+                "How far the most advanced server of another site is behind the primary.",
+                List.of("site"));
+        final GaugeMetricFamily used = new GaugeMetricFamily(
+                "pgraft_site_wal_used_ratio",
+                "Part of max_slot_wal_keep_size that another site needs.",
+                List.of("site"));
+        for (SiteLag lag : engine.siteLags()) {
+            lag.seconds().ifPresent(seconds -> sites.addMetric(List.of(lag.site()), (double) seconds));
+            lag.walUsed().ifPresent(ratio -> used.addMetric(List.of(lag.site()), ratio));
+        }
+        Stream.of(sites, used).filter(family -> !family.samples.isEmpty()).forEach(metrics::add);
         addGauge(
                 metrics,
                 "pgraft_primary_epoch",

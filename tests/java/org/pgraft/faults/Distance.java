@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
@@ -23,7 +25,20 @@ public final class Distance implements AutoCloseable {
     private final List<TestNode> nodes;
 
     public Distance(TestCluster cluster, int roundTripMillis) throws IOException {
-        nodes = cluster.nodes();
+        this(cluster.nodes(), node -> cluster.others(node), roundTripMillis);
+    }
+
+    /** Delays only the packets between two groups of nodes. */
+    public static Distance between(List<TestNode> one, List<TestNode> other, int roundTripMillis) throws IOException {
+        return new Distance(
+                Stream.concat(one.stream(), other.stream()).toList(),
+                node -> one.contains(node) ? other : one,
+                roundTripMillis);
+    }
+
+    private Distance(List<TestNode> nodes, Function<TestNode, List<TestNode>> distant, int roundTripMillis)
+            throws IOException {
+        this.nodes = nodes;
         for (TestNode node : nodes) {
             List<String> arguments = new ArrayList<>(List.of(
                     "-ec",
@@ -31,7 +46,7 @@ public final class Distance implements AutoCloseable {
                     node.compile("tests/faults/network/distance.c", "distance"),
                     Integer.toString(roundTripMillis * 1000 / 2),
                     node.host().address()));
-            cluster.others(node).forEach(other -> arguments.add(other.host().address()));
+            distant.apply(node).forEach(other -> arguments.add(other.host().address()));
             node.host().network("sh", arguments.toArray(String[]::new)).orFail("delaying packets");
         }
     }

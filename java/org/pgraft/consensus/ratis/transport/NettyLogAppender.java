@@ -351,8 +351,7 @@ public final class NettyLogAppender extends LogAppenderBase {
 
         /** @param attempt selects one of the addresses, if the host name has several */
         void connect(int attempt) throws IOException, ExecutionException, InterruptedException {
-            final InetSocketAddress address =
-                    LogTransport.resolve(getFollower().getPeer().getAddress(), attempt);
+            final InetSocketAddress address = LogTransport.resolve(RaftCalls.addressOf(NettyLogAppender.this), attempt);
             // The time for the host name does not count.
             respondedAt = System.nanoTime();
             final ChannelFuture first = transport.connect(address, this);

@@ -22,6 +22,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.pgraft.consensus.peer.PeerClients;
@@ -40,7 +41,7 @@ public final class RaftCalls implements RaftServerRpc {
     private final PeerClients clients;
     private final int port;
     private final long timeoutNanos;
-    private final Map<ByteString, String> addresses = new ConcurrentHashMap<>();
+    private final Map<ByteString, RaftPeer> members = new ConcurrentHashMap<>();
 
     /**
      * @param port the peer port of this node
@@ -55,7 +56,17 @@ public final class RaftCalls implements RaftServerRpc {
 
     @Override
     public void addRaftPeers(Collection<RaftPeer> peers) {
-        peers.forEach(peer -> addresses.put(peer.getId().toByteString(), peer.getAddress()));
+        peers.forEach(peer -> members.put(peer.getId().toByteString(), peer));
+    }
+
+    /** The present address of the follower to which an appender sends. */
+    static String addressOf(LogAppender appender) {
+        final RaftPeer follower = appender.getFollower().getPeer();
+        return appender.getServerRpc() instanceof RaftCalls calls ? calls.addressOf(follower) : follower.getAddress();
+    }
+
+    private String addressOf(RaftPeer peer) {
+        return clients.moved().of(Integer.parseInt(peer.getId().toString()), peer.getAddress());
     }
 
     @Override
@@ -82,8 +93,8 @@ public final class RaftCalls implements RaftServerRpc {
     }
 
     private ByteBuffer call(PeerMessage.Kind kind, RaftRpcRequestProto header, MessageLite request) throws IOException {
-        final String address = addresses.get(header.getReplyId());
-        if (address == null) {
+        final RaftPeer member = members.get(header.getReplyId());
+        if (member == null) {
             throw new IOException("the member has no address");
         }
         final PeerMessage message = new PeerMessage(
@@ -92,7 +103,7 @@ public final class RaftCalls implements RaftServerRpc {
                 Integer.parseInt(header.getRequestorId().toStringUtf8()),
                 ByteBuffer.wrap(request.toByteArray()));
         try {
-            return Answer.await(clients.call(HostPort.parse(address), message.encode(), timeoutNanos));
+            return Answer.await(clients.call(HostPort.parse(addressOf(member)), message.encode(), timeoutNanos));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();

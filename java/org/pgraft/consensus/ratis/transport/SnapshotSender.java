@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LogAppender;
@@ -40,7 +41,9 @@ final class SnapshotSender {
         try (PeerClients clients = new PeerClients(tls)) {
             final RaftCalls calls = new RaftCalls(
                     usual.getRpcType(), clients, usual.getInetSocketAddress().getPort(), PART_MILLIS);
-            calls.addRaftPeers(follower.getPeer());
+            calls.addRaftPeers(RaftPeer.newBuilder(follower.getPeer())
+                    .setAddress(RaftCalls.addressOf(appender))
+                    .build());
             for (InstallSnapshotRequestProto part :
                     appender.newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot)) {
                 if (!appender.isRunning()) {

@@ -2,7 +2,6 @@ package org.pgraft.database.cutover.restore;
 
 import java.io.IOException;
 import java.util.Optional;
-import java.util.regex.Pattern;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -11,8 +10,6 @@ import org.pgraft.shared.postgres.WalEnd;
  * @param text its history file
  */
 record History(long timeline, String text) {
-    private static final Pattern FORK = Pattern.compile("(?m)^\\s*(\\d+)\\s+(\\p{XDigit}+/\\p{XDigit}+)");
-
     /** Empty if the archive lacks the file. A backup needs none to continue on its own timeline. */
     static Optional<History> of(Backup backup, long timeline) throws IOException, InterruptedException {
         return (timeline == backup.facts().end().epoch() ? Optional.of("") : backup.history(timeline))
@@ -22,18 +19,15 @@ record History(long timeline, String text) {
     /** Whether the WAL up to this end leads to the timeline. */
     boolean contains(WalEnd end) {
         return end.epoch() == timeline
-                || FORK.matcher(text)
-                        .results()
-                        .anyMatch(fork -> Long.parseLong(fork.group(1)) == end.epoch()
-                                && end.position() <= WalEnd.parseLsn(fork.group(2)));
+                || WalEnd.forks(text).stream()
+                        .anyMatch(fork -> fork.epoch() == end.epoch() && end.position() <= fork.position());
     }
 
     /** The name of the WAL file with a position. The file in which a timeline begins belongs to that timeline. */
     String file(long position, long segmentBytes) {
-        final long owner = FORK.matcher(text)
-                .results()
-                .filter(fork -> position / segmentBytes < WalEnd.parseLsn(fork.group(2)) / segmentBytes)
-                .mapToLong(fork -> Long.parseLong(fork.group(1)))
+        final long owner = WalEnd.forks(text).stream()
+                .filter(fork -> position / segmentBytes < fork.position() / segmentBytes)
+                .mapToLong(WalEnd::epoch)
                 .findFirst()
                 .orElse(timeline);
         return "%08X%08X%08X".formatted(owner, position >>> Integer.SIZE, (position & 0xFFFFFFFFL) / segmentBytes);

@@ -23,7 +23,10 @@ final class StartFailureTest {
         final Settings settings = TestSettings.parse(List.of("listen_address=203.0.113.1", "allow_insecure=on"));
         final EngineException failure = StartFailure.of(error, settings, Path.of("/nowhere"));
         assertEquals("203.0.113.1 is not an address of this machine", failure.getMessage());
-        assertEquals("Correct pgraft.listen_address.", failure.hint());
+        assertEquals(
+                "If the address of the machine has changed, run pgraft move."
+                        + " Otherwise correct pgraft.listen_address.",
+                failure.hint());
     }
 
     @Test

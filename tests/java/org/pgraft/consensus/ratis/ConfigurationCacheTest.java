@@ -12,13 +12,14 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.junit.jupiter.api.Test;
+import org.pgraft.consensus.peer.MovedMembers;
 import org.pgraft.shared.os.HostPort;
 
 final class ConfigurationCacheTest {
     private static final RaftPeer FIRST = RatisPeers.peer(1, "10.0.0.1:7401");
     private static final RaftPeer SECOND = RatisPeers.peer(2, "10.0.0.2:7401");
 
-    private final ConfigurationCache cache = new ConfigurationCache();
+    private final ConfigurationCache cache = new ConfigurationCache(new MovedMembers());
 
     private record Configuration(List<RaftPeer> current, List<RaftPeer> previous) implements RaftConfiguration {
         @Override

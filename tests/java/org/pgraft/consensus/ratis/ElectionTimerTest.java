@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.consensus.peer.MovedMembers;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.ratis.transport.LogTransport;
 import org.pgraft.harness.Await;
@@ -160,8 +161,8 @@ final class ElectionTimerTest {
     @Test
     void when_the_process_of_the_leader_has_ended_then_an_election_starts_before_the_timeout() throws Exception {
         follow(LONG_MILLIS, configuration(RatisPeers.peer(1, "127.0.0.1:1"), OTHERS.get(0)));
-        final LeaderProcess process =
-                new LeaderProcess(() -> Optional.of(follower()), timer.silenceMillis(), timer::leaderEnded);
+        final LeaderProcess process = new LeaderProcess(
+                () -> Optional.of(follower()), new MovedMembers(), timer.silenceMillis(), timer::leaderEnded);
         process.disconnected(RatisPeers.id(3));
         scheduler.runDue(SOON_NANOS);
         assertNoElection();
@@ -182,7 +183,11 @@ final class ElectionTimerTest {
                     configuration(
                             RatisPeers.peer(1, "127.0.0.1:1"),
                             RatisPeers.peer(2, "127.0.0.1:" + leader.getLocalPort())));
-            new LeaderProcess(() -> Optional.of(follower()), timer.silenceMillis(), timer::leaderEnded)
+            new LeaderProcess(
+                            () -> Optional.of(follower()),
+                            new MovedMembers(),
+                            timer.silenceMillis(),
+                            timer::leaderEnded)
                     .disconnected(RatisPeers.id(2));
             scheduler.runDue(SOON_NANOS);
             assertNoElection();

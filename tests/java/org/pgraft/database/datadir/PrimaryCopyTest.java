@@ -11,6 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.database.datadir.ServerFiles.Kind;
+import org.pgraft.shared.postgres.WalEnd;
 
 /** A copy begins only if it can succeed. Otherwise the error says what to do. */
 final class PrimaryCopyTest {
@@ -50,7 +51,7 @@ final class PrimaryCopyTest {
         assertEquals(
                 2,
                 new PrimaryCopy(files, program.getParent(), TablespaceMapping.parse(""))
-                        .commits(3, 0x100000028L, 0x100000100L));
+                        .commits(new WalEnd(3, 0x100000028L), new WalEnd(3, 0x100000100L)));
     }
 
     @Test

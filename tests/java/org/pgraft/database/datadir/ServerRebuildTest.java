@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.harness.Await;
+import org.pgraft.shared.postgres.WalEnd;
 
 /** When the data of a server may still be replaced. */
 final class ServerRebuildTest {
@@ -52,7 +53,7 @@ final class ServerRebuildTest {
                 }
                 // as the promotion does
                 Files.deleteIfExists(mark);
-                while (rebuild.lostCommits(1, 0, 1).isEmpty()) {
+                while (rebuild.lostCommits(new WalEnd(1, 0), new WalEnd(1, 1)).isEmpty()) {
                     // until all earlier tasks have ended
                     Thread.yield();
                 }

@@ -168,7 +168,9 @@ final class FailoverSimulation extends SimulatedCluster {
                 fenceWaitMillis,
                 PRIORITY,
                 true,
-                "");
+                "",
+                "main",
+                false);
         return new FailoverService.Options(
                 servers.get(node).report().member(), settings, bug.leaseMillis(), bug.electionMillis(), rules);
     }

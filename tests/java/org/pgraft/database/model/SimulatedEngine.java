@@ -209,6 +209,16 @@ final class SimulatedEngine implements ClusterAccess, SimulatedMember.Listener {
     }
 
     @Override
+    public CompletableFuture<Boolean> setVote(int node, boolean votes) {
+        throw new AssertionError("all members belong to the same site");
+    }
+
+    @Override
+    public long previousGeneration() {
+        return 0;
+    }
+
+    @Override
     public String replicationRole() {
         return "";
     }

@@ -122,8 +122,8 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
     }
 
     @Override
-    public OptionalLong lostCommits(long timeline, long from, long to) {
-        return OptionalLong.of(Math.max(0, to - from));
+    public OptionalLong lostCommits(WalEnd fork, WalEnd end) {
+        return OptionalLong.of(Math.max(0, end.position() - fork.position()));
     }
 
     @Override

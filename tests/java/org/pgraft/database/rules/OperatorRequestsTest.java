@@ -16,6 +16,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.orders.MemberRemoval;
+import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.ServerReport.Role;

@@ -20,6 +20,7 @@ public final class ReportBuilder {
     private final int node;
     private final Role role;
     private int priority = 100;
+    private SiteReport site = SiteReport.DEFAULT;
     private long systemId = SYSTEM_ID;
     private long ownWal;
     private UserData userData = UserData.NONE;
@@ -51,6 +52,11 @@ public final class ReportBuilder {
 
     public ReportBuilder priority(int value) {
         priority = value;
+        return this;
+    }
+
+    public ReportBuilder site(SiteReport value) {
+        site = value;
         return this;
     }
 
@@ -116,7 +122,7 @@ public final class ReportBuilder {
 
     public ServerReport build() {
         return new ServerReport(
-                new Member(node, "10.0.0." + node + ":5432", priority),
+                new Member(node, "10.0.0." + node + ":5432", priority).with(site),
                 new Data(systemId, ownWal, userData),
                 role,
                 new Candidacy(promised, ready, promotable, promoting),

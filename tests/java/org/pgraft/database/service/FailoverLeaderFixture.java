@@ -87,6 +87,7 @@ abstract class FailoverLeaderFixture {
                 new PrimaryDecision(new Rules(), true),
                 node -> "n" + node,
                 node -> node == ended,
+                node -> false,
                 () -> slowDisks,
                 () -> nanos(now),
                 System::currentTimeMillis,

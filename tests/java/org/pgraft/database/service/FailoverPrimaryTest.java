@@ -82,8 +82,8 @@ final class FailoverPrimaryTest {
                 Map.of(2, new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE)),
                 Map.of(),
                 FlushedWal.NONE);
-        final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         final FailoverPrimary primary =
                 new FailoverPrimary(settings, countingBy(ALONE), new Rules(), Integer::toString, () -> 0);
         // After a start, the first change makes sure that no earlier one is applied later.
@@ -124,8 +124,8 @@ final class FailoverPrimaryTest {
         final Map<Integer, LeaderView.Server> servers = Map.of(
                 2, new LeaderView.Server(end - second, true, false, faulty.contains(2), 100, Lacks.NONE),
                 3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100, Lacks.NONE));
-        final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         final FailoverPrimary primary =
                 new FailoverPrimary(settings, countingBy(all), new Rules(), Integer::toString, () -> 0);
         final LeaderView seen =
@@ -171,7 +171,7 @@ final class FailoverPrimaryTest {
                     3,
                     new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE));
             final FailoverSettings settings = new FailoverSettings(
-                    true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+                    true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
             final FailoverPrimary primary =
                     new FailoverPrimary(settings, countingBy(all), new Rules(), Integer::toString, () -> 0);
             final LeaderView seen =
@@ -187,8 +187,8 @@ final class FailoverPrimaryTest {
     @Test
     void when_the_only_other_server_has_failed_then_clients_do_not_wait_for_it() {
         final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
-        final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         final ServerReport own = primary(1)
                 .promised(3)
                 .end(3, 1000)
@@ -233,7 +233,7 @@ final class FailoverPrimaryTest {
     @Test
     void when_a_primary_whose_commits_do_not_wait_is_stopped_then_nothing_may_be_lost() {
         final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", false, 50, 3000, 5000, 100, true, "");
+                new FailoverSettings(true, 5432, "", "", false, 50, 3000, 5000, 100, true, "", "main", false);
         final ServerReport own = primary(1)
                 .promised(2)
                 .end(2, 1000)
@@ -253,8 +253,8 @@ final class FailoverPrimaryTest {
 
     @Test
     void when_failover_resumes_then_the_primary_must_not_start_without_pgraft() throws Exception {
-        final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         final ServerReport own = primary(1)
                 .promised(2)
                 .end(2, 1000)
@@ -290,8 +290,8 @@ final class FailoverPrimaryTest {
                 Map.of(1, new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE), 2, other, 3, other);
         final LeaderView seen =
                 new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of(), FlushedWal.NONE);
-        final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", true, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", true, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         final FailoverPrimary primary =
                 new FailoverPrimary(settings, countingBy(ALONE), new Rules(), Integer::toString, () -> 0);
         primary.see(seen);
@@ -317,8 +317,8 @@ final class FailoverPrimaryTest {
             calls.add(method);
             return null;
         });
-        final FailoverSettings settings =
-                new FailoverSettings(true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "");
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         new FailoverPrimary(settings, server, new Rules(), Integer::toString, () -> 0)
                 .checkConnection(
                         STATE.withOrders(Orders.NONE.withMode(paused ? Mode.PAUSED : Mode.ACTIVE)), members, silent);

@@ -19,7 +19,20 @@ final class PrimaryHostTest {
     private final BlockingQueue<String> answers = new ArrayBlockingQueue<>(1);
     private long now = TimeUnit.HOURS.toNanos(1);
     private final PrimaryHost host = new PrimaryHost(
-            new FailoverSettings(true, 5432, "", "user=postgres", false, FailoverSettings.NO_LOSS, 0, 0, 100, true, ""),
+            new FailoverSettings(
+                    true,
+                    5432,
+                    "",
+                    "user=postgres",
+                    false,
+                    FailoverSettings.NO_LOSS,
+                    0,
+                    0,
+                    100,
+                    true,
+                    "",
+                    "main",
+                    false),
             () -> "",
             "n2",
             new HostNames(this::resolve),

@@ -35,6 +35,7 @@ import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Promotion.Reason;
+import org.pgraft.database.rules.Recovery;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Candidacy;
@@ -47,6 +48,7 @@ import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
 import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.rules.ServerReport.UserData;
+import org.pgraft.database.rules.Sites;
 import org.pgraft.node.identity.KnownDirectory;
 import org.pgraft.node.proto.PeerProtos.ClusterStatusProto;
 import org.pgraft.node.proto.PeerProtos.MemberStatusProto;
@@ -224,7 +226,9 @@ final class MessagesTest {
                                 new RollingRestart.Prepared(number(), new WalEnd(number(), number())),
                                 new RollingRestart.Turn(id(), number(), any(RollingRestart.Method.values())),
                                 new RollingRestart.Result(Set.of(id()), Set.of(id()), id())),
-                        cutover()),
+                        cutover(),
+                        new Sites(Map.of(7, text(), 8, text()), Set.of(8), text(), flag()),
+                        new Recovery(number(), number() | 1, Map.of(id(), number()))),
                 number(),
                 new Origin(
                         number() | 1,

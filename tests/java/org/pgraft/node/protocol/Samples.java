@@ -139,6 +139,7 @@ final class Samples {
         all.put(new Request.SetQuota(1L << 34), op(24).i64(1L << 34).done());
         all.put(new Request.Barrier(), op(40).done());
         all.put(new AdminRequest.Init(), op(41).done());
+        all.put(new AdminRequest.Recover("n2"), op(61).text("n2").done());
         all.put(
                 new AdminRequest.AddNode(4, "10.0.0.4", 7004),
                 op(42).i32(4).text("10.0.0.4").i32(7004).done());

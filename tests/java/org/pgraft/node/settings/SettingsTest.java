@@ -50,7 +50,9 @@ final class SettingsTest {
                         5000,
                         100,
                         true,
-                        ""),
+                        "",
+                        "main",
+                        false),
                 settings.failover());
         assertEquals(16 << 20, settings("durability=async").failover().lossMax());
     }

@@ -30,6 +30,7 @@ public final class TestSettings {
             "server_authorities=",
             "server_crl_file=",
             "server_crl_dir=",
+            "server_kept_wal=-1",
             "restore_command=",
             "max_processes=256");
 

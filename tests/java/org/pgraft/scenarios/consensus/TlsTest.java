@@ -227,7 +227,7 @@ final class TlsTest extends ClusterTest {
         node.reload();
         Await.until("the node recovers after a reload", () -> "there".equals(node.get("still")));
         assertEquals(
-                "restart to apply new settings",
+                "restart to apply new settings or a recovery",
                 node.text("SELECT detail FROM pgraft.events WHERE kind = 'worker_stopped'"));
     }
 

@@ -198,7 +198,7 @@ final class ExplanationTest extends ClusterTest {
                 () -> Tool.through(standby)
                         .run("doctor")
                         .text()
-                        .contains("203.0.113.1 is not an address of this machine. Correct pgraft.listen_address."));
+                        .contains("203.0.113.1 is not an address of this machine. If the address of the machine has"));
 
         standby.set("pgraft.listen_address", address);
         cluster.stop(standby, "fast");

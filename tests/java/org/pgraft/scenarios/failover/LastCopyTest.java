@@ -80,6 +80,8 @@ final class LastCopyTest extends MachinesFixture {
         n1.kill();
         n2.kill();
         n2.host().run("rm", "-f", mark).orFail("rm");
+        n2.startServer();
+        Await.until("n2 waits for n1", () -> n2.text("SHOW pgraft.problem").contains("waits for"));
         pgraft(n2, "recover", "--yes");
         awaitWrite(n2);
         assertEquals(1, n2.number("TABLE kept"));

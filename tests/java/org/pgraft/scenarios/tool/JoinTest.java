@@ -93,38 +93,11 @@ final class JoinTest extends MachinesFixture {
         n1.kill();
         Await.until("n2 knows no leader", () -> n2.number("SELECT pgraft_get_leader()") == 0);
         assertTrue(n2.truth("SELECT pg_is_in_recovery()"));
-        assertContains(
-                pgraft(n2, "recover", "--yes"), "later commits and changes of keys are lost", "n2 is the primary");
+        assertContains(pgraft(n2, "recover", "--yes"), "changes of keys that n2 lacks are lost", "n2 is the primary");
         awaitWrite(n2);
         assertEquals(1, n2.number("TABLE kept"));
         assertEquals("kept", n2.get("key"));
         assertContains(pgraft(n2, "config", "show"), "work_mem = '9MB'");
-    }
-
-    @Test
-    @Tag("long")
-    void when_a_majority_is_lost_then_a_survivor_continues_and_keeps_the_others_out() throws Exception {
-        String token = init();
-        TestNode n2 = joined(token);
-        TestNode n3 = joined(token);
-        n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
-        machines.database().awaitReplay();
-        n2.kill();
-        assertRefused("majority of the members responds", n3, "recover", "--yes");
-        n3.kill();
-        n1.kill();
-
-        String next = token(pgraft(n3, "recover", "--yes"));
-        assertEquals(1, n3.number("TABLE kept"));
-        n1.startServer();
-        awaitRejection(n1);
-        assertEquals("n3", voters(n3));
-        assertRefused("token", n1, join(n1, n3, token));
-        assertRefused("of another cluster", n1, join(n1, n3, next));
-
-        Machines.reinstall(n1);
-        pgraft(n1, join(n1, n3, next));
-        assertEquals(1, n1.number("TABLE kept"));
     }
 
     @Test

@@ -75,7 +75,7 @@ final class FaultToleranceTest {
             row.put("synchronous", machine.synchronous());
             row.put("eligible", machine.eligible());
             row.put("durability", durability);
-            List.of("restart", "pause", "unreached").forEach(column -> row.put(column, null));
+            List.of("restart", "pause", "unreached", "site", "site_state").forEach(column -> row.put(column, null));
             members.add(new Member(new Row(row)));
         }
         return FaultTolerance.of(new Members(members));

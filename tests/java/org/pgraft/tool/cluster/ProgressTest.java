@@ -40,7 +40,7 @@ final class ProgressTest {
                 server("n3", "streaming", null),
                 server("n4", "unreachable", null),
                 server("n5", "copying", "copied 47 %")));
-        assertEquals(List.of("n2: replaying its WAL", "n5: copied 40 %"), servers.activities("n4"));
+        assertEquals(List.of("n2: replaying its WAL", "n5: copied 40 %"), servers.activities("n4"::equals));
     }
 
     @Test

@@ -182,6 +182,8 @@ final class DoctorTest {
                         "pgraft.failover_priority",
                         "pgraft.prewarm_rate",
                         "pgraft.witness",
+                        "pgraft.site",
+                        "pgraft.site_read_only",
                         "pgraft.replication_options",
                         "pgraft.tablespace_mapping",
                         "pgraft.base_backup",

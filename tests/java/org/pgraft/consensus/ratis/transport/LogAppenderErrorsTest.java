@@ -45,6 +45,7 @@ import org.apache.ratis.util.Timestamp;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.ratis.PgraftRpcType;
 import org.pgraft.consensus.ratis.RatisPeers;
 import org.pgraft.consensus.ratis.RatisProperties;
@@ -64,6 +65,7 @@ final class LogAppenderErrorsTest {
     }
 
     private final ServerSocket follower = listen();
+    private final PeerClients clients = new PeerClients(Optional.empty());
     private final Deque<Long> confirmedNanos = new ConcurrentLinkedDeque<>();
     private final LogTransport transport = new LogTransport(
             Optional.empty(),
@@ -103,7 +105,7 @@ final class LogAppenderErrorsTest {
         final RaftServer server = Fake.of(RaftServer.class, (method, arguments) -> switch (method) {
             case "getProperties" -> properties;
             case "getId" -> RatisPeers.id(1);
-            case "getServerRpc" -> new RaftCalls(new PgraftRpcType(), null, 1, 0);
+            case "getServerRpc" -> new RaftCalls(new PgraftRpcType(), clients, 1, 0);
             default -> null;
         });
         appender = new NettyLogAppender(division(server), leaderState(), followerInfo(), transport);
@@ -115,6 +117,7 @@ final class LogAppenderErrorsTest {
     void close() throws Exception {
         appender.stopAsync().get();
         transport.close();
+        clients.close();
         follower.close();
         for (Socket connection : connections) {
             connection.close();
@@ -304,7 +307,7 @@ final class LogAppenderErrorsTest {
                 appended.complete(null);
             }
         };
-        appended.get();
+        appended.get(Await.DEADLINE.toSeconds(), TimeUnit.SECONDS);
         assertEquals(0, receive().firstIndex());
         assertEquals(1, receive().firstIndex());
     }

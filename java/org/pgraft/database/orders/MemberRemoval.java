@@ -1,10 +1,13 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.orders;
 
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.Rules;
+import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.settings.FailoverSettings;

@@ -1,4 +1,4 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.orders;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -11,8 +11,17 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.rules.ColdStart;
+import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.ReplayLag;
+import org.pgraft.database.rules.RestartDecision;
+import org.pgraft.database.rules.RollingRestart;
+import org.pgraft.database.rules.Rules;
+import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.protocol.FailoverRequest.Order;
 import org.pgraft.node.protocol.PgraftException;
@@ -25,11 +34,6 @@ import org.pgraft.node.settings.FailoverSettings;
  * <p>Immutable; any thread.
  */
 public final class OperatorRequests {
-    /**
-     * A switchover waits until the target has replayed all WAL. With more than this, the gap for writers would be long.
-     */
-    private static final long LAG_BYTES_MAX = 32L << 20;
-
     private static final String SEE_STATUS = "See pgraft status, or SELECT * FROM pgraft.failover_status.";
 
     private final Rules rules;
@@ -71,13 +75,9 @@ public final class OperatorRequests {
         return switch (order.kind()) {
             case PAUSE -> new Accepted(pause(orders), 0);
             case RESUME -> new Accepted(resume(orders), 0);
-            case DISABLE ->
-                new Accepted(
-                        orders.withMode(Mode.DISABLED)
-                                .withSuccessor(0, false)
-                                .withRestart(orders.restart().canceled()),
-                        0);
+            case DISABLE -> new Accepted(withoutPlans(orders.withMode(Mode.DISABLED)), 0);
             case SWITCHOVER -> switchover(order.server(), state, cluster);
+            case SWITCH_SITE -> throw new IllegalArgumentException("SiteSwitch checks this order");
             case FAILOVER -> failover(member(order.server(), cluster, names), order.acceptLoss(), state, cluster);
             case COPY -> copy(member(order.server(), cluster, names), state, cluster);
             case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
@@ -91,15 +91,19 @@ public final class OperatorRequests {
 
     private static Orders pause(Orders orders) throws PgraftException {
         return switch (orders.mode()) {
-            case ACTIVE ->
-                orders.withMode(Mode.PAUSED)
-                        .withSuccessor(0, false)
-                        .withRestart(orders.restart().canceled());
+            case ACTIVE -> withoutPlans(orders.withMode(Mode.PAUSED));
             case PAUSED, DISABLED -> orders;
             case RESUMING ->
                 throw refused(
                         "failover is being resumed", "The primary has not responded yet.", "Retry in a few seconds.");
         };
+    }
+
+    /** Cancels a switchover and a rolling restart. */
+    private static Orders withoutPlans(Orders orders) {
+        return orders.with(orders.sites().withTarget(""))
+                .withSuccessor(0, false)
+                .withRestart(orders.restart().canceled());
     }
 
     private static Orders resume(Orders orders) {
@@ -139,11 +143,6 @@ public final class OperatorRequests {
         return new Accepted(orders.withSuccessor(successor, false), successor);
     }
 
-    /** Whether a position in the WAL is too far behind another one for a switchover. */
-    public static boolean isFarBehind(long position, long end) {
-        return end - position > LAG_BYTES_MAX;
-    }
-
     /**
      * The standby with the highest priority, or the most advanced one of them. The primary sends all WAL before it
      * stops. A standby whose replay is far behind, or that lacks a locale or a library, is the last choice.
@@ -163,7 +162,7 @@ public final class OperatorRequests {
         final long end = cluster.reports().get(state.primary()).end().position();
         return ready.stream()
                 .max(Comparator.comparing((ServerReport server) ->
-                                !isFarBehind(server.end().position(), end))
+                                !ReplayLag.isFar(server.end().position(), end))
                         .thenComparing(server -> server.serving().fault() == ServerReport.Fault.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.member().priority())
@@ -179,6 +178,9 @@ public final class OperatorRequests {
         final ServerReport primary = cluster.reports().get(state.primary());
         if (server == null) {
             return Optional.of("does not respond");
+        }
+        if (state.isPassive(node)) {
+            return Optional.of("belongs to another site");
         }
         if (!rules.mayLead(server.member().priority())) {
             return Optional.of(server.member().isWitness() ? "is a witness" : "has pgraft.failover_priority 0");
@@ -200,7 +202,9 @@ public final class OperatorRequests {
         // Any role can block replay, so only the received WAL counts here. The primary continues until the successor
         // has caught up.
         final long lag = primary.end().position() - server.flushed().position();
-        return lag > LAG_BYTES_MAX ? Optional.of("is " + (lag >> 20) + " MB behind the primary") : Optional.empty();
+        return ReplayLag.isFar(server.flushed().position(), primary.end().position())
+                ? Optional.of("is " + (lag >> 20) + " MB behind the primary")
+                : Optional.empty();
     }
 
     /* ---------- failover ---------- */
@@ -215,7 +219,7 @@ public final class OperatorRequests {
                     sentence(noPrimary.apply(state, cluster).cause()),
                     SEE_STATUS);
         }
-        if (hasPrimary(state, cluster)) {
+        if (hasPrimary(state, cluster) && !hasRestartedCold(state, cluster)) {
             final String primary = "server \"" + names.apply(state.primary()) + "\"";
             throw cluster.reports().containsKey(state.primary())
                     ? refused(primary + " is the primary", "", "Use pgraft_switchover() to change the primary.")
@@ -239,6 +243,12 @@ public final class OperatorRequests {
                     "It has no complete copy of the data.",
                     "Choose another server. " + SEE_STATUS);
         }
+        if (state.isPassive(node) && !rules.mayLead(target.member().priority())) {
+            throw refused(
+                    "server \"" + name + "\" cannot become the primary",
+                    "It belongs to another site.",
+                    "To continue there, stop the members of the active site, and run pgraft recover.");
+        }
         if (!rules.mayLead(target.member().priority())) {
             throw refused(
                     "server \"" + name + "\" cannot become the primary",
@@ -248,7 +258,17 @@ public final class OperatorRequests {
         if (!acceptLoss) {
             requireSafe(target, state, cluster);
         }
-        return new Accepted(state.orders().withSuccessor(node, acceptLoss), node);
+        final Orders orders = state.orders().withSuccessor(node, acceptLoss);
+        // The operator has decided that no other site has taken over.
+        return new Accepted(orders.with(orders.sites().withWaived(true)), node);
+    }
+
+    /** No election has begun then, so the state still names the last primary. */
+    private boolean hasRestartedCold(FailoverState state, Cluster cluster) {
+        final ServerReport last = cluster.reports().get(state.primary());
+        return last != null
+                && last.role() == Role.STANDBY
+                && !ColdStart.awaited(rules, state, cluster).isEmpty();
     }
 
     /** Without the acceptance of a loss, only a server with all acknowledged commits may become the primary. */
@@ -336,6 +356,9 @@ public final class OperatorRequests {
         requirePrimary(state, cluster, "Retry when there is a primary.");
         if (state.orders().paused()) {
             throw refused("failover is paused", "", "Run SELECT pgraft_failover_resume() before a rolling restart.");
+        }
+        if (!state.orders().sites().target().isEmpty()) {
+            throw refused("a switch to another site is in progress", "", "Retry when it has finished.");
         }
         final Set<Integer> running = cluster.members().stream()
                 .filter(cluster.reports()::containsKey)

@@ -1,4 +1,4 @@
-package org.pgraft.worker.engine;
+package org.pgraft.worker.repair;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -31,7 +31,7 @@ import org.pgraft.store.files.StoreDirectory;
  *
  * <p>Thread-safe. The files are read under the lock that this node also takes to open its log and store.
  */
-final class OfflineNode {
+public final class OfflineNode {
     private final DataDirectory files;
     private final Supplier<GroupStorage> storage;
     private final Store.Limits limits;
@@ -48,7 +48,7 @@ final class OfflineNode {
      * @param offline whether this node is a member with closed log and store; called under the lock
      * @param hearsLeader whether this node has heard from a leader
      */
-    OfflineNode(
+    public OfflineNode(
             DataDirectory files,
             Supplier<GroupStorage> storage,
             Store.Limits limits,
@@ -68,7 +68,7 @@ final class OfflineNode {
     }
 
     /** The response to a request that needs no other node; empty if the request must wait. */
-    Optional<CompletableFuture<ByteBuffer>> submit(ByteBuffer bytes, long deadlineNanos) {
+    public Optional<CompletableFuture<ByteBuffer>> submit(ByteBuffer bytes, long deadlineNanos) {
         final BooleanSupplier expired = () -> clock.nanos() >= deadlineNanos;
         final Request request;
         try {
@@ -96,20 +96,28 @@ final class OfflineNode {
 
     private long copyInto(Path directory) throws PgraftException, IOException {
         synchronized (lock) {
+            if (offline.getAsBoolean() && hearsLeader.getAsBoolean()) {
+                throw new PgraftException(Errors.rescueNotNeeded());
+            }
+            return copyStore(directory);
+        }
+    }
+
+    /** See {@link RescueCopy#copyInto}. */
+    public long copyStore(Path directory) throws PgraftException, IOException {
+        synchronized (lock) {
             if (!offline.getAsBoolean()) {
                 throw new PgraftException(notOffline());
             }
-            if (hearsLeader.getAsBoolean()) {
-                throw new PgraftException(Errors.rescueNotNeeded());
-            }
-            final Optional<GroupStorage.Closed> closed = storage.get().readClosed();
-            if (closed.isEmpty()) {
-                throw new PgraftException(notOffline());
-            }
-            try (Store store =
-                    new StoreDirectory(files.store(), limits).open(closed.get().snapshot())) {
-                return RescueCopy.copy(store, closed.get().tail(), directory);
-            }
+            return copy(files, storage.get(), directory);
+        }
+    }
+
+    /** The same for any files that are not open. */
+    public long copy(DataDirectory source, GroupStorage group, Path directory) throws PgraftException, IOException {
+        final GroupStorage.Closed closed = group.readClosed().orElseThrow(() -> new PgraftException(notOffline()));
+        try (Store store = new StoreDirectory(source.store(), limits).open(closed.snapshot())) {
+            return RescueCopy.copy(store, closed.tail(), directory);
         }
     }
 }

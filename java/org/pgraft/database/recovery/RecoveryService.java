@@ -1,0 +1,331 @@
+package org.pgraft.database.recovery;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.pgraft.consensus.backup.Backups;
+import org.pgraft.consensus.peer.KnownPeers;
+import org.pgraft.consensus.peer.PeerClients;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Kind;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Rules;
+import org.pgraft.database.rules.ServerReport;
+import org.pgraft.node.identity.ClusterGeneration;
+import org.pgraft.node.identity.IdentityFiles;
+import org.pgraft.node.proto.PeerProtos.RecoverProto;
+import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.runtime.DataDirectory;
+import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.HostPort;
+import org.pgraft.store.DetachedStore;
+import org.pgraft.store.LogPosition;
+import org.pgraft.store.MemberRecord;
+import org.pgraft.store.Store;
+import org.pgraft.store.VersionedRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the cluster from a lost majority. The node of the session asks all members what they have, and lets the
+ * {@link Survivors#founder founder} begin a new generation. The other members are not changed here. They enter the
+ * generation when they learn of it, as do those that return later.
+ *
+ * <p>The only durable step is that the founder records the generation in its identity. Its next engine completes the
+ * change of the files.
+ *
+ * <p>Threads: each request of a session has a thread. Work on the files runs on the thread for backups, which never
+ * waits for another member.
+ */
+public final class RecoveryService {
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryService.class);
+
+    /** A member that does not respond at all within this time is lost. */
+    private static final long CONTACT_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** No member has left this generation, so none keeps its data. */
+    private static final long UNKNOWN_GENERATION = -1;
+
+    private static final String REPEAT = "Run pgraft status. If there is no primary, repeat the command.";
+
+    /** What the engine of this node provides. Any thread calls it. */
+    public interface Node {
+        /**
+         * Copies the store with all entries of the log, committed or not.
+         *
+         * @return false if the copy is of an earlier generation, because the server does not belong to the present one
+         *     yet
+         */
+        boolean copyStore(Path directory) throws PgraftException, IOException;
+
+        boolean hasLeader();
+
+        /** See {@link Survivor#configurations}; empty if they are unknown. */
+        List<Set<Integer>> configurations();
+
+        ServerReport server() throws PgraftException;
+
+        /** Restarts the engine after the pending responses were sent. */
+        void restart();
+    }
+
+    /** A copy of the store in the staging directory. */
+    private record Copy(
+            Map<Integer, MemberRecord> members, FailoverState state, LogPosition log, long revision, boolean current) {
+        String nameOf(int node) {
+            return Optional.ofNullable(members.get(node))
+                    .map(MemberRecord::name)
+                    .filter(name -> !name.isEmpty())
+                    .orElse(Integer.toString(node));
+        }
+    }
+
+    private final int self;
+    private final UUID cluster;
+    private final DataDirectory files;
+    private final IdentityFiles identity;
+    private final Node node;
+    private final Backups backups;
+    private final PeerClients clients;
+    private final BootClock clock;
+
+    public RecoveryService(
+            UUID cluster,
+            DataDirectory files,
+            IdentityFiles identity,
+            Node node,
+            Backups backups,
+            PeerClients clients,
+            BootClock clock) {
+        this.self = identity.identity().nodeId();
+        this.cluster = cluster;
+        this.files = files;
+        this.identity = identity;
+        this.node = node;
+        this.backups = backups;
+        this.clients = clients;
+        this.clock = clock;
+    }
+
+    /**
+     * Carries out the request of a session.
+     *
+     * @param founder the name of the member that the operator has accepted; empty to change nothing
+     */
+    public CompletableFuture<ByteBuffer> recover(String founder, long deadlineNanos) {
+        return EngineThreads.respond(EngineThreads.blocking("pgraft-recovery"), () -> {
+            try {
+                return coordinate(founder, deadlineNanos);
+            } catch (PgraftException e) {
+                return Responses.error(e.failure());
+            }
+        });
+    }
+
+    private ByteBuffer coordinate(String accepted, long deadlineNanos) throws PgraftException {
+        final CompletableFuture<Copy> read = new CompletableFuture<>();
+        final Survivor own = Survivor.decode(result(backups.work(() -> {
+                    read.complete(copy());
+                    return Responses.ok(survivor(read.join()).encode());
+                })
+                .join()));
+        final Copy copy = read.join();
+        final Map<Integer, Survivor> found = others(copy, deadlineNanos);
+        found.put(self, own);
+        final Survivors survivors = new Survivors(
+                copy.members().keySet(), found, copy.state().orders().sites(), copy::nameOf);
+        final int founder = survivors.founder().node();
+        if (!accepted.isEmpty()) {
+            if (!accepted.equals(copy.nameOf(founder))) {
+                throw refused(
+                        "server \"" + accepted + "\" is not the survivor with the most WAL",
+                        "That is \"" + copy.nameOf(founder) + "\".",
+                        "Repeat the command.");
+            }
+            final ByteBuffer order = Messages.encode(RecoverProto.newBuilder().setLatestEpoch(survivors.latestEpoch()));
+            result(
+                    founder == self
+                            ? found(order).join()
+                            : await(call(copy, founder, Kind.RECOVER, order, deadlineNanos), copy.nameOf(founder)));
+        }
+        return Row.response(survivors.rows());
+    }
+
+    /** A large store takes long to copy. So a first call tells members that are lost from those that are slow. */
+    private Map<Integer, Survivor> others(Copy copy, long deadlineNanos) throws PgraftException {
+        final Map<Integer, CompletableFuture<byte[]>> contacts = new HashMap<>();
+        copy.members().keySet().stream()
+                .filter(other -> other != self)
+                .forEach(other -> contacts.put(
+                        other,
+                        clients.callWhenReachable(
+                                address(copy, other), KnownPeers.request(cluster, self), CONTACT_NANOS)));
+        final Map<Integer, CompletableFuture<byte[]>> calls = new HashMap<>();
+        contacts.forEach((other, contact) -> {
+            if (contact.handle((bytes, failure) -> failure == null).join()) {
+                calls.put(other, call(copy, other, Kind.SURVIVOR, ByteBuffer.allocate(0), deadlineNanos));
+            }
+        });
+        final Map<Integer, Survivor> found = new HashMap<>();
+        for (Map.Entry<Integer, CompletableFuture<byte[]>> call : calls.entrySet()) {
+            final String name = copy.nameOf(call.getKey());
+            // It is lost if it is empty, or belongs to another cluster or to an earlier generation.
+            if (!Set.of(Verdict.REFUSED, Verdict.UNKNOWN)
+                    .contains(answer(call.getValue(), name).verdict())) {
+                final Survivor survivor = Survivor.decode(result(await(call.getValue(), name)));
+                if (survivor.node() == call.getKey()) {
+                    found.put(survivor.node(), survivor);
+                }
+            }
+        }
+        return found;
+    }
+
+    private InetSocketAddress address(Copy copy, int other) {
+        final MemberRecord member = copy.members().get(other);
+        return HostPort.parse(clients.moved().of(other, HostPort.format(member.host(), member.port())));
+    }
+
+    private CompletableFuture<byte[]> call(Copy copy, int other, Kind kind, ByteBuffer body, long deadlineNanos) {
+        return clients.call(
+                address(copy, other),
+                new PeerMessage(kind, cluster, self, body).encode(),
+                deadlineNanos - clock.nanos());
+    }
+
+    private static Answer answer(CompletableFuture<byte[]> call, String name) throws PgraftException {
+        try {
+            return Answer.decode(call.get());
+        } catch (ExecutionException | PeerMessage.MalformedException e) {
+            throw refused(
+                    "server \"" + name + "\" runs, but has not answered",
+                    "",
+                    REPEAT + " If that does not help, stop this server.");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw refused("the recovery was interrupted", "", REPEAT);
+        }
+    }
+
+    /** The response that the other member has made for the session. */
+    private static ByteBuffer await(CompletableFuture<byte[]> call, String name) throws PgraftException {
+        final Answer answer = answer(call, name);
+        if (answer.verdict() != Verdict.ANSWERED) {
+            throw refused("server \"" + name + "\" takes part in another recovery", "", REPEAT);
+        }
+        return answer.body();
+    }
+
+    private static ByteBuffer result(ByteBuffer response) throws PgraftException {
+        if (!Responses.isOk(response)) {
+            throw new PgraftException(Responses.failure(response));
+        }
+        return Responses.body(response);
+    }
+
+    /* ---------- on each survivor ---------- */
+
+    /** Responds to {@link Kind#SURVIVOR} or {@link Kind#RECOVER}. */
+    public CompletableFuture<Answer> answer(PeerMessage message) {
+        if (!identity.identity().member()) {
+            return CompletableFuture.completedFuture(Answer.refused("the server is not a member"));
+        }
+        return (message.kind() == Kind.RECOVER ? found(message.body()) : backups.work(this::describe))
+                .thenApply(response -> new Answer(Verdict.ANSWERED, response));
+    }
+
+    /** A member that has a leader ends the recovery anyway, and needs no copy. */
+    private ByteBuffer describe() throws PgraftException, IOException {
+        if (node.hasLeader()) {
+            throw Survivors.notNeeded();
+        }
+        return Responses.ok(survivor(copy()).encode());
+    }
+
+    private Copy copy() throws PgraftException, IOException {
+        if (identity.identity().generation().changing()) {
+            throw refused("another recovery is in progress", "", REPEAT);
+        }
+        final boolean current = node.copyStore(backups.staging());
+        try (Store store = DetachedStore.open(backups.staging())) {
+            final VersionedRecord failover = store.failover();
+            return new Copy(
+                    store.members().stream()
+                            .filter(member -> !member.removed())
+                            .collect(Collectors.toMap(MemberRecord::node, member -> member)),
+                    failover.version() == 0 ? FailoverState.INITIAL : FailoverState.decode(failover.state()),
+                    store.position(),
+                    store.stats().revision(),
+                    current);
+        }
+    }
+
+    private Survivor survivor(Copy copy) throws PgraftException {
+        final ServerReport server = node.server();
+        return new Survivor(
+                self,
+                node.hasLeader(),
+                node.configurations(),
+                copy.log(),
+                copy.revision(),
+                Survivor.walOf(server, copy.state()),
+                Math.max(copy.state().epoch(), server.promised()),
+                copy.members().containsKey(self) ? Survivor.obstacleOf(server, copy.state()) : "is not a member");
+    }
+
+    private CompletableFuture<ByteBuffer> found(ByteBuffer order) {
+        return backups.work(() -> {
+            final long latest = Messages.decode(order, RecoverProto.parser(), "order to recover")
+                    .getLatestEpoch();
+            final Copy copy = copy();
+            final Survivor own = survivor(copy);
+            new Survivors(Set.of(self), Map.of(self, own), copy.state().orders().sites(), copy::nameOf).founder();
+            final long previous = identity.identity().generation().current();
+            final FailoverState first = new NewGeneration(new Rules())
+                    .begin(
+                            copy.state(),
+                            copy.current() ? previous : UNKNOWN_GENERATION,
+                            self,
+                            copy.members().keySet(),
+                            latest);
+            DetachedStore.check(backups.staging());
+            DetachedStore.prepareNewGeneration(backups.staging(), new VersionedRecord(first.version(), first.encode()));
+            final long generation = ClusterGeneration.after(previous, self, System.currentTimeMillis());
+            final Path recovered = files.recovered(generation);
+            DurableFile.createDirectory(recovered);
+            DurableFile.rename(
+                    DetachedStore.file(backups.staging()), DetachedStore.file(recovered), DirectorySync.FSYNC);
+            if (!identity.enter(generation)) {
+                DurableFile.delete(recovered);
+                throw refused("another recovery is in progress", "", REPEAT);
+            }
+            LOG.warn("recovering the cluster with this server as its primary, by order of an operator");
+            node.restart();
+            return Responses.success();
+        });
+    }
+
+    private static PgraftException refused(String message, String detail, String hint) {
+        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
+    }
+}

@@ -1,0 +1,127 @@
+package org.pgraft.database.recovery;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import org.pgraft.database.rules.Sites;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.postgres.WalEnd;
+
+/**
+ * Decides whether a recovery is needed, and chooses its founder: the survivor with the most WAL. Immutable.
+ *
+ * @param members the ids of all members
+ * @param found the members that have responded. A server with an empty directory is not one of them
+ * @param names the names of the nodes
+ */
+public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Sites sites, IntFunction<String> names) {
+    private static final Comparator<Survivor> LOG = Comparator.comparingLong(
+                    (Survivor survivor) -> survivor.log().term())
+            .thenComparingLong(survivor -> survivor.log().index());
+
+    /**
+     * Returns the member that continues.
+     *
+     * @throws PgraftException if the cluster needs no recovery, or no survivor can become the primary
+     */
+    public Survivor founder() throws PgraftException {
+        if (found.values().stream().anyMatch(Survivor::hasLeader) || hasMajority()) {
+            throw notNeeded();
+        }
+        return found.values().stream()
+                .filter(survivor -> survivor.obstacle().isEmpty())
+                .max(Comparator.comparing(Survivor::wal).thenComparing(LOG).thenComparing(each -> -each.node()))
+                .orElseThrow(() -> new PgraftException(
+                        SqlState.WRONG_STATE,
+                        "no survivor can become the primary",
+                        found.values().stream()
+                                .map(each -> "Server \"" + names.apply(each.node()) + "\" " + each.obstacle() + ".")
+                                .sorted()
+                                .collect(Collectors.joining(" ")),
+                        "Start a server that has the data. If its pgraft.failover_priority is 0, set a higher value,"
+                                + " and restart it."));
+    }
+
+    static PgraftException notNeeded() {
+        return new PgraftException(
+                SqlState.WRONG_STATE,
+                "a majority of the members responds, so there is nothing to recover",
+                "",
+                "Run pgraft status. Replace a lost machine with pgraft join --replace.");
+    }
+
+    /** The longest log has the latest voters. */
+    private boolean hasMajority() {
+        final List<Set<Integer>> configurations =
+                found.values().stream().max(LOG).orElseThrow().configurations();
+        return !configurations.isEmpty()
+                && configurations.stream()
+                        .allMatch(voters ->
+                                voters.stream().filter(found::containsKey).count() > voters.size() / 2);
+    }
+
+    /** The latest epoch that any survivor knows. */
+    public long latestEpoch() {
+        return found.values().stream()
+                .mapToLong(each -> Math.max(each.epoch(), each.wal().epoch()))
+                .max()
+                .orElse(0);
+    }
+
+    /** The rows of {@code pgraft_survivors()}. */
+    public List<Row> rows() throws PgraftException {
+        final Survivor founder = founder();
+        return members.stream().sorted().map(node -> row(node, founder)).toList();
+    }
+
+    private Row row(int node, Survivor founder) {
+        final Survivor survivor = found.get(node);
+        final Row row = new Row()
+                .value("name", names.apply(node))
+                .text("site", sites.of(node))
+                .value("state", survivor == null ? "lost" : node == founder.node() ? "chosen" : "survivor");
+        if (survivor == null) {
+            return row;
+        }
+        if (!survivor.wal().equals(WalEnd.EMPTY)) {
+            row.value("timeline", survivor.wal().epoch())
+                    .value("lsn", WalEnd.lsn(survivor.wal().position()));
+        }
+        return row.value("revision", survivor.revision())
+                .text("warning", node == founder.node() ? unprotected(node) : loses(survivor, founder));
+    }
+
+    /** What only this survivor has. */
+    private static String loses(Survivor survivor, Survivor founder) {
+        final List<String> warnings = new ArrayList<>();
+        if (survivor.wal().compareTo(founder.wal()) > 0) {
+            warnings.add("has more WAL, but " + survivor.obstacle());
+        }
+        if (survivor.revision() > founder.revision()) {
+            warnings.add("has later changes of keys, which are lost");
+        }
+        return String.join("; ", warnings);
+    }
+
+    /** See {@code ColdStart}: other sites ask a majority of this one, unless it is read-only. */
+    private String unprotected(int founder) {
+        final String site = sites.of(founder);
+        final Set<Integer> there = sites.members(site);
+        final String result = ", so the lost members can elect a primary after their next start without asking it";
+        if (sites.all().size() < 2) {
+            return "";
+        }
+        if (sites.isReadOnly(site)) {
+            return "its site is read-only" + result;
+        }
+        return there.stream().filter(found::containsKey).count() > there.size() / 2
+                ? ""
+                : "most members of its site do not respond" + result;
+    }
+}

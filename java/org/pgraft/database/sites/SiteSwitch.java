@@ -1,0 +1,177 @@
+package org.pgraft.database.sites;
+
+import java.util.List;
+import java.util.Set;
+import java.util.function.IntFunction;
+import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Orders;
+import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.Sites;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
+
+/**
+ * Checks the order to switch to another site, before anything changes. {@link VoteDecision} carries it out.
+ *
+ * <p>Immutable; any thread.
+ *
+ * @param names the names of the nodes
+ */
+public record SiteSwitch(
+        FailoverState state, Cluster cluster, Set<Integer> voters, Limits limits, IntFunction<String> names) {
+    /**
+     * During the switch, the leader lease needs one round trip between the sites, and the primary lease another one.
+     * The rest is for the time between two renewals.
+     */
+    private static final int ROUND_TRIPS_PER_LEASE = 3;
+
+    private static final String SEE_STATUS = "See pgraft status.";
+
+    /**
+     * The settings of the leader.
+     *
+     * @param strict whether commits must be on more than one server
+     */
+    public record Limits(long leaseMillis, long electionMillis, boolean strict) {}
+
+    /**
+     * Returns the orders with this switch.
+     *
+     * @throws PgraftException if it is refused, with the reason
+     */
+    public Orders to(String site) throws PgraftException {
+        final Orders orders = state.orders();
+        final Sites sites = orders.sites();
+        if (!sites.all().contains(site)) {
+            throw new PgraftException(
+                    SqlState.NO_SUCH_OBJECT,
+                    "site \"" + site + "\" does not exist",
+                    "",
+                    "The sites are " + String.join(", ", sites.all()) + ".");
+        }
+        if (sites.target().equals(site)) {
+            return orders;
+        }
+        requireCalm();
+        if (site.equals(state.activeSite())) {
+            throw refused("site \"" + site + "\" is already active", "", "");
+        }
+        if (sites.isReadOnly(site)) {
+            throw refused(
+                    "site \"" + site + "\" is read-only",
+                    "",
+                    "To let it take over, set pgraft.site_read_only = off on its members, and restart them.");
+        }
+        requireMajority();
+        requireCandidates(site);
+        return orders.with(sites.withTarget(site));
+    }
+
+    private void requireCalm() throws PgraftException {
+        final Orders orders = state.orders();
+        if (cluster.primaryExpired() || !cluster.reports().containsKey(state.primary())) {
+            throw refused("there is no primary", "", SEE_STATUS);
+        }
+        if (orders.paused()) {
+            throw refused("failover is paused", "", "Run pgraft resume first.");
+        }
+        if (!orders.sites().target().isEmpty()
+                || orders.successor() != 0
+                || orders.restart().isActive()
+                || orders.cutover().phase().compareTo(Cutover.Phase.DONE) < 0) {
+            throw refused(
+                    "a switchover, a restart, an upgrade or a restore is in progress",
+                    "",
+                    "Retry when it has finished.");
+        }
+    }
+
+    /** A member gets a vote only if a majority responds without it. */
+    private void requireMajority() throws PgraftException {
+        final List<String> silent = voters.stream()
+                .filter(node -> !cluster.reports().containsKey(node))
+                .sorted()
+                .map(names::apply)
+                .toList();
+        if (!silent.isEmpty() && voters.size() - silent.size() <= (voters.size() + 1) / 2) {
+            throw refused(
+                    "too few members of the active site respond",
+                    "These do not: " + String.join(", ", silent) + ".",
+                    "Start them, or remove them with pgraft remove.");
+        }
+    }
+
+    private void requireCandidates(String site) throws PgraftException {
+        final String message = "site \"" + site + "\" cannot take over";
+        final ServerReport primary = cluster.reports().get(state.primary());
+        int candidates = 0;
+        for (int node : state.orders().sites().members(site).stream().sorted().toList()) {
+            final String server = "Server \"" + names.apply(node) + "\" ";
+            final ServerReport report = cluster.reports().get(node);
+            if (report == null || !VoteDecision.isReady(report, state, cluster)) {
+                throw refused(
+                        message,
+                        server + (report == null ? "does not respond." : "does not stream, or is far behind."),
+                        "Wait until it streams, or remove it. " + SEE_STATUS);
+            }
+            final List<String> lacking =
+                    report.serving().lacks().beyond(primary.serving().lacks());
+            if (!lacking.isEmpty()) {
+                throw refused(
+                        message,
+                        server + "lacks " + String.join(" and ", lacking) + ", which the databases need.",
+                        SEE_STATUS);
+            }
+            requireConnections(message, report);
+            requireTimeouts(server, report.member().site().roundTripMillis());
+            candidates += report.member().site().mayLead() ? 1 : 0;
+        }
+        if (candidates == 0) {
+            throw refused(
+                    message,
+                    "None of its servers may become the primary.",
+                    "Set pgraft.failover_priority above 0 on one of them, and restart it.");
+        }
+        if (candidates == 1 && limits.strict()) {
+            throw refused(
+                    message,
+                    "Its commits would be on one server only, but pgraft.durability is \"strict\".",
+                    "Add a server to the site.");
+        }
+    }
+
+    /** The old site must follow the new primary, and the new voters need each other. */
+    private void requireConnections(String message, ServerReport target) throws PgraftException {
+        for (ServerReport other : cluster.reports().values()) {
+            if (Boolean.FALSE.equals(other.member().site().connections().get(target.node()))) {
+                throw refused(
+                        message,
+                        "Server \"" + names.apply(other.node()) + "\" cannot connect to \"" + names.apply(target.node())
+                                + "\".",
+                        "Run pgraft doctor.");
+            }
+        }
+    }
+
+    private void requireTimeouts(String server, long roundTripMillis) throws PgraftException {
+        final long needed = ROUND_TRIPS_PER_LEASE * roundTripMillis;
+        if (needed > limits.leaseMillis()) {
+            throw refused(
+                    "pgraft.election_timeout is too short for the distance between the sites",
+                    server + "needs " + roundTripMillis + " ms for a round trip to the leader.",
+                    "Run pgraft config set pgraft.election_timeout=" + electionSeconds(needed)
+                            + "s, and pgraft restart.");
+        }
+    }
+
+    /** An election timeout that gives this lease, with a margin. */
+    private long electionSeconds(long leaseMillis) {
+        return Math.max(limits.electionMillis(), 4 * leaseMillis) / 1000 + 1;
+    }
+
+    private static PgraftException refused(String message, String detail, String hint) {
+        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
+    }
+}

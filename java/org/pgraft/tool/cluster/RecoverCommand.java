@@ -1,0 +1,150 @@
+package org.pgraft.tool.cluster;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.ExitStatus;
+import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Row;
+import org.pgraft.tool.sql.Session;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code pgraft recover}. The engine carries it out; see {@code org.pgraft.database.recovery}. */
+@Command(
+        header = "Continue with the surviving members after the majority is lost.",
+        description = "The command refuses while a majority responds. It shows what can be lost, and asks. The survivor"
+                + " with the most WAL becomes the primary, and the others follow it. A lost member that returns is"
+                + " fenced at its first contact with them.")
+public final class RecoverCommand implements Action {
+    /** Each survivor copies its key-value store. */
+    private static final Duration SURVEY_LIMIT = Duration.ofMinutes(10);
+
+    private static final Duration USUAL_LIMIT = Duration.ofMinutes(5);
+
+    /** How long the survivors may take to get their votes. */
+    private static final Duration VOTES_LIMIT = Duration.ofMinutes(1);
+
+    private static final String LAST_COMMIT =
+            "SELECT date_trunc('second', pg_last_xact_replay_timestamp()) WHERE pg_is_in_recovery()";
+
+    /** A standby keeps the exclusive locks of its lost primary until it is promoted, also those on the catalog. */
+    private static final String WITHOUT_SESSION =
+            "Start the server if it does not run, and repeat the command. If it fails again, the lost primary may"
+                    + " have left a lock on the catalog. To keep the"
+                    + " database without the key-value store, switch the other members off for good, and run pgraft"
+                    + " leave --force. Then start the server, and run pg_ctl promote and pgraft init.";
+
+    @Mixin
+    private Target target;
+
+    @Mixin
+    private TimeLimit limit;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        final List<Row> members;
+        final List<String> plan = new ArrayList<>();
+        try (Session session = target.connect()) {
+            members = session.unfenced().limit(SURVEY_LIMIT).rows("SELECT * FROM pgraft_survivors()");
+            members.forEach(member -> plan.add(describe(member)));
+            final String committed = session.text(LAST_COMMIT);
+            if (committed != null) {
+                plan.add("the last commit on this server is from " + committed);
+            }
+        } catch (ToolException e) {
+            throw e.isTemporary() ? e.withHint(WITHOUT_SESSION) : e;
+        }
+        final String founder = named(members, "chosen").get(0);
+        members.stream()
+                .filter(member -> member.text("warning") != null)
+                .forEach(member -> plan.add("warning: " + member.text("name") + ": " + member.text("warning")));
+        plan.add("warning: commits and changes of keys that " + founder
+                + " lacks are lost, also if they were acknowledged");
+        plan.add("warning: if a majority of the old voters still runs, it accepts writes until it reaches a survivor");
+        plan.add("warning: it is then fenced, so never run this command on a copy of a machine");
+        plan.add("make " + founder + " the primary");
+        if (confirmation.approve(out, plan, "Continue without " + String.join(", ", named(members, "lost")) + "?")) {
+            order(founder);
+            follow(founder, named(members, "survivor"), out);
+        }
+    }
+
+    private static List<String> named(List<Row> members, String state) {
+        return members.stream()
+                .filter(member -> member.text("state").equals(state))
+                .map(member -> member.text("name"))
+                .toList();
+    }
+
+    private static String describe(Row member) {
+        if (member.text("state").equals("lost")) {
+            return member.text("name") + " does not respond, or has lost its files";
+        }
+        return member.text("name")
+                + (member.text("lsn") == null
+                        ? " has no copy of the data"
+                        : " has the WAL up to " + member.text("lsn") + " on timeline " + member.text("timeline"));
+    }
+
+    /** The engine asks the members again, because the question can have been open for long. */
+    private void order(String founder) throws IOException, InterruptedException {
+        try (Session session = target.connect()) {
+            session.unfenced().limit(SURVEY_LIMIT).rows("SELECT pgraft_recover($1)", founder);
+        } catch (ToolException e) {
+            // The engine restarts for the recovery. The next step shows whether it has begun.
+            if (e.status() != ExitStatus.UNKNOWN) {
+                throw e;
+            }
+        }
+    }
+
+    private void follow(String founder, List<String> survivors, Output out) throws IOException, InterruptedException {
+        final Progress progress = Progress.through(target.sessions(), out);
+        progress.ignoreUnreachable();
+        if (!progress.await(
+                limit.or(USUAL_LIMIT),
+                servers -> servers.primary().filter(Member::works).isPresent())) {
+            throw ToolException.unknown(founder + " has not become the primary yet", "Run pgraft status.");
+        }
+        final String primary = progress.servers().primary().orElseThrow().name();
+        out.say(primary + " is the primary");
+        out.field("primary", primary);
+        progress.await(
+                limit.or(USUAL_LIMIT),
+                servers -> survivors.stream()
+                        .map(servers::named)
+                        .allMatch(member -> member.works() || member.is(State.FAILED)));
+        progress.await(VOTES_LIMIT, RecoverCommand::haveVotes);
+        final List<Member> others =
+                survivors.stream().map(progress.servers()::named).toList();
+        others.stream()
+                .filter(member -> member.is(State.STREAMING))
+                .forEach(member -> out.say(member.name() + " streams from " + primary));
+        FaultTolerance.of(progress.servers()).report(out);
+        for (Member member : others) {
+            if (!member.works()) {
+                throw ToolException.failed(
+                                primary + " is the primary, but " + member.name() + " does not follow it",
+                                member.hint())
+                        .withDetail("Its state is: " + member.condition() + ".");
+            }
+        }
+    }
+
+    private static boolean haveVotes(Members servers) {
+        final List<Member> ready = servers.all().stream()
+                .filter(member -> member.isAtActiveSite() && member.works())
+                .toList();
+        return ready.size() < 3 || ready.stream().allMatch(member -> member.votes() && member.counts());
+    }
+}

@@ -1,0 +1,39 @@
+package org.pgraft.tool.setup;
+
+import java.util.List;
+import java.util.Optional;
+import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.Members;
+
+/** The site of a member, as its settings describe it. */
+record Site(String name, boolean readOnly) {
+    /** The default of {@code pgraft.site}. */
+    static final String DEFAULT = "main";
+
+    Site {
+        name = name.isEmpty() ? DEFAULT : name;
+    }
+
+    /**
+     * The site of a server that joins.
+     *
+     * @param wanted the site in the options or in its earlier settings
+     * @param readOnly whether the options say so. Otherwise the members of the site decide
+     */
+    static Site among(List<Member> members, Optional<String> wanted, boolean readOnly) {
+        final List<String> sites = new Members(members).sites();
+        if (wanted.isEmpty() && (sites.size() > 1 || readOnly)) {
+            throw ToolException.usage(
+                    readOnly ? "--read-only needs --site" : "the cluster has several sites",
+                    "Specify --site. The present sites are " + String.join(", ", sites) + ".");
+        }
+        final String name = wanted.orElse(sites.isEmpty() ? DEFAULT : sites.get(0));
+        final Optional<Member> other =
+                members.stream().filter(member -> name.equals(member.site())).findAny();
+        if (readOnly && other.filter(member -> !member.isAtReadOnlySite()).isPresent()) {
+            throw ToolException.usage("site " + name + " is not read-only", "Choose another name with --site.");
+        }
+        return new Site(name, readOnly || other.filter(Member::isAtReadOnlySite).isPresent());
+    }
+}

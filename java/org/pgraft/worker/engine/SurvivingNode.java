@@ -1,0 +1,123 @@
+package org.pgraft.worker.engine;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.pgraft.consensus.group.GroupStorage;
+import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.server.PostgresServer;
+import org.pgraft.node.identity.IdentityFiles;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.runtime.DataDirectory;
+import org.pgraft.node.runtime.Errors;
+import org.pgraft.node.settings.Settings;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.store.DetachedStore;
+import org.pgraft.store.Store;
+import org.pgraft.store.VersionedRecord;
+import org.pgraft.worker.repair.OfflineNode;
+
+/**
+ * This node as a recovery sees it, whether it participates or waits for a majority. Stateless; any thread.
+ *
+ * @param groups opens the files of a Raft group in a directory
+ * @param replica empty while the node waits
+ */
+record SurvivingNode(
+        Settings settings,
+        PostgresServer postgres,
+        IdentityFiles identity,
+        OfflineNode offline,
+        BiFunction<DataDirectory, UUID, GroupStorage> groups,
+        Supplier<Optional<Replica>> replica,
+        Runnable restartSoon)
+        implements RecoveryService.Node {
+    /** A report cannot be read while the worker writes it. */
+    private static final int REPORT_ATTEMPTS = 100;
+
+    private static final long REPORT_PAUSE_NANOS = 10_000_000;
+
+    /**
+     * The founder can fail before this node has its log, or before this server has followed it. The data of the server
+     * then belongs to the state from before.
+     */
+    @Override
+    public boolean copyStore(Path directory) throws PgraftException, IOException {
+        if (!settings.failover().enabled()) {
+            throw new PgraftException(Errors.wrongState(
+                    "this cluster has no failover",
+                    "Save its keys with pgraft_rescue(), and restore them into a new cluster."));
+        }
+        copyCurrent(directory);
+        if (describesServer(directory)) {
+            return true;
+        }
+        for (DataDirectory old : new DataDirectory(settings.dataDir()).retired()) {
+            for (Path group : DurableFile.list(old.raft())) {
+                final UUID id = UUID.fromString(group.getFileName().toString());
+                offline.copy(old, groups.apply(old, id), directory);
+                if (describesServer(directory)) {
+                    return false;
+                }
+            }
+        }
+        copyCurrent(directory);
+        return true;
+    }
+
+    private void copyCurrent(Path directory) throws PgraftException, IOException {
+        final Optional<Replica> running = replica.get();
+        if (running.isPresent()) {
+            running.get().copyStore(directory);
+        } else {
+            offline.copyStore(directory);
+        }
+    }
+
+    private boolean describesServer(Path directory) throws PgraftException, IOException {
+        try (Store store = DetachedStore.open(directory)) {
+            final VersionedRecord record = store.failover();
+            return record.version() != 0
+                    && !FailoverState.decode(record.state()).orders().recovery().isPending(settings.nodeId());
+        }
+    }
+
+    @Override
+    public boolean hasLeader() {
+        return replica.get().filter(Replica::hasLeader).isPresent();
+    }
+
+    @Override
+    public List<Set<Integer>> configurations() {
+        return replica.get()
+                .map(running -> running.raft().configurations())
+                .orElseGet(() -> List.of(identity.identity().members().keySet()));
+    }
+
+    @Override
+    public ServerReport server() throws PgraftException {
+        final ServerReport.Member self = new ServerReport.Member(
+                settings.nodeId(), "", settings.failover().priority());
+        for (int attempt = 0; attempt < REPORT_ATTEMPTS; attempt++) {
+            final Optional<ServerReport> report = postgres.report(self);
+            if (report.isPresent()) {
+                return report.get();
+            }
+            LockSupport.parkNanos(REPORT_PAUSE_NANOS);
+        }
+        throw new PgraftException(Errors.wrongState("the server is still starting", "Repeat the command."));
+    }
+
+    @Override
+    public void restart() {
+        restartSoon.run();
+    }
+}

@@ -1,0 +1,49 @@
+package org.pgraft.worker.repair;
+
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.pgraft.consensus.bootstrap.AddressExchange;
+import org.pgraft.consensus.bootstrap.GenerationGuard;
+import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerPort;
+import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.node.protocol.PgraftException;
+
+/**
+ * Responds to the messages that repair a cluster without a majority: about generations, recoveries and addresses. They
+ * also work while this node does not participate.
+ *
+ * <p>Stateless; runs on the threads of the peer port.
+ */
+public record RepairMessages(UUID cluster, GenerationGuard guard, RecoveryService recovery, AddressExchange addresses)
+        implements PeerPort.Filter {
+    @Override
+    public Optional<CompletionStage<byte[]>> handle(byte[] request) {
+        try {
+            return answer(PeerMessage.decode(request)).map(answer -> answer.thenApply(Answer::encode));
+        } catch (PeerMessage.MalformedException | PgraftException e) {
+            return Optional.of(CompletableFuture.completedFuture(
+                    Answer.refused("the message is malformed").encode()));
+        }
+    }
+
+    private Optional<CompletableFuture<Answer>> answer(PeerMessage message) throws PgraftException {
+        if (!message.cluster().equals(cluster)) {
+            return RaftGroup.isSameCluster(message.cluster(), cluster) ? now(guard.answer(message)) : Optional.empty();
+        }
+        return switch (message.kind()) {
+            case GENERATION -> now(Answer.of(PeerMessage.Verdict.ANSWERED));
+            case ADDRESSES -> now(addresses.answer(message.body()));
+            case SURVIVOR, RECOVER -> Optional.of(recovery.answer(message));
+            default -> Optional.empty();
+        };
+    }
+
+    private static Optional<CompletableFuture<Answer>> now(Answer answer) {
+        return Optional.of(CompletableFuture.completedFuture(answer));
+    }
+}
