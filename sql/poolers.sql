@@ -7,7 +7,15 @@ CREATE FUNCTION pgraft_pooler_poll(
     version text DEFAULT NULL,
     paused boolean DEFAULT NULL,
     waiting_clients integer DEFAULT NULL)
-RETURNS TABLE (state text, timeline bigint, lsn pg_lsn)
+RETURNS TABLE (
+    state text,
+    timeline bigint,
+    lsn pg_lsn,
+    cluster_id text,
+    generation bigint,
+    node_id integer,
+    site text,
+    members text)
 AS 'MODULE_PATHNAME', 'pgraft_pooler_poll'
 LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
 COMMENT ON FUNCTION pgraft_pooler_poll(text, text, boolean, text, boolean, integer) IS

@@ -61,6 +61,15 @@ typedef struct PgraftMaintenance
 	int64 limits_wal; /* primary: see limits.c; PG_INT64_MAX: not known yet */
 } PgraftMaintenance;
 
+/* What poolers learn from this server; see sql/pooler_funcs.c.  Written by the engine. */
+typedef struct PgraftMembership
+{
+	int64 sequence;	  /* odd while the engine changes the rest, 0: not known yet */
+	int64 generation; /* of the cluster, to which the data of this server belongs */
+	int64 node_id;
+	char members[9216]; /* id=host:port for each one, with spaces between them */
+} PgraftMembership;
+
 /* Where the engine finds the blocks in shared buffers; see worker/protect_buffers.c. */
 typedef struct PgraftBuffers
 {
@@ -278,6 +287,7 @@ typedef struct PgraftFailover
 	PgraftDoctor doctor;
 	PgraftDatabaseCheck database_check;
 	PgraftMaintenance maintenance;
+	PgraftMembership membership;
 
 	/* Not used by the engine. */
 	int64 probe_pid;

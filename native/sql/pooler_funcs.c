@@ -14,6 +14,7 @@
 #include "funcapi.h"
 #include "libpq/libpq-be.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/pg_lsn.h"
 #include "utils/timestamp.h"
 
@@ -105,6 +106,33 @@ await_change(FunctionCallInfo fcinfo, const char *known)
 	}
 }
 
+/* While the engine changes the membership, the session returns its last copy. */
+static void
+add_membership(PgraftRow *row)
+{
+	static PgraftMembership last;
+	const PgraftMembership *shared = &pgraft_failover()->membership;
+	int64 sequence = PGRAFT_READ(shared->sequence);
+	bool known;
+
+	if (sequence != last.sequence && (sequence & 1) == 0)
+	{
+		PgraftMembership copy;
+
+		pg_read_barrier();
+		copy = *shared;
+		pg_read_barrier();
+		if (sequence == PGRAFT_READ(shared->sequence))
+			last = copy;
+	}
+	known = last.sequence != 0;
+	pgraft_row_add_text(row, GetConfigOption("pgraft.cluster_id", false, false), known);
+	pgraft_row_add_bigint(row, last.generation, known);
+	pgraft_row_add_int(row, (int32) last.node_id, known);
+	pgraft_row_add_text(row, GetConfigOption("pgraft.site", false, false), known);
+	pgraft_row_add_text(row, pgraft_lossy_text(last.members, sizeof(last.members)), known);
+}
+
 Datum
 pgraft_pooler_poll(PG_FUNCTION_ARGS)
 {
@@ -125,6 +153,7 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 	pgraft_row_add_text(&row, pgraft_pooler_state_name(state), true);
 	pgraft_row_add_bigint(&row, timeline, true);
 	pgraft_row_add(&row, LSNGetDatum(position), true);
+	add_membership(&row);
 	pgraft_row_emit(fcinfo, &row);
 	return (Datum) 0;
 }

@@ -13,6 +13,9 @@ import java.util.Properties;
  * The settings that {@code pgraft pooler setup} has written.
  *
  * @param name name of this pooler, for operators
+ * @param setup identifies the run of that command
+ * @param servers the addresses that the user has specified
+ * @param site the site for reads; empty if the user has specified none
  * @param database database with the extension
  * @param user role on the servers
  * @param serverCa file with the authority of the servers' certificates; empty if they are not verified
@@ -22,7 +25,9 @@ import java.util.Properties;
  */
 record AgentSettings(
         String name,
+        String setup,
         List<Address> servers,
+        String site,
         String database,
         String user,
         String password,
@@ -38,9 +43,11 @@ record AgentSettings(
         }
         return new AgentSettings(
                 value(values, "name"),
+                values.getProperty("setup", ""),
                 Arrays.stream(value(values, "servers").split(" +"))
                         .map(Address::parse)
                         .toList(),
+                values.getProperty("site", "").strip(),
                 value(values, "database"),
                 value(values, "user"),
                 value(values, "password"),

@@ -40,11 +40,10 @@ final class PgBouncer {
     private final Path socket;
     private final Path file;
     private final Log log;
-    private final boolean forWrites;
 
     private List<Address> servers = List.of();
 
-    /** Whether the servers have changed since PgBouncer has last read the file. */
+    /** Whether the primary has changed since PgBouncer has last read the file. */
     private boolean replaced;
 
     /** Null while there is no connection. The following fields belong to the connection. */
@@ -73,7 +72,6 @@ final class PgBouncer {
      */
     PgBouncer(boolean forWrites, int port, Path directory) throws IOException {
         final String name = forWrites ? "writes" : "reads";
-        this.forWrites = forWrites;
         this.socket = directory.resolve(".s.PGSQL." + port);
         this.file = directory.resolve(name + ".servers");
         this.log = new Log(name);
@@ -95,11 +93,13 @@ final class PgBouncer {
      * again.
      *
      * @param urgent whether a server that is in use has failed, so that logins in progress may never end
+     * @param otherPrimary whether a new route replaces the primary, so that open transactions cannot commit
      */
-    void follow(List<Address> route, boolean urgent) {
+    void follow(List<Address> route, boolean urgent, boolean otherPrimary) {
         try {
             if (!route.isEmpty() && !route.equals(servers)) {
                 write(route);
+                replaced |= otherPrimary;
             }
             // PgBouncer starts when the file exists.
             if (!route.equals(applied) && !servers.isEmpty()) {
@@ -117,7 +117,6 @@ final class PgBouncer {
         Files.writeString(next, "* = host=" + hosts + " port=" + route.get(0).port() + "\n");
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         servers = route;
-        replaced = true;
     }
 
     private void apply(List<Address> route, boolean urgent) throws IOException {
@@ -132,7 +131,7 @@ final class PgBouncer {
             console.reload();
             console.suspend(List.of().equals(applied));
             // They cannot commit any more. On a frozen server, they would keep their places in the pool.
-            if (forWrites && replaced) {
+            if (replaced) {
                 console.endObsoleteTransactions();
             }
             replaced = false;

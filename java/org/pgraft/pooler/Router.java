@@ -1,39 +1,82 @@
 package org.pgraft.pooler;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiConsumer;
 import org.pgraft.pooler.PgBouncer.Status;
 import org.pgraft.pooler.ServerView.State;
 
 /**
  * Applies {@link Routes} to both PgBouncers whenever a server has answered or failed, which happens at least once per
- * second.
+ * second. Keeps one {@link ServerSession} running for each contact.
  *
  * <p>Thread-safe. The lock is held while PgBouncer answers, but never while a server does.
  */
 final class Router {
+    private final KnownCluster cluster;
+    private final ClusterFile file;
     private final Routes routes;
     private final PgBouncer writes;
     private final PgBouncer reads;
+    private final BiConsumer<Address, Router> startSession;
+    private final Set<Address> sessions = new HashSet<>();
 
     /** The arguments of {@code pgraft_pooler_poll()}. Null means unknown. */
     record Report(boolean drained, String version, Boolean paused, Integer waitingClients) {}
 
-    Router(Routes routes, PgBouncer writes, PgBouncer reads) {
+    Router(
+            KnownCluster cluster,
+            ClusterFile file,
+            Routes routes,
+            PgBouncer writes,
+            PgBouncer reads,
+            BiConsumer<Address, Router> startSession) {
+        this.cluster = cluster;
+        this.file = file;
         this.routes = routes;
         this.writes = writes;
         this.reads = reads;
+        this.startSession = startSession;
+    }
+
+    /** Starts the sessions that are missing. */
+    synchronized void startSessions() {
+        for (Address server : routes.contacts()) {
+            if (sessions.add(server)) {
+                startSession.accept(server, this);
+            }
+        }
+    }
+
+    /** Whether the session for an address is still needed. If it is not, the session must end. */
+    synchronized boolean keepsSession(Address server) {
+        if (!routes.contacts().contains(server)) {
+            sessions.remove(server);
+        }
+        return sessions.contains(server);
+    }
+
+    /** Why a server with this answer is not used; empty if it can be. */
+    synchronized Optional<String> objection(Optional<Membership> membership) {
+        return membership.isPresent()
+                ? cluster.objection(membership.get())
+                : Optional.of("it has not yet confirmed its membership and its data with a leader");
     }
 
     /** Acts on the answer or the failure of a server, and returns what to report to it. */
-    synchronized Report see(Address server, ServerView view) {
-        routes.see(server, view, System.nanoTime());
+    synchronized Report see(Address server, ServerView view, Optional<Membership> membership) {
+        routes.see(server, view, membership, System.nanoTime());
+        // First, so that an agent which restarts cannot return to an earlier generation.
+        file.write(cluster.saved());
+        startSessions();
         final Optional<List<Address>> primary = routes.forWrites(writes.servers());
-        primary.ifPresent(
-                route -> writes.follow(route, uses(writes, State.UNREACHABLE) || uses(writes, State.UNAVAILABLE)));
+        primary.ifPresent(route -> writes.follow(
+                route, uses(writes, State.UNREACHABLE) || uses(writes, State.UNAVAILABLE), replacesPrimary(route)));
         // A standby is also unavailable during its promotion.
         routes.forReads(reads.servers(), primary)
-                .ifPresent(route -> reads.follow(route, uses(reads, State.UNREACHABLE)));
+                .ifPresent(route -> reads.follow(route, uses(reads, State.UNREACHABLE), false));
         if (view.state() == State.PRIMARY || view.state() == State.STANDBY) {
             writes.endRefusedWaits(server);
             reads.endRefusedWaits(server);
@@ -51,6 +94,12 @@ final class Router {
                 writing.map(status -> status.waitingClients()
                                 + reading.map(Status::waitingClients).orElse(0))
                         .orElse(null));
+    }
+
+    /** False if the route leads to the same server at another address. */
+    private boolean replacesPrimary(List<Address> route) {
+        return route.stream()
+                .noneMatch(next -> writes.servers().stream().anyMatch(last -> cluster.isSameServer(last, next)));
     }
 
     private boolean uses(PgBouncer pooler, State state) {

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.pooler.ServerView.State;
 
@@ -24,7 +25,13 @@ final class Routes {
     /** The WAL position of the primary at a time. */
     private record Position(long nanos, long timeline, long lsn) {}
 
-    private final Map<Address, ServerView> views = new LinkedHashMap<>();
+    private static final ServerView UNUSABLE = ServerView.withoutAnswer(State.UNREACHABLE);
+
+    private final KnownCluster cluster;
+
+    /** Has an entry for each contact, in the order of {@link KnownCluster#addresses}. */
+    private Map<Address, ServerView> views = new LinkedHashMap<>();
+
     private final Deque<Position> positions = new ArrayDeque<>();
 
     /** The state in the last answer of each server, also if its connection has failed since. */
@@ -41,17 +48,81 @@ final class Routes {
     private long closedNanos;
 
     /** @param standbysMax number of standbys that can share the reads */
-    Routes(List<Address> servers, long maxLagNanos, int standbysMax) {
-        servers.forEach(server -> views.put(server, ServerView.withoutAnswer(State.NOT_ASKED)));
+    Routes(KnownCluster cluster, long maxLagNanos, int standbysMax) {
+        this.cluster = cluster;
+        for (Address server : cluster.addresses()) {
+            views.put(server, cluster.isDistrusted(server) ? UNUSABLE : ServerView.withoutAnswer(State.NOT_ASKED));
+        }
         this.maxLagNanos = maxLagNanos;
         this.standbysMax = standbysMax;
     }
 
-    void see(Address server, ServerView view, long now) {
-        views.put(server, view);
-        if (view.timeline() != 0) {
-            answered.put(server, view.state());
+    /** The addresses that the agent must ask. A server that answers has only one. */
+    Set<Address> contacts() {
+        return views.keySet();
+    }
+
+    /** @param membership empty if the server has not answered, or does not know it yet */
+    void see(Address server, ServerView answer, Optional<Membership> membership, long now) {
+        if (!views.containsKey(server)) {
+            return;
         }
+        if (membership.isPresent() && cluster.see(server, membership.get())) {
+            forgetGeneration();
+        }
+        if (answer.hasAnswered()) {
+            answered.put(server, answer.state());
+        }
+        final boolean ignored = cluster.isDistrusted(server) || (answer.hasAnswered() && membership.isEmpty());
+        views.put(server, ignored ? UNUSABLE : answer);
+        if (!ignored && membership.isPresent()) {
+            learn(server, membership.get());
+        }
+        if (views.values().iterator().next().state() != State.NOT_ASKED) {
+            cluster.chooseSite();
+        }
+        seePosition(server, views.get(server), now);
+        chooseContacts();
+    }
+
+    /** The timelines and positions of different generations cannot be compared. */
+    private void forgetGeneration() {
+        views.replaceAll((server, view) -> UNUSABLE);
+        positions.clear();
+        lastPrimary = null;
+        closed = null;
+    }
+
+    /** A standby can have an outdated list. Without a primary, that list may be the only way to find the next one. */
+    private void learn(Address server, Membership membership) {
+        if (primary().isEmpty()) {
+            cluster.addMembers(membership);
+        } else if (primary().get().equals(server)) {
+            cluster.replaceMembers(membership);
+        }
+    }
+
+    private void chooseContacts() {
+        final Map<Address, ServerView> before = views;
+        views = new LinkedHashMap<>();
+        for (Address server : cluster.addresses()) {
+            if (workingAlias(server).isEmpty()) {
+                views.put(server, before.getOrDefault(server, UNUSABLE));
+            }
+        }
+        answered.keySet().retainAll(views.keySet());
+    }
+
+    /** The answer of the same server at one of the contacts. */
+    private Optional<ServerView> workingAlias(Address server) {
+        return views.keySet().stream()
+                .filter(other -> cluster.isSameServer(server, other))
+                .map(views::get)
+                .filter(ServerView::hasAnswered)
+                .findFirst();
+    }
+
+    private void seePosition(Address server, ServerView view, long now) {
         if (primary().equals(Optional.of(server))) {
             // After a restore, standbys with the old data seem to be ahead.
             positions.removeIf(position -> position.lsn() > view.lsn());
@@ -88,16 +159,20 @@ final class Routes {
     }
 
     State state(Address server) {
-        return views.containsKey(server) ? views.get(server).state() : State.UNREACHABLE;
+        return (views.containsKey(server)
+                        ? views.get(server)
+                        : workingAlias(server).orElse(UNUSABLE))
+                .state();
     }
 
     /** @param current the servers that receive writes now, or did before the pause */
     Optional<List<Address>> forWrites(List<Address> current) {
-        if (primary().isPresent()) {
-            return primary().map(List::of);
-        }
+        // Even if a primary has answered, because it can be the same server at another address.
         if (current.stream().anyMatch(server -> state(server) == State.NOT_ASKED)) {
             return Optional.empty();
+        }
+        if (primary().isPresent()) {
+            return primary().map(List::of);
         }
         // A problem of the agent must not stop applications.
         return Optional.of(current.stream()
@@ -118,8 +193,11 @@ final class Routes {
                         .allMatch(List.of(State.NOT_ASKED, State.PRIMARY, State.STANDBY)::contains)) {
             return Optional.empty();
         }
-        final List<Address> standbys =
+        final List<Address> recent =
                 views.keySet().stream().filter(this::isRecentStandby).toList();
+        final List<Address> near = recent.stream().filter(cluster::isAtOwnSite).toList();
+        final boolean primaryIsNear = writes.orElse(List.of()).stream().anyMatch(cluster::isAtOwnSite);
+        final List<Address> standbys = near.isEmpty() && !primaryIsNear ? recent : near;
         // PgBouncer accepts several hosts, but only one port.
         return standbys.isEmpty()
                 ? writes
@@ -132,6 +210,7 @@ final class Routes {
     /** Whether a standby has replayed what the primary had at some time within the maximum lag. */
     private boolean isRecentStandby(Address server) {
         return state(server) == State.STANDBY
+                && cluster.isMember(server)
                 && positions.stream()
                         .anyMatch(position ->
                                 position.timeline() <= views.get(server).timeline()

@@ -8,6 +8,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
+import java.util.Optional;
 import java.util.Properties;
 import org.pgraft.pooler.ServerView.State;
 
@@ -33,6 +34,7 @@ final class ServerSession {
     private final AgentSettings settings;
     private final Router router;
     private final Log log;
+    private boolean needed = true;
 
     ServerSession(Address server, AgentSettings settings, Router router) {
         this.server = server;
@@ -41,13 +43,16 @@ final class ServerSession {
         this.log = new Log(server.toString());
     }
 
-    /** Never returns normally. */
+    /** Returns when the router no longer needs this address. */
     void run() throws InterruptedException {
-        while (true) {
+        while (isNeeded()) {
             try (Connection connection = connect()) {
                 poll(connection);
             } catch (SQLException e) {
-                router.see(server, ServerView.withoutAnswer(isDenial(e) ? State.DENIED : State.UNREACHABLE));
+                router.see(
+                        server,
+                        ServerView.withoutAnswer(isDenial(e) ? State.DENIED : State.UNREACHABLE),
+                        Optional.empty());
                 log.change(e.getMessage());
             }
             for (long waited = 0;
@@ -56,6 +61,12 @@ final class ServerSession {
                 Thread.sleep(URGENT_RETRY_MILLIS);
             }
         }
+    }
+
+    /** Once the answer is no, the router can start another session for the same address. */
+    private boolean isNeeded() {
+        needed = needed && router.keepsSession(server);
+        return needed;
     }
 
     /**
@@ -91,11 +102,12 @@ final class ServerSession {
 
     private void poll(Connection connection) throws SQLException, InterruptedException {
         try (PreparedStatement poll = connection.prepareStatement(
-                "SELECT state, timeline, lsn - '0/0'::pg_lsn FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
+                "SELECT state, timeline, lsn - '0/0'::pg_lsn, cluster_id, generation, node_id, site, members"
+                        + " FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
             Router.Report report = new Router.Report(false, null, null, null);
             String known = null;
             boolean fencedSinceLogin = true;
-            while (true) {
+            while (isNeeded()) {
                 poll.setString(1, settings.name());
                 poll.setString(2, known);
                 poll.setBoolean(3, report.drained());
@@ -103,20 +115,38 @@ final class ServerSession {
                 poll.setObject(5, report.paused(), Types.BOOLEAN);
                 poll.setObject(6, report.waitingClients(), Types.INTEGER);
                 final ServerView view;
+                final Optional<Membership> membership;
                 try (ResultSet answer = poll.executeQuery()) {
                     answer.next();
                     known = answer.getString(1);
                     view = new ServerView(State.of(known), answer.getLong(2), answer.getLong(3));
+                    membership = membership(answer);
                 }
                 // Such a server was not compared with the primary, so its timeline says nothing about the cluster.
                 fencedSinceLogin &= view.state() == State.UNAVAILABLE;
-                report = router.see(server, fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view);
-                log.change(known);
+                report = router.see(
+                        server, fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view, membership);
+                log.change(known
+                        + router.objection(membership)
+                                .map(reason -> ", but ignored, because " + reason)
+                                .orElse(""));
                 if (view.state() == State.CLOSING && !report.drained()) {
                     Thread.sleep(DRAIN_MILLIS);
                     known = null;
                 }
             }
         }
+    }
+
+    private static Optional<Membership> membership(ResultSet answer) throws SQLException {
+        final String cluster = answer.getString("cluster_id");
+        return cluster == null
+                ? Optional.empty()
+                : Optional.of(new Membership(
+                        cluster,
+                        answer.getLong("generation"),
+                        answer.getInt("node_id"),
+                        answer.getString("site"),
+                        Membership.parse(answer.getString("members"))));
     }
 }

@@ -17,7 +17,7 @@ record ServerView(State state, long timeline, long lsn) {
         UNAVAILABLE,
         /** The agent has just started. */
         NOT_ASKED,
-        /** The connection has failed. */
+        /** The connection has failed, or the server is ignored. */
         UNREACHABLE,
         /** The server runs, but does not let the agent ask, for example because somebody has dropped the extension. */
         DENIED;
@@ -33,5 +33,9 @@ record ServerView(State state, long timeline, long lsn) {
 
     static ServerView withoutAnswer(State state) {
         return new ServerView(state, 0, 0);
+    }
+
+    boolean hasAnswered() {
+        return timeline != 0;
     }
 }

@@ -47,7 +47,14 @@ public record LeaderView(
      * @param diverged whether it needs other files before it can follow the primary
      * @param faulty whether it has a {@link ServerReport.Fault}, so that its promotion could fail
      */
-    public record Server(long end, boolean promotable, boolean diverged, boolean faulty, int priority, Lacks lacks) {}
+    public record Server(
+            long end,
+            boolean promotable,
+            boolean diverged,
+            boolean faulty,
+            int priority,
+            Lacks lacks,
+            String address) {}
 
     /**
      * What a server does.

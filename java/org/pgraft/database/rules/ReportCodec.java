@@ -204,6 +204,7 @@ final class ReportCodec {
                 .setDiverged(server.diverged())
                 .setFaulty(server.faulty())
                 .setPriority(server.priority())
+                .setAddress(server.address())
                 .setLacks(write(server.lacks()));
     }
 
@@ -214,7 +215,8 @@ final class ReportCodec {
                 in.getDiverged(),
                 in.getFaulty(),
                 in.getPriority(),
-                read(in.getLacks()));
+                read(in.getLacks()),
+                in.getAddress());
     }
 
     private static LastingStateProto.Builder write(LastingState lasting) {

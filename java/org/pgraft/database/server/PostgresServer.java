@@ -1,6 +1,7 @@
 package org.pgraft.database.server;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -105,6 +106,14 @@ public interface PostgresServer {
      * @param end end of its WAL, 0 if unknown
      */
     record Peer(int node, String slot, long end) {}
+
+    /**
+     * What poolers learn from this server.
+     *
+     * @param generation the generation of the cluster to which its data belongs
+     * @param addresses host and port of each member that is not a witness, by node id; empty while it does not respond
+     */
+    record Membership(long generation, int node, Map<Integer, String> addresses) {}
 
     /**
      * The test whether clients can use the server. It repeats the same steps.
@@ -244,6 +253,9 @@ public interface PostgresServer {
      * @param ownSlot name of this server's slot on the other members
      */
     void peers(String ownSlot, List<Peer> peers);
+
+    /** Sets what poolers learn from this server. They do not use it before the first call. */
+    default void announce(Membership membership) {}
 
     /**
      * Sets what the WAL archive has. A standby keeps the rest, and archives it if it is promoted.

@@ -40,6 +40,9 @@ public interface ClusterAccess {
     /** The generation of the cluster that this node has left last; 0 if it has left none, or the first one. */
     long previousGeneration();
 
+    /** The generation of the cluster to which this node belongs. */
+    long generation();
+
     /** The names of the nodes. */
     NodeNames names();
 

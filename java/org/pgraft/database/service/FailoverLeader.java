@@ -227,7 +227,8 @@ final class FailoverLeader {
                         state.hasDiverged(server),
                         server.serving().fault() != Fault.NONE,
                         server.member().priority(),
-                        server.serving().lacks())));
+                        server.serving().lacks(),
+                        server.member().address())));
         final ServerReport primary = fresh.get(state.primary());
         final boolean served = primary != null && primary.serving().admitted() && lease.isHeld(state, now);
         return new LeaderView(

@@ -2,6 +2,7 @@ package org.pgraft.database.service;
 
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -394,6 +395,10 @@ public final class FailoverService {
         // While this node leaves the group or stops, the members are unknown. Their slots must remain.
         if (!group.members().isEmpty()) {
             server.peers(ownSlot, peers(seen));
+            // Poolers compare the timelines of a generation, so the WAL of this server must belong to it.
+            if (!state.orders().recovery().isPending(self.node())) {
+                server.announce(new PostgresServer.Membership(group.generation(), self.node(), addresses(seen)));
+            }
         }
         server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
         final boolean planned =
@@ -451,6 +456,17 @@ public final class FailoverService {
             }
         }
         return peers;
+    }
+
+    private Map<Integer, String> addresses(LeaderView seen) {
+        final Map<Integer, String> addresses = new HashMap<>();
+        for (int node : group.members()) {
+            if (!primary.isWitness(node)) {
+                final LeaderView.Server known = seen.servers().get(node);
+                addresses.put(node, known == null ? "" : known.address());
+            }
+        }
+        return addresses;
     }
 
     /** Sends the report. For the primary, the answer renews its lease from the time of sending. */

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.stream.Collectors;
+import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.os.HostPort;
 
 /** The configuration of the agent and of both PgBouncers. */
@@ -34,7 +35,9 @@ record PoolerFiles(Path directory) {
         texts.put("agent.conf", """
             # Written by pgraft pooler setup.
             name = %s
+            setup = %s
             servers = %s
+            site = %s
             database = %s
             user = %s
             password = %s
@@ -44,9 +47,11 @@ record PoolerFiles(Path directory) {
             max_lag = %s
             """.formatted(
                         options.name,
+                        Generation.random(6),
                         options.servers().stream()
                                 .map(server -> HostPort.format(server.host(), server.port()))
                                 .collect(Collectors.joining(" ")),
+                        options.site,
                         options.database,
                         options.role(),
                         password,

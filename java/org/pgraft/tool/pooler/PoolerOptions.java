@@ -19,7 +19,9 @@ final class PoolerOptions {
     @Parameters(
             arity = "1..*",
             paramLabel = "HOST[:PORT]",
-            description = "The addresses of all servers. An IPv6 address with a port is in brackets.")
+            description =
+                    "The address of any server. The pooler learns the others. Specify more if it must reach them at"
+                            + " other addresses than the members do. An IPv6 address with a port is in brackets.")
     private List<String> addresses;
 
     @Option(names = "--port", paramLabel = "PORT", description = "Port for the primary. Default: 6432.")
@@ -36,6 +38,12 @@ final class PoolerOptions {
             paramLabel = "SECONDS",
             description = "Standbys that are further behind receive no reads. At least 3. Default: 5.")
     int maxLag = 5;
+
+    @Option(
+            names = "--site",
+            paramLabel = "NAME",
+            description = "Read from the servers of this site if possible. Default: the site of the first address.")
+    String site = "";
 
     @Option(
             names = "--listen",
@@ -84,6 +92,9 @@ final class PoolerOptions {
         }
         if (!listen.matches("\\*|" + HOST)) {
             throw ToolException.usage("invalid address: \"" + listen + "\"", "Specify one address, or *.");
+        }
+        if (!site.matches("[a-z0-9_-]{0,63}")) {
+            throw ToolException.usage("invalid site: \"" + site + "\"", "Specify a site that pgraft status shows.");
         }
         if (name == null) {
             name = Ports.hostName();

@@ -3,6 +3,7 @@ package org.pgraft.tool.pooler;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -12,6 +13,7 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 
 /** The role with which the agent and PgBouncer log in on the servers. */
@@ -26,6 +28,9 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
         try {
             return Session.open(primary);
         } catch (ToolException e) {
+            if (e.getMessage().contains("hot standby mode")) {
+                return logInUpstream(primary).orElseThrow(() -> withRemedy(e));
+            }
             if (!e.getMessage().contains("no password supplied")
                     || !Terminal.exists()
                     || primary.parameters().containsKey("password")) {
@@ -33,6 +38,20 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
             }
             return logIn(
                     primary.with("password", Terminal.secret("Password of the role " + options.user, "PGPASSWORD")));
+        }
+    }
+
+    /** Logs in on the server from which one of the given standbys streams. Empty if that does not stream. */
+    private Optional<Session> logInUpstream(Endpoint given) {
+        try (Session standby = Session.open(given.with("target_session_attrs", "standby"))) {
+            return standby
+                    .rows("SELECT sender_host, sender_port FROM pg_stat_wal_receiver WHERE sender_port > 0")
+                    .stream()
+                    .findFirst()
+                    .map(sender -> Session.open(given.at(sender.text("sender_host"), (int) sender.number("sender_port"))
+                            .with("target_session_attrs", "primary")));
+        } catch (ToolException e) {
+            throw withRemedy(e);
         }
     }
 
@@ -144,6 +163,37 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
                 notes.add("Could not check " + server.host() + ": "
                         + e.getMessage().replaceFirst("(?s)\n.*", ""));
             }
+        }
+        return notes;
+    }
+
+    /** The members that have data, as far as they respond. */
+    List<Row> members(Session primary) {
+        return primary.rows("SELECT host, port, site FROM pgraft_failover_status() WHERE port > 0 AND priority >= 0");
+    }
+
+    /**
+     * Checks the addresses that the agent will learn, unless the user has given one for each member. A failure is not
+     * an error, because the members can have another network.
+     *
+     * @return a note for each problem
+     */
+    List<String> checkMembers(List<Row> members, String password) {
+        final List<String> notes = new ArrayList<>();
+        for (Row member : members) {
+            final HostPort server = new HostPort(member.text("host"), (int) member.number("port"));
+            if (options.servers().size() < members.size() && !options.servers().contains(server)) {
+                try {
+                    Session.open(endpoint(List.of(server), options.role()).with("password", password))
+                            .close();
+                } catch (ToolException e) {
+                    notes.add("Could not check " + server.host() + ", which a failover can need: "
+                            + e.getMessage().replaceFirst("(?s)\n.*", ""));
+                }
+            }
+        }
+        if (!options.site.isEmpty() && members.stream().noneMatch(member -> options.site.equals(member.text("site")))) {
+            notes.add("No server responds at site " + options.site + ". Until one does, reads use other sites.");
         }
         return notes;
     }

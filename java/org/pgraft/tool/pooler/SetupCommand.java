@@ -20,6 +20,7 @@ import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.RootLogin;
 import org.pgraft.tool.root.PoolerSteps;
 import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,7 +34,8 @@ import picocli.CommandLine.Mixin;
                     + " superuser with a password, and pg_hba.conf must admit this machine on all servers. It"
                     + " asks for the password, or reads PGPASSWORD, and does not store it.",
             "Repeat the command to change the options; this restarts the service. It keeps local.ini, the file"
-                    + " for your own settings of PgBouncer, and replaces the other files."
+                    + " for your own settings of PgBouncer, and replaces the other files. The pooler forgets"
+                    + " what it has learned about the cluster."
         })
 public final class SetupCommand implements Action {
 
@@ -70,14 +72,17 @@ public final class SetupCommand implements Action {
                 "create or update the role " + options.role(), "write the configuration to " + directory.path()));
         service.ifPresent(found -> changes.addAll(found.changes()));
         final PoolerRole role = new PoolerRole(options, login);
+        final List<Row> members;
         try (Session primary = role.logIn()) {
             role.checkPrimary(primary);
             if (!confirmation.approve(out, changes, "Set up the pooler?")) {
                 return;
             }
             role.create(primary, password, options.name.equals(earlier.getProperty("name")));
+            members = role.members(primary);
         }
         final List<String> notes = new ArrayList<>(role.checkServers(password));
+        notes.addAll(role.checkMembers(members, password));
         RootHelper.call(PoolerSteps.WRITE);
 
         if (!programs.preparesStatements()) {

@@ -106,6 +106,7 @@ record LocalFailover(
                 names,
                 transferLeadership,
                 membership,
+                parts.run().identity().identity().generation().current(),
                 parts.run().identity().identity().generation().previous());
         final Rules rules = new Rules();
         final TaskRunner tasks = new TaskRunner(config::settings, catalogs, group::replicationRole);
@@ -173,6 +174,7 @@ record LocalFailover(
             NodeNames names,
             IntConsumer transfer,
             Membership membership,
+            long generation,
             long previousGeneration)
             implements ClusterAccess {
         private static final long VOTE_NANOS = TimeUnit.SECONDS.toNanos(10);

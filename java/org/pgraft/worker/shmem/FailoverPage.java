@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -27,6 +28,7 @@ import org.pgraft.worker.shmem.Headers.PgraftFailover;
 import org.pgraft.worker.shmem.Headers.PgraftFailoverAction;
 import org.pgraft.worker.shmem.Headers.PgraftGuard;
 import org.pgraft.worker.shmem.Headers.PgraftMaintenance;
+import org.pgraft.worker.shmem.Headers.PgraftMembership;
 import org.pgraft.worker.shmem.Headers.PgraftPeerServer;
 import org.pgraft.worker.shmem.Headers.PgraftProbeStep;
 import org.pgraft.worker.shmem.Headers.PgraftServerProblem;
@@ -79,6 +81,7 @@ public final class FailoverPage implements PostgresServer {
     private String upstream = "";
     private String problems = "";
     private List<Peer> peers = List.of();
+    private Membership membership;
     private volatile Runnable progressed = () -> {};
     private volatile BooleanSupplier active = () -> true;
     private long progress;
@@ -429,6 +432,25 @@ public final class FailoverPage implements PostgresServer {
             write(PgraftFailover.PEERS_COUNT, changed.size());
         });
         peers = List.copyOf(changed);
+    }
+
+    @Override
+    public void announce(Membership changed) {
+        if (changed.equals(membership)) {
+            return;
+        }
+        final String members = new TreeMap<>(changed.addresses())
+                .entrySet().stream()
+                        .map(member -> member.getKey() + "=" + member.getValue())
+                        .collect(Collectors.joining(" "));
+        final int at = PgraftFailover.MEMBERSHIP;
+        final long sequence = read(at + PgraftMembership.SEQUENCE) | 1;
+        write(at + PgraftMembership.SEQUENCE, sequence);
+        write(at + PgraftMembership.GENERATION, changed.generation());
+        write(at + PgraftMembership.NODE_ID, changed.node());
+        memory.writeText(page + at + PgraftMembership.MEMBERS, PgraftMembership.MEMBERS_LENGTH, members);
+        write(at + PgraftMembership.SEQUENCE, sequence + 1);
+        membership = changed;
     }
 
     @Override

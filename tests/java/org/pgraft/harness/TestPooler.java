@@ -24,6 +24,9 @@ public final class TestPooler implements AutoCloseable {
     private final String name;
     private boolean preparesStatements;
 
+    /** Empty for the addresses of all servers. */
+    private List<String> addresses = List.of();
+
     private TestPooler(FailoverCluster cluster, String name) {
         this.cluster = cluster;
         this.name = name;
@@ -74,7 +77,18 @@ public final class TestPooler implements AutoCloseable {
         return second;
     }
 
-    /** Runs {@code pgraft pooler setup} with the addresses of all servers. */
+    /** Lets the next setup name only this server. */
+    public TestPooler knowing(TestNode server) {
+        return knowing(server.host().clientAddress());
+    }
+
+    /** As above, with its host and port. */
+    public TestPooler knowing(String address) {
+        addresses = List.of(address);
+        return this;
+    }
+
+    /** Runs {@code pgraft pooler setup}, by default with the addresses of all servers. */
     public Output setUp(String... options) {
         List<String> command = new ArrayList<>(List.of(
                 host.binaries() + "/pgraft",
@@ -92,7 +106,12 @@ public final class TestPooler implements AutoCloseable {
                 "--read-port",
                 Integer.toString(host.raftPort())));
         command.addAll(List.of(options));
-        cluster.nodes().forEach(node -> command.add(node.host().clientAddress()));
+        command.addAll(
+                addresses.isEmpty()
+                        ? cluster.nodes().stream()
+                                .map(node -> node.host().clientAddress())
+                                .toList()
+                        : addresses);
         return host.run(command.toArray(String[]::new));
     }
 
@@ -104,6 +123,17 @@ public final class TestPooler implements AutoCloseable {
 
     /** Starts a pooler that is set up, and waits until it works. */
     public void run() throws InterruptedException {
+        launch();
+        await(
+                "the agent has started",
+                () -> host.run("grep", "-q", "new transactions use", directory + ".log")
+                                .status()
+                        == 0);
+        awaitConnected();
+    }
+
+    /** Starts a pooler that is set up, with an empty log, and does not wait. */
+    public void launch() {
         host.run(
                         "sh",
                         "-c",
@@ -112,12 +142,6 @@ public final class TestPooler implements AutoCloseable {
                         host.binaries() + "/pgraft",
                         directory)
                 .orFail("run");
-        await(
-                "the agent has started",
-                () -> host.run("grep", "-q", "new transactions use", directory + ".log")
-                                .status()
-                        == 0);
-        awaitConnected();
     }
 
     /** Waits until all servers know this pooler, and reads use standbys. */

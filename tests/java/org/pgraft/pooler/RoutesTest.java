@@ -8,39 +8,21 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.pooler.ServerView.State;
 
-final class RoutesTest {
-    private static final Address A = new Address("a", 5432);
-    private static final Address B = new Address("b", 5432);
-    private static final Address C = new Address("c", 5432);
-    private static final long MAX_LAG = 5;
-    private static final Optional<List<Address>> UNCHANGED = Optional.empty();
-
-    private final Routes routes = new Routes(List.of(A, B, C), MAX_LAG, 2);
-
-    private static Optional<List<Address>> to(Address... servers) {
-        return Optional.of(List.of(servers));
-    }
-
-    private void seeHealthyCluster() {
-        routes.see(A, new ServerView(State.PRIMARY, 2, 100), 0);
-        routes.see(B, new ServerView(State.STANDBY, 2, 100), 0);
-        routes.see(C, new ServerView(State.STANDBY, 2, 100), 0);
-    }
-
+final class RoutesTest extends RoutesFixture {
     private Optional<List<Address>> reads() {
         return routes.forReads(List.of(B, C), routes.forWrites(List.of(A)));
     }
 
     @Test
     void when_the_agent_has_not_asked_the_current_servers_then_it_changes_nothing() {
-        routes.see(B, new ServerView(State.STANDBY, 2, 100), 0);
+        see(B, new ServerView(State.STANDBY, 2, 100), 0);
         assertEquals(UNCHANGED, routes.forWrites(List.of(A)));
         assertEquals(UNCHANGED, reads());
     }
 
     @Test
     void when_the_current_servers_close_during_the_start_of_the_agent_then_it_does_not_wait_for_the_others() {
-        routes.see(A, new ServerView(State.CLOSING, 2, 100), 0);
+        see(A, new ServerView(State.CLOSING, 2, 100), 0);
         assertEquals(to(), routes.forWrites(List.of(A)));
         assertEquals(to(), routes.forReads(List.of(A), to()));
     }
@@ -49,7 +31,7 @@ final class RoutesTest {
     void when_the_primary_closes_then_writes_wait_and_reads_continue() {
         seeHealthyCluster();
         assertEquals(to(A), routes.forWrites(List.of()));
-        routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
+        see(A, new ServerView(State.CLOSING, 2, 100), 1);
         assertEquals(to(), routes.forWrites(List.of(A)));
         assertEquals(to(B, C), reads());
     }
@@ -57,43 +39,43 @@ final class RoutesTest {
     @Test
     void when_a_server_has_a_later_timeline_then_the_last_answer_of_the_primary_is_outdated() {
         seeHealthyCluster();
-        routes.see(B, new ServerView(State.UNAVAILABLE, 3, 100), 1);
+        see(B, new ServerView(State.UNAVAILABLE, 3, 100), 1);
         assertEquals(to(), routes.forWrites(List.of(A)));
-        routes.see(B, new ServerView(State.PRIMARY, 3, 110), 1);
+        see(B, new ServerView(State.PRIMARY, 3, 110), 1);
         assertEquals(to(B), routes.forWrites(List.of(A)));
     }
 
     @Test
     void when_the_primary_denies_only_the_agent_then_applications_continue() {
         seeHealthyCluster();
-        routes.see(A, ServerView.withoutAnswer(State.DENIED), 1);
+        see(A, ServerView.withoutAnswer(State.DENIED), 1);
         assertEquals(to(A), routes.forWrites(List.of(A)));
     }
 
     @Test
     void when_a_former_primary_denies_the_agent_then_writes_wait() {
         seeHealthyCluster();
-        routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
-        routes.see(A, ServerView.withoutAnswer(State.DENIED), 2);
+        see(A, new ServerView(State.CLOSING, 2, 100), 1);
+        see(A, ServerView.withoutAnswer(State.DENIED), 2);
         assertEquals(to(), routes.forWrites(List.of(A)));
     }
 
     @Test
     void when_standbys_lack_what_is_older_than_the_maximum_lag_then_they_receive_no_reads() {
         seeHealthyCluster();
-        routes.see(A, new ServerView(State.PRIMARY, 2, 200), 1);
-        routes.see(C, new ServerView(State.STANDBY, 2, 200), MAX_LAG);
+        see(A, new ServerView(State.PRIMARY, 2, 200), 1);
+        see(C, new ServerView(State.STANDBY, 2, 200), MAX_LAG);
         assertEquals(to(B, C), reads());
-        routes.see(A, new ServerView(State.PRIMARY, 2, 300), MAX_LAG + 1);
+        see(A, new ServerView(State.PRIMARY, 2, 300), MAX_LAG + 1);
         assertEquals(to(C), reads());
-        routes.see(A, new ServerView(State.PRIMARY, 2, 400), MAX_LAG + 2);
+        see(A, new ServerView(State.PRIMARY, 2, 400), MAX_LAG + 2);
         assertEquals(to(A), reads());
     }
 
     @Test
     void when_there_was_no_primary_for_the_maximum_lag_then_reads_wait() {
         seeHealthyCluster();
-        routes.see(A, ServerView.withoutAnswer(State.UNREACHABLE), MAX_LAG + 1);
+        see(A, ServerView.withoutAnswer(State.UNREACHABLE), MAX_LAG + 1);
         assertEquals(to(), reads());
     }
 
@@ -104,38 +86,38 @@ final class RoutesTest {
 
     private void closePrimary() {
         seeHealthyCluster();
-        routes.see(A, new ServerView(State.CLOSING, 2, 100), 1);
-        routes.see(A, ServerView.withoutAnswer(State.UNREACHABLE), 2);
+        see(A, new ServerView(State.CLOSING, 2, 100), 1);
+        see(A, ServerView.withoutAnswer(State.UNREACHABLE), 2);
     }
 
     @Test
     void when_the_primary_has_closed_then_reads_continue_for_two_minutes() {
         final long twoMinutes = TimeUnit.MINUTES.toNanos(2);
         closePrimary();
-        routes.see(C, new ServerView(State.STANDBY, 2, 99), twoMinutes);
+        see(C, new ServerView(State.STANDBY, 2, 99), twoMinutes);
         assertEquals(to(B), reads());
 
-        routes.see(B, new ServerView(State.STANDBY, 2, 100), twoMinutes + 1);
+        see(B, new ServerView(State.STANDBY, 2, 100), twoMinutes + 1);
         assertEquals(to(), reads());
     }
 
     @Test
     void when_a_later_timeline_follows_the_closed_primary_then_standbys_with_the_old_data_receive_no_reads() {
         closePrimary();
-        routes.see(B, new ServerView(State.UNAVAILABLE, 1, 200), 10 * MAX_LAG);
+        see(B, new ServerView(State.UNAVAILABLE, 1, 200), 10 * MAX_LAG);
         assertEquals(to(C), reads());
 
-        routes.see(B, new ServerView(State.UNAVAILABLE, 4, 200), 10 * MAX_LAG);
+        see(B, new ServerView(State.UNAVAILABLE, 4, 200), 10 * MAX_LAG);
         assertEquals(to(), reads());
     }
 
     @Test
     void when_the_primary_was_restored_then_standbys_with_the_old_data_get_no_reads() {
         seeHealthyCluster();
-        routes.see(A, new ServerView(State.PRIMARY, 4, 50), 1);
+        see(A, new ServerView(State.PRIMARY, 4, 50), 1);
         assertEquals(to(A), reads());
 
-        routes.see(B, new ServerView(State.STANDBY, 4, 50), 2);
+        see(B, new ServerView(State.STANDBY, 4, 50), 2);
         assertEquals(to(B), reads());
     }
 }

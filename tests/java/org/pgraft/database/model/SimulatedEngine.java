@@ -219,6 +219,11 @@ final class SimulatedEngine implements ClusterAccess, SimulatedMember.Listener {
     }
 
     @Override
+    public long generation() {
+        return 0;
+    }
+
+    @Override
     public String replicationRole() {
         return "";
     }

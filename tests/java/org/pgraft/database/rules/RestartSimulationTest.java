@@ -181,7 +181,8 @@ final class RestartSimulationTest {
             servers.forEach((node, server) -> {
                 states.put(node, new LeaderView.LastingState(server.state, 0, ServerState.UNKNOWN));
                 if (server.state != ServerState.UNREACHABLE) {
-                    responding.put(node, new LeaderView.Server(server.replayed, true, false, false, 100, Lacks.NONE));
+                    responding.put(
+                            node, new LeaderView.Server(server.replayed, true, false, false, 100, Lacks.NONE, ""));
                 }
             });
             return new LeaderView(

@@ -172,7 +172,7 @@ abstract class FailoverLeaderFixture {
                         0,
                         Obstacle.NONE,
                         false,
-                        Map.of(1, new LeaderView.Server(500, true, false, false, 100, Lacks.NONE)),
+                        Map.of(1, new LeaderView.Server(500, true, false, false, 100, Lacks.NONE, "")),
                         Map.of(),
                         FlushedWal.NONE));
     }

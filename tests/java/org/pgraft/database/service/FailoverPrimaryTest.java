@@ -79,7 +79,7 @@ final class FailoverPrimaryTest {
                 0,
                 Obstacle.NONE,
                 false,
-                Map.of(2, new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE)),
+                Map.of(2, new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE, "")),
                 Map.of(),
                 FlushedWal.NONE);
         final FailoverSettings settings = new FailoverSettings(
@@ -122,8 +122,8 @@ final class FailoverPrimaryTest {
                 .serving(new Serving(200, 0, 0, true, Map.of(2, current, 3, current)))
                 .build();
         final Map<Integer, LeaderView.Server> servers = Map.of(
-                2, new LeaderView.Server(end - second, true, false, faulty.contains(2), 100, Lacks.NONE),
-                3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100, Lacks.NONE));
+                2, new LeaderView.Server(end - second, true, false, faulty.contains(2), 100, Lacks.NONE, ""),
+                3, new LeaderView.Server(end - third, true, false, faulty.contains(3), 100, Lacks.NONE, ""));
         final FailoverSettings settings = new FailoverSettings(
                 true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
         final FailoverPrimary primary =
@@ -167,9 +167,9 @@ final class FailoverPrimaryTest {
                     .build();
             final Map<Integer, LeaderView.Server> servers = Map.of(
                     2,
-                    new LeaderView.Server(1000, true, diverged, false, 100, Lacks.NONE),
+                    new LeaderView.Server(1000, true, diverged, false, 100, Lacks.NONE, ""),
                     3,
-                    new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE));
+                    new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE, ""));
             final FailoverSettings settings = new FailoverSettings(
                     true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
             final FailoverPrimary primary =
@@ -221,7 +221,7 @@ final class FailoverPrimaryTest {
                     0,
                     Obstacle.NONE,
                     false,
-                    Map.of(3, new LeaderView.Server(0, true, false, false, -1, Lacks.NONE)),
+                    Map.of(3, new LeaderView.Server(0, true, false, false, -1, Lacks.NONE, "")),
                     Map.of(),
                     FlushedWal.NONE);
             assertEquals(
@@ -285,9 +285,9 @@ final class FailoverPrimaryTest {
                 .end(2, 1000)
                 .serving(new Serving(200, 0, 0, true, Map.of()))
                 .build();
-        final LeaderView.Server other = new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE);
+        final LeaderView.Server other = new LeaderView.Server(1000, true, false, false, priority, Lacks.NONE, "");
         final Map<Integer, LeaderView.Server> servers =
-                Map.of(1, new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE), 2, other, 3, other);
+                Map.of(1, new LeaderView.Server(1000, true, false, false, 100, Lacks.NONE, ""), 2, other, 3, other);
         final LeaderView seen =
                 new LeaderView(1, 5, true, 0, 0, Obstacle.NONE, false, servers, Map.of(), FlushedWal.NONE);
         final FailoverSettings settings = new FailoverSettings(

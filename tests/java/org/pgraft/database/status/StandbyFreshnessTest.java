@@ -65,7 +65,7 @@ final class StandbyFreshnessTest {
                 0,
                 Obstacle.NONE,
                 false,
-                Map.of(1, new LeaderView.Server(PRIMARY_END, true, false, false, 100, Lacks.NONE)),
+                Map.of(1, new LeaderView.Server(PRIMARY_END, true, false, false, 100, Lacks.NONE, "")),
                 Map.of(),
                 FlushedWal.NONE);
     }

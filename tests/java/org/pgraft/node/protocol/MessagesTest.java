@@ -290,7 +290,7 @@ final class MessagesTest {
                 number(),
                 new Obstacle(text(), text()),
                 flag(),
-                Map.of(id(), new LeaderView.Server(number(), flag(), flag(), flag(), id(), lacks())),
+                Map.of(id(), new LeaderView.Server(number(), flag(), flag(), flag(), id(), lacks(), text())),
                 Map.of(
                         id(),
                         new LeaderView.LastingState(any(ServerState.values()), number(), any(ServerState.values()))),

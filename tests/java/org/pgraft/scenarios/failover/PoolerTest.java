@@ -54,7 +54,9 @@ final class PoolerTest extends ClusterTest {
     @BeforeEach
     void startPooler(FailoverCluster shared) throws Exception {
         cluster = shared;
-        pooler = TestPooler.started(cluster, "--max-lag", "3");
+        // The pooler must find the primary and the other standby.
+        pooler = TestPooler.prepared(cluster).knowing(cluster.standbys().get(0));
+        pooler.start("--max-lag", "3");
         old = cluster.primary();
         try (Session session = pooler.connect()) {
             session.run("CREATE TABLE item (name text)");

@@ -1,0 +1,67 @@
+package org.pgraft.pooler;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Collectors;
+import org.pgraft.shared.os.DurableFile;
+
+/**
+ * Stores {@link KnownCluster} durably. The file is valid for one run of {@code pgraft pooler setup}. So that command
+ * need not delete it, which an agent that still runs could undo.
+ *
+ * <p>Not thread-safe.
+ */
+final class ClusterFile {
+    private static final String SETUP = "setup";
+
+    private final Path file;
+    private final String setup;
+    private final Log log = new Log("cluster");
+    private Map<String, String> written = Map.of();
+
+    /** @param setup see {@link AgentSettings} */
+    ClusterFile(Path file, String setup) {
+        this.file = file;
+        this.setup = setup;
+    }
+
+    /** Returns no values if the file is missing, or is from an earlier setup. */
+    Map<String, String> read() throws IOException {
+        final Properties values = new Properties();
+        if (Files.exists(file)) {
+            try (InputStream in = Files.newInputStream(file)) {
+                values.load(in);
+            }
+        }
+        return setup.equals(values.remove(SETUP))
+                ? values.stringPropertyNames().stream().collect(Collectors.toMap(name -> name, values::getProperty))
+                : Map.of();
+    }
+
+    /** Writes the values if they have changed. A full disk must not stop the agent, so the next call tries again. */
+    void write(Map<String, String> values) {
+        if (values.equals(written)) {
+            return;
+        }
+        final Properties all = new Properties();
+        all.putAll(values);
+        all.setProperty(SETUP, setup);
+        try {
+            final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+            all.store(bytes, "Written by the agent. To reset it, repeat pgraft pooler setup.");
+            DurableFile.replace(file, bytes.toByteArray(), DurableFile::sync);
+            written = values;
+            if (!values.get("site").isEmpty()) {
+                log.change(
+                        "the members are " + values.get("members") + ", and reads prefer site " + values.get("site"));
+            }
+        } catch (IOException e) {
+            log.change("could not write " + file + ": " + e.getMessage());
+        }
+    }
+}
