@@ -112,6 +112,7 @@ public final class Postgres {
      *
      * @param user if not null, the session also ends with the login of this user
      */
+    @SuppressWarnings("CollectionUndefinedEquality") // a CompletableFuture equals only itself
     public Work openForTask(Duration limit, String user) {
         try {
             Connection connection = connector.session(null);
