@@ -10,7 +10,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.FailoverOverview.Election;
@@ -34,7 +33,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
 
     private static final int ELECTIONS_MAX = 10;
 
-    /** A member has these fields also if nothing is known about its server. */
+    /** The columns of {@code pgraft.failover_status}, except for the name. */
     private static final List<String> SERVER_FIELDS = List.of(
             "role",
             "state",
@@ -47,7 +46,9 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
             "detail",
             "hint",
             "restart",
-            "warm_percent");
+            "warm_percent",
+            "site",
+            "lag_seconds");
 
     String json() {
         final EngineStatus status = engine.status();
@@ -118,7 +119,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                 .toList();
     }
 
-    /** The health of a member, and the columns of {@code pgraft.failover_status}, also those that servers add. */
+    /** The health of a member, and the columns of {@code pgraft.failover_status}. */
     private static Map<String, Object> member(MemberStatus member, List<Map<String, String>> servers) {
         final Map<String, String> server = servers.stream()
                 .filter(each -> Integer.toString(member.nodeId()).equals(each.get("node_id")))
@@ -127,24 +128,10 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
-        Stream.concat(SERVER_FIELDS.stream(), servers.stream().flatMap(each -> each.keySet().stream()))
-                .filter(column -> !List.of(
-                                "name",
-                                "node_id",
-                                "address",
-                                "host",
-                                "port",
-                                "last_restart",
-                                "pause",
-                                "cutover",
-                                "start_id",
-                                "reload_id",
-                                "release",
-                                "connections",
-                                "lacks",
-                                "replay_held")
-                        .contains(column))
-                .forEach(column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
+        SERVER_FIELDS.forEach(
+                column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
+        // The name of a site can consist of digits.
+        fields.put("site", server.get("site"));
         fields.computeIfPresent(
                 "since",
                 (column, since) -> time(Instant.parse(server.get(column)).toEpochMilli()));
