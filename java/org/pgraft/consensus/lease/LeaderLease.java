@@ -64,7 +64,7 @@ public final class LeaderLease {
         ACQUIRING,
         /** Acquired. The lease is valid as long as renewals succeed. */
         RENEWING,
-        /** Released. This node does not renew the lease again in this term. */
+        /** Released for a transfer of the leadership. */
         RELEASED
     }
 
@@ -86,8 +86,8 @@ public final class LeaderLease {
     private long term;
 
     /**
-     * In this term, the lease is not acquired again, because the log could then contain the release after the
-     * acquisition.
+     * In this term, only {@link #resume} acquires the lease again, because the log could otherwise contain the release
+     * after the acquisition.
      */
     private long releasedTerm;
 
@@ -266,6 +266,20 @@ public final class LeaderLease {
             end(LeasePublisher.RELEASED, "");
         }
         return quorum.release(released);
+    }
+
+    /**
+     * Acquires the lease again after a transfer that has not led to an election. A late candidate either lacks the new
+     * acquisition and cannot win after its commit (Raft paper, section 5.4.1), or has it and waits for the lease.
+     *
+     * @param released the term of the release, which must be committed
+     */
+    public synchronized void resume(long released) {
+        if (stage == Stage.RELEASED && term == released) {
+            releasedTerm = 0;
+            stage = Stage.WAITING;
+            acquireAt(clock.nanos());
+        }
     }
 
     /** Whether another member has acquired the lease, as far as this node has applied the log. */

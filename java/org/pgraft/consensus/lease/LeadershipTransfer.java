@@ -70,11 +70,11 @@ public final class LeadershipTransfer {
         }
         final int next = successor.get().nodeId();
         final long term = raft.currentTerm();
-        return lease.release()
-                .thenCompose(released -> raft.transferLeadership(next, Math.min(timeoutNanos, maxTransferNanos)))
+        final CompletableFuture<Boolean> release = lease.release();
+        return release.thenCompose(released -> raft.transferLeadership(next, Math.min(timeoutNanos, maxTransferNanos)))
                 .handle((nothing, failure) -> failure == null
                         ? CompletableFuture.completedFuture(ChangeResult.done())
-                        : afterFailure(next, term, failure))
+                        : afterFailure(next, term, !release.isCompletedExceptionally() && release.join(), failure))
                 .thenCompose(answer -> answer);
     }
 
@@ -94,18 +94,24 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Called after a failed transfer. If there was no election, this node steps down, because it has released its
-     * lease. The request then ends with an error, because another attempt could leave the cluster without a leader
-     * again. After an election, the sender may repeat the request. If this node has won the election, it stays the
-     * leader.
+     * Called after a failed transfer. If there was no election, this node acquires its lease again, which is faster
+     * than an election. The request then ends with an error, because another attempt would interrupt the clients again.
+     * After an election, the sender may repeat the request. If this node has won the election, it stays the leader.
+     *
+     * @param released whether the release is committed. Otherwise it can still arrive, so this node steps down
      */
-    private CompletableFuture<PeerMessage.Answer> afterFailure(int next, long term, Throwable failure) {
+    private CompletableFuture<PeerMessage.Answer> afterFailure(
+            int next, long term, boolean released, Throwable failure) {
         LOG.warn(
                 "could not transfer leadership to {}: {}",
                 new NodeLabels(this::nameOf).of(next),
                 EngineThreads.cause(failure).toString());
         if (raft.currentTerm() != term) {
             return CompletableFuture.completedFuture(ChangeResult.incomplete());
+        }
+        if (released) {
+            lease.resume(term);
+            return CompletableFuture.completedFuture(ChangeResult.failed(Errors.changeOutcomeUnknown()));
         }
         return raft.stepDown(STEP_DOWN_NANOS).handle((gone, failed) -> {
             if (failed != null) {

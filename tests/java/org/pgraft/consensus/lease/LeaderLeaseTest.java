@@ -226,6 +226,20 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
     }
 
     @Test
+    void when_a_transfer_leads_to_no_election_then_the_lease_is_acquired_again_in_that_term() {
+        acquireLease();
+        lease.release();
+        lease.resume(6);
+        pass(INTERVAL);
+        assertEquals(0, lease.heldTerm(now));
+
+        lease.resume(7);
+        pass(INTERVAL);
+        assertEquals(List.of("acquire 7", "release 7", "acquire 7"), quorum.log);
+        assertEquals(7, lease.heldTerm(now));
+    }
+
+    @Test
     void when_there_is_one_voter_then_it_acquires_the_lease_alone() {
         quorum.configurations = List.of(Set.of(1));
         quorum.setLeaderTerm(3);

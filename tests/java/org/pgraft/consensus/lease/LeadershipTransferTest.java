@@ -88,7 +88,7 @@ final class LeadershipTransferTest {
     }
 
     @Test
-    void when_a_transfer_fails_then_the_leader_steps_down_because_it_has_released_its_lease() {
+    void when_a_transfer_fails_without_a_committed_release_then_the_leader_steps_down() {
         assertEquals(1, stepDowns(new FailingTransfer(5, 5)));
     }
 

@@ -160,7 +160,7 @@ public final class LeaseSimulation {
                         () -> candidate.deliver(candidate, candidate::requestVotes));
             }
         } else if (member.leads() && happens(0.002)) {
-            member.transferTo(anyMember());
+            member.transferTo(anyMember(), random().nextLong(200));
         } else if (member.leads() && happens(0.2)) {
             member.replicate();
         } else if (!member.leads() && happens(0.005)) {

@@ -214,9 +214,15 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
         return leads;
     }
 
-    /** Releases the lease, and lets another member start an election. */
-    public void transferTo(SimulatedMember successor) {
-        lease.release().thenRun(() -> successor.deliver(this, successor::requestVotes));
+    /** Releases the lease, and lets another member start an election. This member can give up while that runs. */
+    public void transferTo(SimulatedMember successor, long patienceMillis) {
+        final long released = term;
+        lease.release().thenAccept(committed -> {
+            successor.deliver(this, successor::requestVotes);
+            if (committed) {
+                later(patienceMillis * MS, () -> lease.resume(released));
+            }
+        });
     }
 
     /** Runs what is due. */

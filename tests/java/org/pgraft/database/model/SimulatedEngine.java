@@ -155,7 +155,7 @@ final class SimulatedEngine implements ClusterAccess, SimulatedMember.Listener {
     @Override
     public void transferLeadership(int node) {
         final int successor = node != 0 ? node : 1 + member.id() % members().size();
-        member.later(0, () -> member.transferTo(cluster.machine(successor).member));
+        member.later(0, () -> member.transferTo(cluster.machine(successor).member, 3000));
     }
 
     @Override
