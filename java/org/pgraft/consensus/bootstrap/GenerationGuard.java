@@ -48,23 +48,27 @@ public final class GenerationGuard {
     private final IdentityFiles identity;
     private final IntFunction<Optional<MemberRecord>> table;
     private final PeerClients clients;
+    private final Runnable fence;
     private final Runnable left;
 
     /**
      * @param table the member table, as far as it can be read
-     * @param left fences the server, and restarts the engine
+     * @param fence ends the leader lease, without the disk
+     * @param left restarts the engine
      */
     public GenerationGuard(
             UUID cluster,
             IdentityFiles identity,
             IntFunction<Optional<MemberRecord>> table,
             PeerClients clients,
+            Runnable fence,
             Runnable left) {
         this.cluster = cluster;
         this.generation = identity.identity().generation().current();
         this.identity = identity;
         this.table = table;
         this.clients = clients;
+        this.fence = fence;
         this.left = left;
     }
 
@@ -113,6 +117,8 @@ public final class GenerationGuard {
     }
 
     private void enter(long next) {
+        // The disk can hang.
+        fence.run();
         try {
             if (identity.enter(next)) {
                 if (identity.identity().member()) {

@@ -65,6 +65,10 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver {
 
     @Override
     public CompletionStage<Answer> join(int asNode, String clusterId, Optional<UUID> removed) {
+        if (!identity.identity().member() && identity.identity().generation().current() != 0) {
+            // The engine has just restarted for the generation of the leader, and has not found its cluster yet.
+            return CompletableFuture.completedFuture(Answer.of(Verdict.UNKNOWN));
+        }
         return CompletableFuture.completedFuture(
                 Answer.refused("the server " + joinVerifier.waitReason().orElse("is still starting")));
     }

@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.lease.ChangeResult;
 import org.pgraft.consensus.peer.ConnectionFailure;
@@ -63,8 +64,14 @@ public final class JoinRequest {
      */
     CompletableFuture<Reply> send(Member newNode, Optional<UUID> removed, long timeoutNanos) {
         final int id = newNode.node();
-        return clients.callWhenReachable(
-                        HostPort.parse(newNode.address()), request(id, removed), Math.min(timeoutNanos, STARTUP_NANOS))
+        final long deadline = System.nanoTime() + Math.min(timeoutNanos, STARTUP_NANOS);
+        final Supplier<CompletableFuture<byte[]>> call = () -> clients.callWhenReachable(
+                HostPort.parse(newNode.address()), request(id, removed), deadline - System.nanoTime());
+        return call.get()
+                // The node closes the connection when it restarts its engine for the generation of this cluster.
+                .exceptionallyCompose(failure -> ConnectionFailure.of(failure).kind() == ConnectionFailure.Kind.CLOSED
+                        ? call.get()
+                        : CompletableFuture.failedFuture(failure))
                 .handle((bytes, failure) -> failure == null
                         ? reply(newNode, bytes)
                         : new Reply(

@@ -15,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.backup.Backups;
+import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
@@ -109,6 +110,9 @@ public final class RecoveryService {
     private final PeerClients clients;
     private final BootClock clock;
 
+    /** When a recovery has last asked what this node has. Only the thread for backups uses it. */
+    private long askedNanos;
+
     public RecoveryService(
             UUID cluster,
             DataDirectory files,
@@ -143,8 +147,10 @@ public final class RecoveryService {
     }
 
     private ByteBuffer coordinate(String accepted, long deadlineNanos) throws PgraftException {
+        final long patienceNanos = deadlineNanos - clock.nanos();
         final CompletableFuture<Copy> read = new CompletableFuture<>();
         final Survivor own = Survivor.decode(result(backups.work(() -> {
+                    askedNanos = clock.nanos();
                     read.complete(copy());
                     return Responses.ok(survivor(read.join()).encode());
                 })
@@ -162,7 +168,9 @@ public final class RecoveryService {
                         "That is \"" + copy.nameOf(founder) + "\".",
                         "Repeat the command.");
             }
-            final ByteBuffer order = Messages.encode(RecoverProto.newBuilder().setLatestEpoch(survivors.latestEpoch()));
+            final ByteBuffer order = Messages.encode(RecoverProto.newBuilder()
+                    .setLatestEpoch(survivors.latestEpoch())
+                    .setPatienceNanos(patienceNanos));
             result(
                     founder == self
                             ? found(order).join()
@@ -181,11 +189,11 @@ public final class RecoveryService {
                         clients.callWhenReachable(
                                 address(copy, other), KnownPeers.request(cluster, self), CONTACT_NANOS)));
         final Map<Integer, CompletableFuture<byte[]>> calls = new HashMap<>();
-        contacts.forEach((other, contact) -> {
-            if (contact.handle((bytes, failure) -> failure == null).join()) {
+        for (int other : contacts.keySet()) {
+            if (responds(contacts.get(other), copy.nameOf(other))) {
                 calls.put(other, call(copy, other, Kind.SURVIVOR, ByteBuffer.allocate(0), deadlineNanos));
             }
-        });
+        }
         final Map<Integer, Survivor> found = new HashMap<>();
         for (Map.Entry<Integer, CompletableFuture<byte[]>> call : calls.entrySet()) {
             final String name = copy.nameOf(call.getKey());
@@ -199,6 +207,20 @@ public final class RecoveryService {
             }
         }
         return found;
+    }
+
+    /** A member with other credentials can be the primary, and would never learn of the recovery. */
+    private static boolean responds(CompletableFuture<byte[]> contact, String name) throws PgraftException {
+        final Optional<ConnectionFailure> failure = contact.handle(
+                        (bytes, thrown) -> Optional.ofNullable(thrown).map(ConnectionFailure::of))
+                .join();
+        if (failure.isPresent() && failure.get().kind() == ConnectionFailure.Kind.REJECTED) {
+            throw refused(
+                    "server \"" + name + "\" runs, but has other credentials, so a recovery could not fence it",
+                    "The connection has failed: " + failure.get().reason() + ".",
+                    failure.get().hint() + " To continue without that server, stop it for good.");
+        }
+        return failure.isEmpty();
     }
 
     private InetSocketAddress address(Copy copy, int other) {
@@ -259,6 +281,7 @@ public final class RecoveryService {
         if (node.hasLeader()) {
             throw Survivors.notNeeded();
         }
+        askedNanos = clock.nanos();
         return Responses.ok(survivor(copy()).encode());
     }
 
@@ -285,6 +308,7 @@ public final class RecoveryService {
         return new Survivor(
                 self,
                 node.hasLeader(),
+                copy.members().keySet(),
                 node.configurations(),
                 copy.log(),
                 copy.revision(),
@@ -295,11 +319,15 @@ public final class RecoveryService {
 
     private CompletableFuture<ByteBuffer> found(ByteBuffer order) {
         return backups.work(() -> {
-            final long latest = Messages.decode(order, RecoverProto.parser(), "order to recover")
-                    .getLatestEpoch();
+            final RecoverProto in = Messages.decode(order, RecoverProto.parser(), "order to recover");
             final Copy copy = copy();
             final Survivor own = survivor(copy);
-            new Survivors(Set.of(self), Map.of(self, own), copy.state().orders().sites(), copy::nameOf).founder();
+            new Survivors(
+                            own.members(),
+                            Map.of(self, own),
+                            copy.state().orders().sites(),
+                            copy::nameOf)
+                    .founder();
             final long previous = identity.identity().generation().current();
             final FailoverState first = new NewGeneration(new Rules())
                     .begin(
@@ -307,7 +335,7 @@ public final class RecoveryService {
                             copy.current() ? previous : UNKNOWN_GENERATION,
                             self,
                             copy.members().keySet(),
-                            latest);
+                            in.getLatestEpoch());
             DetachedStore.check(backups.staging());
             DetachedStore.prepareNewGeneration(backups.staging(), new VersionedRecord(first.version(), first.encode()));
             final long generation = ClusterGeneration.after(previous, self, System.currentTimeMillis());
@@ -315,14 +343,30 @@ public final class RecoveryService {
             DurableFile.createDirectory(recovered);
             DurableFile.rename(
                     DetachedStore.file(backups.staging()), DetachedStore.file(recovered), DirectorySync.FSYNC);
-            if (!identity.enter(generation)) {
+            try {
+                enter(generation, in.getPatienceNanos());
+            } catch (PgraftException e) {
                 DurableFile.delete(recovered);
-                throw refused("another recovery is in progress", "", REPEAT);
+                throw e;
             }
             LOG.warn("recovering the cluster with this server as its primary, by order of an operator");
             node.restart();
             return Responses.success();
         });
+    }
+
+    /** This node can have been frozen, or have waited for its disk. The lost members can have returned meanwhile. */
+    private void enter(long generation, long patienceNanos) throws PgraftException, IOException {
+        if (node.hasLeader()) {
+            throw Survivors.notNeeded();
+        }
+        if (clock.nanos() - askedNanos > patienceNanos) {
+            LOG.warn("not recovering the cluster, because the order has timed out");
+            throw refused("the recovery has timed out", "", REPEAT);
+        }
+        if (!identity.enter(generation)) {
+            throw refused("another recovery is in progress", "", REPEAT);
+        }
     }
 
     private static PgraftException refused(String message, String detail, String hint) {

@@ -16,6 +16,7 @@ import org.pgraft.store.LogPosition;
  * What a member has left for a recovery. Immutable.
  *
  * @param hasLeader whether it knows a leader
+ * @param members the ids of all members that it knows
  * @param configurations its voters: two sets during a change of the members, otherwise one
  * @param log the end of its Raft log
  * @param revision the revision of its keys at this end
@@ -26,6 +27,7 @@ import org.pgraft.store.LogPosition;
 public record Survivor(
         int node,
         boolean hasLeader,
+        Set<Integer> members,
         List<Set<Integer>> configurations,
         LogPosition log,
         long revision,
@@ -58,6 +60,7 @@ public record Survivor(
         final SurvivorProto.Builder out = SurvivorProto.newBuilder()
                 .setNode(node)
                 .setHasLeader(hasLeader)
+                .addAllMembers(members)
                 .setLogTerm(log.term())
                 .setLogIndex(log.index())
                 .setRevision(revision)
@@ -76,6 +79,7 @@ public record Survivor(
         return new Survivor(
                 in.getNode(),
                 in.getHasLeader(),
+                Set.copyOf(in.getMembersList()),
                 in.getConfigurationsList().stream()
                         .map(voters -> Set.copyOf(voters.getNodesList()))
                         .toList(),

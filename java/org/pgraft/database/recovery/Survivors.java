@@ -34,6 +34,7 @@ public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Site
         if (found.values().stream().anyMatch(Survivor::hasLeader) || hasMajority()) {
             throw notNeeded();
         }
+        requireAllAsked();
         return found.values().stream()
                 .filter(survivor -> survivor.obstacle().isEmpty())
                 .max(Comparator.comparing(Survivor::wal).thenComparing(LOG).thenComparing(each -> -each.node()))
@@ -56,10 +57,26 @@ public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Site
                 "Run pgraft status. Replace a lost machine with pgraft join --replace.");
     }
 
-    /** The longest log has the latest voters. */
+    /** The longest log has the latest members and voters. */
+    private Survivor latest() {
+        return found.values().stream().max(LOG).orElseThrow();
+    }
+
+    /** Members that have joined while this node was down can have more WAL, or a majority. */
+    private void requireAllAsked() throws PgraftException {
+        if (!members.containsAll(latest().members())) {
+            final String name = names.apply(latest().node());
+            throw new PgraftException(
+                    SqlState.WRONG_STATE,
+                    "this server does not know all members",
+                    "Server \"" + name + "\" knows members that have joined later.",
+                    "Run the command on " + name + " or on one of these members. If only a witness knows them, and"
+                            + " they are lost, stop the witness, and repeat the command.");
+        }
+    }
+
     private boolean hasMajority() {
-        final List<Set<Integer>> configurations =
-                found.values().stream().max(LOG).orElseThrow().configurations();
+        final List<Set<Integer>> configurations = latest().configurations();
         return !configurations.isEmpty()
                 && configurations.stream()
                         .allMatch(voters ->

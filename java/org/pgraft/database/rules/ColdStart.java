@@ -15,13 +15,14 @@ public final class ColdStart {
     public static List<Integer> awaited(Rules rules, FailoverState state, Cluster cluster) {
         final Orders orders = state.orders();
         final Sites sites = orders.sites();
-        final boolean cold = cluster.reports().values().stream()
-                .filter(server -> sites.of(server.node()).equals(state.activeSite()))
-                .allMatch(server -> server.member().site().cold());
-        // These restarts were ordered moments ago, by a primary that served clients.
+        // These restarts were ordered moments ago by a primary that served clients, unless the power has failed since.
         final boolean planned =
                 state.awaitsNewData() || orders.restart().turn().method() == RollingRestart.Method.IN_PLACE;
-        if (!cold || planned || sites.waived() || state.isRecovering()) {
+        final boolean cold = cluster.reports().values().stream()
+                .filter(server -> sites.of(server.node()).equals(state.activeSite()))
+                .map(server -> server.member().site())
+                .allMatch(voter -> voter.cold() && (voter.rebooted() || !planned));
+        if (!cold || sites.waived() || state.isRecovering()) {
             return List.of();
         }
         return sites.all().stream()

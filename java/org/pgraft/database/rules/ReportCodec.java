@@ -107,6 +107,7 @@ final class ReportCodec {
                 .setMayLead(site.mayLead())
                 .setRoundTripMillis(site.roundTripMillis())
                 .setCold(site.cold())
+                .setRebooted(site.rebooted())
                 .setConfigured(site.configured())
                 .putAllConnections(site.connections());
     }
@@ -117,6 +118,7 @@ final class ReportCodec {
                 in.getReadOnly(),
                 in.getMayLead(),
                 in.getCold(),
+                in.getRebooted(),
                 in.getConfigured(),
                 in.getRoundTripMillis(),
                 in.getConnectionsMap());

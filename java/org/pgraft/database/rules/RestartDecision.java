@@ -153,8 +153,16 @@ public record RestartDecision(
         return own.role() == Role.PRIMARY || state.primary() == self ? Step.NONE : standby();
     }
 
-    /** The voters do not wait for a server of another site that is disconnected or far behind. */
+    /**
+     * The voters do not wait for a server that has not rejoined since a recovery, or for one of another site that is
+     * disconnected, far behind, or without usable data.
+     */
     private boolean isLeftBehind(int node) {
+        final boolean unusable = Set.of(ServerState.FAILED, ServerState.COPYING).contains(stateOf(node, seen))
+                && order().turn().node() != node;
+        if (state.orders().recovery().isPending(node) || (state.isPassive(node) && unusable)) {
+            return true;
+        }
         final LeaderView.Server server = seen.servers().get(node);
         final long primaryEnd = own.end().position();
         return state.isPassive(node)

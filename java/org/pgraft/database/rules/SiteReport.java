@@ -10,6 +10,7 @@ import org.pgraft.node.settings.FailoverSettings;
  * @param readOnly whether it has joined as read-only
  * @param mayLead whether its server can become the primary when the member has a vote
  * @param cold whether its engine has not known a serving primary since its start
+ * @param rebooted whether its machine had restarted before that start
  * @param configured whether its server needs no restart for the configuration that it has received at its start
  * @param roundTripMillis the shortest of its last round trips to the leader
  * @param connections by node id, whether it can connect to another member; absent if that was not tested yet
@@ -19,12 +20,13 @@ public record SiteReport(
         boolean readOnly,
         boolean mayLead,
         boolean cold,
+        boolean rebooted,
         boolean configured,
         int roundTripMillis,
         Map<Integer, Boolean> connections) {
     /** A member of a running cluster without sites. */
     public static final SiteReport DEFAULT =
-            new SiteReport(FailoverSettings.DEFAULT_SITE, false, true, false, true, 0, Map.of());
+            new SiteReport(FailoverSettings.DEFAULT_SITE, false, true, false, false, true, 0, Map.of());
 
     public SiteReport {
         connections = Map.copyOf(connections);

@@ -172,7 +172,8 @@ public final class FailoverService {
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
-                node -> !server.isStopping() && (isBehind(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
+                node -> !server.isStopping()
+                        && (isBehind(node) || isAtSilentSite(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
                 group::transferLeadership,
                 clock);
         control = new ServerControl(
@@ -192,7 +193,7 @@ public final class FailoverService {
         cutovers.onChange(rounds::request);
         connections.onChange(rounds::request);
         placement = new LeaderPlacement(self.node(), group::slowDisks, group::transferLeadership);
-        sites = new SiteKeeper(settings, options.rules(), group, this::propose, rounds::request);
+        sites = new SiteKeeper(settings, options.rules(), group, local.boot(), this::propose, rounds::request);
         generation = new NewGeneration(options.rules());
         decision = new PrimaryDecision(options.rules(), settings.afterShutdown());
         leader = new FailoverLeader(
@@ -439,6 +440,15 @@ public final class FailoverService {
         final LeaderView.Server source = servers.get(state.primary());
         final LeaderView.Server standby = servers.get(node);
         return source != null && standby != null && ReplayLag.isFar(standby.end(), source.end());
+    }
+
+    /** During a switch, the voters of the old site are no majority while their primary restarts. */
+    private boolean isAtSilentSite(int node) {
+        final String target = state.orders().sites().target();
+        return !target.isEmpty()
+                && target.equals(state.orders().sites().of(node))
+                && group.leader() != node
+                && !view.servers().containsKey(node);
     }
 
     private boolean isLedElsewhere() {

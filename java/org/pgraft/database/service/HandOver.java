@@ -48,7 +48,8 @@ final class HandOver {
      * @param afterShutdown whether another server takes over after a shutdown
      * @param othersSuffice whether the members that respond remain a majority without this node, or all of them respond
      * @param ledElsewhere whether another node is the Raft leader and can act as such
-     * @param isBehind whether the server of a node has too much WAL left to replay, or blocks left to load
+     * @param isBehind whether the server of a node has too much WAL left to replay or blocks left to load, or is at
+     *     another site that does not respond
      * @param transferLeadership transfers the Raft leadership to a node
      */
     HandOver(
@@ -74,6 +75,11 @@ final class HandOver {
         }
         if (ledElsewhere.getAsBoolean()) {
             return Action.HAND_OVER;
+        }
+        if (isBehind.test(wanted)) {
+            // It has failed during the transfer.
+            begun = false;
+            return Action.NONE;
         }
         final long now = clock.nanos();
         if (now - transferNanos > TRANSFER_NANOS * transfers) {

@@ -16,6 +16,7 @@ import org.pgraft.database.server.PostgresServer;
  * @param connections tests the connections to the other members
  * @param archive finds the timelines in the WAL archive
  * @param restores finds out whether the files of the server went back in time
+ * @param boot tells whether the machine has restarted
  * @param isDiskBusy whether a fault can be due to a disk that is only busy
  */
 public record LocalServer(
@@ -27,4 +28,5 @@ public record LocalServer(
         ArchivedTimelines archive,
         RestoreWatch restores,
         Prewarmer prewarmer,
+        LastBoot boot,
         Predicate<Fault> isDiskBusy) {}

@@ -37,6 +37,7 @@ final class SiteKeeper {
     private final FailoverSettings settings;
     private final Rules rules;
     private final ClusterAccess group;
+    private final LastBoot boot;
     private final Consumer<FailoverState> propose;
     private final Runnable requestRound;
 
@@ -57,19 +58,22 @@ final class SiteKeeper {
             FailoverSettings settings,
             Rules rules,
             ClusterAccess group,
+            LastBoot boot,
             Consumer<FailoverState> propose,
             Runnable requestRound) {
         this.settings = settings;
         this.rules = rules;
         this.group = group;
+        this.boot = boot;
         this.propose = propose;
         this.requestRound = requestRound;
     }
 
     /** Called when the leader has answered a report. */
     void answered(LeaderView answer, long waitedNanos) {
-        if (answer.served()) {
+        if (cold && answer.served()) {
             cold = false;
+            boot.renew().run();
         }
         synchronized (roundTripNanos) {
             roundTripNanos[(int) (answers++ % ROUND_TRIPS)] = waitedNanos;
@@ -90,6 +94,7 @@ final class SiteKeeper {
                 settings.siteReadOnly(),
                 rules.mayLead(self.priority()),
                 cold,
+                boot.differs(),
                 configured,
                 (int) TimeUnit.NANOSECONDS.toMillis(shortest),
                 connections));

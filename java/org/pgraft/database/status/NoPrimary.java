@@ -133,7 +133,7 @@ public final class NoPrimary {
                 .orElseGet(this::last);
         return new Obstacle(
                 "all voters have restarted, and " + site + " may have taken over; " + waitingFor(missing),
-                "Restore the connection to " + site + ". If you are sure that nobody has run pgraft recover there, run"
+                "Restore the connection to " + site + ". If you are sure that pgraft recover was not run there, run"
                         + " pgraft failover " + best + ".");
     }
 

@@ -55,8 +55,8 @@ public record Members(List<Member> all) {
                 "SELECT worker_state || coalesce(': ' || nullif(message, ''), '') FROM pgraft_node_status()");
         final ToolException error = state.startsWith("WAITING")
                 ? ToolException.notAccepted(
-                        "the server is not a member of a cluster",
-                        "Connect to another server, or add this one to a cluster.")
+                        "the server is not a member of a cluster, or waits for the other members",
+                        "Connect to another server, or run pgraft doctor.")
                 : ToolException.notAccepted(
                         "the pgraft worker of this server is not ready",
                         "Wait a few seconds. If this does not help, run pgraft doctor.");

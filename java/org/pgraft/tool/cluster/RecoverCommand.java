@@ -35,11 +35,9 @@ public final class RecoverCommand implements Action {
             "SELECT date_trunc('second', pg_last_xact_replay_timestamp()) WHERE pg_is_in_recovery()";
 
     /** A standby keeps the exclusive locks of its lost primary until it is promoted, also those on the catalog. */
-    private static final String WITHOUT_SESSION =
-            "Start the server if it does not run, and repeat the command. If it fails again, the lost primary may"
-                    + " have left a lock on the catalog. To keep the"
-                    + " database without the key-value store, switch the other members off for good, and run pgraft"
-                    + " leave --force. Then start the server, and run pg_ctl promote and pgraft init.";
+    private static final String LOCKED_CATALOG = "Repeat the command. If it fails again, the lost primary may have left"
+            + " a lock on the catalog. To keep the database without the key-value store, switch the other members off"
+            + " for good, and run pgraft leave --force. Then start the server, and run pg_ctl promote and pgraft init.";
 
     @Mixin
     private Target target;
@@ -62,7 +60,7 @@ public final class RecoverCommand implements Action {
                 plan.add("the last commit on this server is from " + committed);
             }
         } catch (ToolException e) {
-            throw e.isTemporary() ? e.withHint(WITHOUT_SESSION) : e;
+            throw explained(e);
         }
         final String founder = named(members, "chosen").get(0);
         members.stream()
@@ -77,6 +75,16 @@ public final class RecoverCommand implements Action {
             order(founder);
             follow(founder, named(members, "survivor"), out);
         }
+    }
+
+    private ToolException explained(ToolException error) {
+        if (error.isTemporary() && target.isWitness()) {
+            return error.withHint("Run this command on a survivor that is not a witness.");
+        }
+        // libpq has no code for a login that takes too long.
+        final boolean silent = error.sqlState() == null
+                && (error.status() == ExitStatus.UNKNOWN || error.getMessage().contains("timeout expired"));
+        return silent ? error.withHint(LOCKED_CATALOG) : error;
     }
 
     private static List<String> named(List<Row> members, String state) {

@@ -124,7 +124,10 @@ public final class RestartCommand implements Action {
         if (!pending.isEmpty()) {
             throw ToolException.failed(
                     "a restart is still pending on " + String.join(", ", pending),
-                    "See the settings with pgraft config show, and run pgraft restart --pending.");
+                    pending.stream().map(after::named).allMatch(Member::works)
+                            ? "See the settings with pgraft config show, and run pgraft restart --pending."
+                            : "The other servers have finished. Run pgraft restart --pending when pgraft status shows"
+                                    + " that these stream.");
         }
         final List<String> down = after.names(server -> server.is(State.UNREACHABLE));
         down.forEach(name -> out.say(name + " does not respond; it gets the configuration when it returns"));

@@ -1,10 +1,12 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
@@ -27,6 +29,9 @@ import picocli.CommandLine.Mixin;
             "If the cluster cannot survive the failure of a server, the last line says why, and what to do."
         })
 public final class StatusCommand implements Action {
+    /** A healthy cluster has no leader for a moment while it transfers the leadership. */
+    private static final Duration TRANSFER = Duration.ofSeconds(2);
+
     @Mixin
     private Target target;
 
@@ -39,6 +44,7 @@ public final class StatusCommand implements Action {
         final Members cluster;
         final List<String> cutover;
         try (Session session = target.connect()) {
+            awaitLeader(session);
             cluster = Members.asKnown(session);
             cutover = cluster.areKnown() ? cutover(session, out) : List.of();
         }
@@ -62,6 +68,13 @@ public final class StatusCommand implements Action {
         cutover.forEach(out::say);
         showReleases(cluster, out);
         FaultTolerance.of(cluster).report(out);
+    }
+
+    private static void awaitLeader(Session session) throws InterruptedException {
+        final long begin = System.nanoTime();
+        while (Members.read(session).leader().isEmpty() && System.nanoTime() - begin < TRANSFER.toNanos()) {
+            TimeUnit.MILLISECONDS.sleep(100);
+        }
     }
 
     private static List<String> cutover(Session session, Output out) {

@@ -121,12 +121,14 @@ public final class SwitchoverCommand implements Action {
         if (!progress.await(
                         patience,
                         servers -> servers.primary()
+                                // Without an answer of the leader, a server knows the primary, but no sites.
+                                .filter(primary -> primary.site() != null)
                                 .filter(primary -> servers.at(site).stream().noneMatch(Member::isSwitching))
                                 .isPresent())
                 || !site.equals(progress.servers().primary().orElseThrow().site())) {
             throw ToolException.unknown(
                     "site " + site + " has not taken over",
-                    "Run pgraft status. A switch that takes longer than three minutes is canceled.");
+                    "Run pgraft status. A switch is canceled after three minutes, and by pgraft pause.");
         }
         final String successor = progress.servers().primary().orElseThrow().name();
         out.say(successor + " is the primary");

@@ -52,6 +52,11 @@ public record NodeFiles(Path data, Path directory) {
         return Integer.parseInt(read(identity()).getProperty("node_id", "0"));
     }
 
+    /** Whether this node has met another member, with or without a vote. */
+    public boolean knowsOthers() throws IOException {
+        return !read(identity()).getProperty("introduced", "").isEmpty();
+    }
+
     /** The peer ports of the last known voters, by their ids. */
     public Map<Integer, InetSocketAddress> voters() throws IOException {
         final Map<Integer, InetSocketAddress> voters = new TreeMap<>();

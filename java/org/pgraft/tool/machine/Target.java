@@ -63,6 +63,11 @@ public final class Target {
                 && (pgdata != null || Sandbox.ofEnvironment().isEmpty());
     }
 
+    /** Whether {@link #connect} has found a witness, and has turned to the other members. */
+    public boolean isWitness() {
+        return witnessLogin != null;
+    }
+
     /** Gives up root for a server of this machine, which need not run. */
     public void becomeUser() throws IOException {
         pgdata = LocalServer.becomeUser(pgdata);

@@ -23,7 +23,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     void run() throws IOException, InterruptedException {
         awaitPeerPort();
         service.reload();
-        addLearner();
+        primary.run(this::addLearner);
         await(Member::isReady);
         final ReceivedConfig config = ReceivedConfig.awaitRestart(machine, node.name(), primary);
         await(Member::isReady);
@@ -105,17 +105,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         }
     }
 
-    /** If the cluster was recovered, the first contact makes the worker of this server restart for its generation. */
-    private void addLearner() throws IOException, InterruptedException {
-        try {
-            primary.run(this::add);
-        } catch (ToolException first) {
-            awaitPeerPort();
-            primary.run(this::add);
-        }
-    }
-
-    private void add(Session session) {
+    private void addLearner(Session session) {
         final List<Member> members = Members.measured(session);
         if (members.stream().anyMatch(member -> member.serverName().equals(node.name()) && member.id() != node.id())) {
             throw ToolException.failed(

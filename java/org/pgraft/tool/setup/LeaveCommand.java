@@ -90,7 +90,10 @@ public final class LeaveCommand implements Action {
     private Outcome planRemoval(Machine machine, Plan plan, Output out) throws IOException, InterruptedException {
         final Node node = machine.member();
         final NodeFiles files = machine.files();
-        final boolean onlyVoter = node.owns(files) && files.voters().keySet().equals(Set.of(node.id()));
+        // A member without a vote can have taken over by a recovery, so only the cluster can confirm this.
+        final boolean onlyVoter = node.owns(files)
+                && files.voters().keySet().equals(Set.of(node.id()))
+                && !(force && files.knowsOthers());
         if (node.owns(files) && files.isMember() && !force && NodeOptions.isHere(node)) {
             final Primary primary = machine.primary();
             final List<Member> members;
@@ -107,7 +110,10 @@ public final class LeaveCommand implements Action {
             if (onlyVoter && members.size() > 1) {
                 throw ToolException.failed(
                         node.name() + " is the only member with a vote",
-                        "First run pgraft leave on the other members, or remove them with pgraft remove.");
+                        members.stream().allMatch(Member::isAtActiveSite)
+                                ? "First run pgraft leave on the other members, or remove them with pgraft remove."
+                                : "To continue at another site, first run pgraft switchover --site. Otherwise first"
+                                        + " run pgraft leave on the other members.");
             }
             if (!onlyVoter && members.stream().anyMatch(member -> member.id() == node.id())) {
                 plan.add(

@@ -98,6 +98,10 @@ public final class MoveCommand implements Action {
                 return;
             }
         } catch (ToolException e) {
+            // The address can belong to a stranger by now.
+            if (!Ports.responds(old.host(), old.port())) {
+                return;
+            }
             detail = "The server there could not be identified: " + e.getMessage();
         }
         throw ToolException.failed(
@@ -173,6 +177,9 @@ public final class MoveCommand implements Action {
             out.say(node.name() + " has the address " + node.host()
                     + ", but does not work yet. On each other machine with a new address, run: pgraft move "
                     + node.host());
+            if (contacts.isEmpty()) {
+                out.say("If another member works already, run pgraft move with its address here.");
+            }
         }
     }
 

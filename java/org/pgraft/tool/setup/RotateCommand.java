@@ -68,9 +68,10 @@ public final class RotateCommand implements Action {
                 .map(row -> row.text("member"))
                 .toList();
         // Only now has the leader noticed a member that has just failed.
-        final List<Member> members = machine.primary().ask(Members::measured);
+        final List<Member> members = machine.primary().ask(RotateCommand::withSites);
         checkMajority(members, off);
         checkFenced(members, off);
+        checkSites(members, off);
 
         final Plan plan = new Plan();
         plan.add("revoke all tokens", () -> MemberRoles.revoke(machine, role -> role.startsWith(Token.ROLE_PREFIX)));
@@ -87,6 +88,16 @@ public final class RotateCommand implements Action {
             out.say("the members refuse the old credentials");
             out.field("left_out", off);
         }
+    }
+
+    /** Without an answer of the leader, a server knows the members, but no sites. */
+    private static List<Member> withSites(Session session) {
+        final List<Member> members = Members.measured(session);
+        if (session.text("SHOW pgraft.failover").equals("on")
+                && members.stream().allMatch(member -> member.site() == null)) {
+            throw Members.noLeader();
+        }
+        return members;
     }
 
     private static void checkMajority(List<Member> members, List<String> off) {
@@ -114,6 +125,24 @@ public final class RotateCommand implements Action {
                             "Let them return first. If they are lost for good, run pgraft remove.")
                     .withDetail("With new credentials, this cluster could no longer fence them.");
         }
+    }
+
+    /** A site that does not respond may have taken over. With other credentials, it could not fence this one. */
+    private static void checkSites(List<Member> members, List<String> off) {
+        members.stream()
+                .filter(member -> member.site() != null && !member.isAtActiveSite() && !member.isAtReadOnlySite())
+                .collect(Collectors.groupingBy(Member::site))
+                .forEach((site, there) -> {
+                    final long silent = there.stream()
+                            .filter(member -> off.contains(member.serverName()))
+                            .count();
+                    if (2 * silent >= there.size()) {
+                        throw ToolException.notAccepted(
+                                        "too few members of site " + site + " respond",
+                                        "Restore the connection first. If they are lost for good, run pgraft remove.")
+                                .withDetail("If that site has taken over, it could no longer fence this one.");
+                    }
+                });
     }
 
     private void rotate(List<String> off, Output out) throws IOException, InterruptedException {

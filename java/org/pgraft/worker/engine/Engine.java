@@ -249,6 +249,7 @@ public final class Engine {
                         identity,
                         id -> running.get().flatMap(open -> open.member(id)),
                         clients,
+                        this::fence,
                         this::leaveGeneration),
                 new RecoveryService(cluster, files, identity, node, backups, clients, host.clock()),
                 new AddressExchange(
@@ -261,10 +262,14 @@ public final class Engine {
     }
 
     /** The worker exits without closing anything. So nothing can renew the leases afterwards. */
-    private void leaveGeneration() {
-        leaving = true;
+    private void fence() {
         Optional.ofNullable(replica)
                 .ifPresent(current -> current.access().lease().lost("the cluster was recovered"));
+    }
+
+    private void leaveGeneration() {
+        leaving = true;
+        fence();
         host.wakeWorker().run();
     }
 

@@ -33,6 +33,7 @@ import org.pgraft.database.service.ArchivedTimelines;
 import org.pgraft.database.service.ClusterAccess;
 import org.pgraft.database.service.FailoverService;
 import org.pgraft.database.service.FlushedWalFile;
+import org.pgraft.database.service.LastBoot;
 import org.pgraft.database.service.LocalServer;
 import org.pgraft.database.service.NodeNames;
 import org.pgraft.database.service.RestoreWatch;
@@ -140,6 +141,7 @@ record LocalFailover(
                         archive,
                         restores,
                         prewarmer,
+                        LastBoot.in(settings.dataDir()),
                         fault -> (fault == Fault.WAL ? wal : data).getAsBoolean()),
                 group,
                 parts.host().clock(),

@@ -416,9 +416,14 @@ final class Replica {
 
     /** A leader without a majority keeps its role for a while, but not its lease. */
     boolean hasLeader() {
-        return raft.leader() == self
-                ? access.lease().isHeld()
-                : failover.service().isAnswered();
+        if (raft.leader() == self) {
+            return access.lease().isHeld();
+        }
+        // The connection can work in one direction only.
+        final long silentNanos = parts.host().clock().nanos() - access.voter().logMessageNanos();
+        return failover.service().isAnswered()
+                || (raft.leader() != 0
+                        && silentNanos < TimeUnit.MILLISECONDS.toNanos(settings.electionTimeoutMillis()));
     }
 
     /** See {@link RescueCopy#copyInto}. Blocks. */

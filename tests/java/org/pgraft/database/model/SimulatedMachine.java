@@ -24,6 +24,7 @@ import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.service.ArchivedTimelines;
+import org.pgraft.database.service.LastBoot;
 import org.pgraft.database.service.LocalServer;
 import org.pgraft.database.service.RestoreWatch;
 import org.pgraft.shared.postgres.WalEnd;
@@ -74,6 +75,7 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
                         new ArchivedTimelines(NO_FILES, ""),
                         new RestoreWatch(NO_FILES, flushed, known -> flushed = known),
                         new Prewarmer(0, NO_FILES, BufferPool.NONE, null, () -> 0),
+                        new LastBoot(false, () -> {}),
                         fault -> false));
         return engine;
     }

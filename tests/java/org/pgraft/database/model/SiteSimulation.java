@@ -215,6 +215,7 @@ final class SiteSimulation {
                     new Survivor(
                             machine.node(),
                             hasLeader(machine),
+                            machines.keySet(),
                             List.of(Set.copyOf(machine.generation.voters)),
                             new LogPosition(0, known.version()),
                             0,

@@ -26,8 +26,8 @@ final class SitesTest extends PrimaryDecisionFixture {
         state = state.withOrders(state.orders().with(SITES)).withQuorums(Set.of(new CommitQuorum(Set.of(1, 2), 1)));
     }
 
-    private void reportSite(int node, String site, boolean cold) {
-        SiteReport report = new SiteReport(site, false, true, cold, true, 0, Map.of());
+    private void reportSite(int node, String site, boolean cold, boolean rebooted) {
+        SiteReport report = new SiteReport(site, false, true, cold, rebooted, true, 0, Map.of());
         ServerReport old = reports.get(node);
         reports.put(
                 node,
@@ -38,11 +38,11 @@ final class SitesTest extends PrimaryDecisionFixture {
                         .build());
     }
 
-    private void startColdWithoutSiteB() {
+    private void startColdWithoutSiteB(boolean rebooted) {
         reports.remove(3);
         for (int node : List.of(1, 2)) {
             report(node, Role.STANDBY, new WalEnd(2, 500), Upstream.NONE);
-            reportSite(node, "a", true);
+            reportSite(node, "a", true, rebooted);
         }
     }
 
@@ -57,7 +57,7 @@ final class SitesTest extends PrimaryDecisionFixture {
 
     @Test
     void when_members_report_another_site_then_only_those_without_a_vote_change_it() {
-        ALL.forEach(node -> reportSite(node, "c", false));
+        ALL.forEach(node -> reportSite(node, "c", false, false));
 
         assertEquals(
                 Map.of(1, "a", 2, "a", 3, "c"),
@@ -66,18 +66,30 @@ final class SitesTest extends PrimaryDecisionFixture {
 
     @Test
     void when_all_voters_have_restarted_then_they_wait_for_the_other_site() {
-        startColdWithoutSiteB();
+        startColdWithoutSiteB(false);
 
         assertEquals(Cause.SITE_SILENT, decision.next(state, cluster()).cause());
     }
 
     @Test
     void when_the_primary_has_restarted_by_order_then_it_does_not_wait_for_the_other_site() {
-        startColdWithoutSiteB();
-        RollingRestart restart = RollingRestart.begin(1, false, Set.of(1)).with(new Turn(1, 0, Method.IN_PLACE));
-        state = state.withOrders(state.orders().withRestart(restart));
+        startColdWithoutSiteB(false);
+        orderRestartInPlace();
 
         assertTrue(decide());
+    }
+
+    @Test
+    void when_the_power_fails_during_an_ordered_restart_then_the_voters_wait_for_the_other_site() {
+        startColdWithoutSiteB(true);
+        orderRestartInPlace();
+
+        assertEquals(Cause.SITE_SILENT, decision.next(state, cluster()).cause());
+    }
+
+    private void orderRestartInPlace() {
+        RollingRestart restart = RollingRestart.begin(1, false, Set.of(1)).with(new Turn(1, 0, Method.IN_PLACE));
+        state = state.withOrders(state.orders().withRestart(restart));
     }
 
     @Test

@@ -82,6 +82,23 @@ final class HandOverTest {
     }
 
     @Test
+    void when_the_successor_falls_behind_during_the_transfer_then_no_other_member_gets_the_leadership() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        handOver.forSwitchover(ordered);
+        now += TimeUnit.SECONDS.toNanos(3);
+        handOver.forSwitchover(ordered);
+        transfers.clear();
+
+        behind = 3;
+        now += TimeUnit.SECONDS.toNanos(60);
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        assertEquals(List.of(), transfers);
+        ledElsewhere = true;
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+    }
+
+    @Test
     void when_another_member_restarts_then_the_primary_waits_for_it() {
         final HandOver handOver = handOver(true);
         ledElsewhere = true;

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.faults.Distance;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Prometheus;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
@@ -84,6 +85,34 @@ final class SiteSwitchTest extends SitesFixture {
         awaitWrite(n1);
         awaitNoLeader(n2);
         assertContains(pgraft(n2, "recover", "--dry-run"), "its site is read-only");
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_site_is_cut_off_then_its_lag_is_shown_and_a_rolling_restart_leaves_it_out() throws Exception {
+        String endpoint = Prometheus.enableMetrics(List.of(n1)).get(n1);
+        n1.reload();
+        form(3, 1);
+        TestNode n4 = b.get(0);
+        pgraft(n1, "config", "set", "max_slot_wal_keep_size=128MB");
+
+        disconnectSites();
+        n1.rows("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 80 << 20))");
+
+        awaitDetail(n1, n4, "the primary keeps 128 MB of WAL for it");
+        assertContains(n1.text("SELECT string_agg(problem, ' ') FROM pgraft_doctor()"), "site b is ", "keeps 128 MB");
+        Await.value(
+                "the metrics have the lag",
+                () -> n1.host()
+                        .network("curl", "--silent", "http://" + endpoint + "/metrics")
+                        .orFail("curl")
+                        .text(),
+                metrics -> metrics.contains("pgraft_site_wal_used_ratio{site=\"b\",} 0.6")
+                        && metrics.matches("(?s).*pgraft_site_lag_seconds\\{site=\"b\",} [1-9].*"));
+
+        assertContains(pgraft(n1, "restart"), "n4 does not respond", "the rolling restart has finished");
+        machines.cluster().heal();
+        awaitState(n1, n4, "streaming");
     }
 
     @Test
