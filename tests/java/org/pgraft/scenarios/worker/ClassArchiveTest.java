@@ -95,10 +95,6 @@ final class ClassArchiveTest extends ClusterTest {
                     // these run in a process of their own, without the archive
                     .filter(name -> !name.matches(
                             "org/pgraft/(database/datadir/|pooler/|tool/|shared/credentials/Certificates).*"))
-                    // only a recovery or a move needs these
-                    .filter(name -> !name.startsWith("org/pgraft/database/recovery/"))
-                    .filter(name -> !name.matches(".*Protos\\$(Generation|Recover|Survivor|PendingMember).*"))
-                    .filter(name -> !name.matches(".*Protos\\$(Addresses|MovedMember).*"))
                     // most of these only have constants, which the compiler copies
                     .filter(name -> !name.startsWith("org/pgraft/worker/shmem/Headers"))
                     .map(name -> name.substring(0, name.length() - ".class".length()))
