@@ -109,7 +109,10 @@ $$),
           FROM pgraft_members() WHERE is_voter HAVING count(*) > 0
     )
     SELECT NULL, 'the cluster cannot survive a failure yet, because fewer than three members vote',
-           'Add servers with pgraft join. The third member can be a witness: pgraft join --witness.'
+           CASE WHEN EXISTS (SELECT FROM pgraft_failover_status() WHERE before_recovery AND site_state = 'active')
+                THEN 'Members from before the recovery vote again when they follow the primary. Replace lost ones with'
+                     ' pgraft join --replace.'
+                ELSE 'Add servers with pgraft join. The third member can be a witness: pgraft join --witness.' END
       FROM votes WHERE too_few
     UNION ALL
     SELECT NULL, format('the cluster has %s members', voters),
@@ -189,7 +192,7 @@ $$),
      WHERE error IS NOT NULL
 $$),
 
--- libpq can report the same error twice, with and without TLS.
+-- libpq can report the same error twice, with and without TLS. A server from before a recovery is fenced on purpose.
 ('the replication connections', failover AND has_leader, 10, $$
     SELECT other, format('%s does not accept replication connections from %s: %s', other, $1,
                          regexp_replace(regexp_replace(error, '\s+', ' ', 'g'), '^(.+) \1$', '\1')),
@@ -198,7 +201,7 @@ $$),
            format('If pg_hba.conf on %s lacks a line, add it, or repeat pgraft init or pgraft join there. For a wrong'
                   ' password, correct pgraft.replication_options or its password file on %s.', other, $1) END
       FROM pgraft_check_replication(), regexp_replace(member, '^(\d+)$', 'n\1') other
-     WHERE error IS NOT NULL
+     WHERE error IS NOT NULL AND member NOT IN (SELECT name FROM pgraft_failover_status() WHERE before_recovery)
 $$),
 
 -- A new primary can archive a file again.

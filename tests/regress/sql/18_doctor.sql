@@ -71,6 +71,7 @@ CREATE TABLE servers (name, role, state, detail, hint) AS VALUES
     ('n1', 'primary', 'running', 'failover is paused', 'Resume it.'), ('n2', 'standby', 'streaming', NULL, NULL),
     ('3', 'standby', 'copying', 'copying the primary, 10 %', 'Wait.'),
     ('n4', NULL, 'unreachable', 'does not respond', 'Start it.'), ('n5', 'witness', 'voting', NULL, NULL);
+ALTER TABLE servers ADD before_recovery boolean DEFAULT false;
 CREATE FUNCTION pgraft_failover_status() RETURNS SETOF servers LANGUAGE sql AS 'TABLE servers';
 SELECT * FROM run('the servers');
 SELECT * FROM run('the slots of the members');
@@ -80,6 +81,9 @@ SELECT * FROM run('the servers');
 -- the standbys have an old password
 CREATE FUNCTION pgraft_check_replication(OUT member text, OUT error text, OUT reachable boolean) LANGUAGE sql
 AS $$ SELECT 'n3', E'FATAL:  password authentication failed\nFATAL:  password authentication failed', true $$;
+SELECT * FROM run('the replication connections');
+-- a server from before a recovery is fenced on purpose
+UPDATE servers SET name = 'n3', before_recovery = true WHERE name = '3';
 SELECT * FROM run('the replication connections');
 
 -- archiving can stop after a failover

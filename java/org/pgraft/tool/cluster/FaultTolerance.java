@@ -38,8 +38,8 @@ public record FaultTolerance(Boolean survives, String message) {
                                 case 1 -> subject + " has only one member. Add two more with " + command;
                                 case 2 -> subject + " has only two members. Add one more with " + command;
                                 default ->
-                                    "fewer than three members vote. Start the others, or replace lost ones with"
-                                            + " pgraft join --replace.";
+                                    "fewer than three members vote. The others get their votes when they stream. Run"
+                                            + " pgraft doctor, or replace lost ones with pgraft join --replace.";
                             });
         }
         final List<Member> missing =

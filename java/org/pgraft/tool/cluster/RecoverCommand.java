@@ -69,7 +69,7 @@ public final class RecoverCommand implements Action {
         plan.add("warning: commits and changes of keys that " + founder
                 + " lacks are lost, also if they were acknowledged");
         plan.add("warning: if a majority of the old voters still runs, it accepts writes until it reaches a survivor");
-        plan.add("warning: it is then fenced, so never run this command on a copy of a machine");
+        plan.add("warning: never run this command on a copy of a machine; it would fence the original cluster");
         plan.add("make " + founder + " the primary");
         if (confirmation.approve(out, plan, "Continue without " + String.join(", ", named(members, "lost")) + "?")) {
             order(founder);

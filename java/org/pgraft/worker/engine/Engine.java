@@ -261,12 +261,12 @@ public final class Engine {
                         threads.slow()));
     }
 
-    /** The worker exits without closing anything. So nothing can renew the leases afterwards. */
     private void fence() {
         Optional.ofNullable(replica)
                 .ifPresent(current -> current.access().lease().lost("the cluster was recovered"));
     }
 
+    /** The worker exits without closing anything. So nothing can renew the leases afterwards. */
     private void leaveGeneration() {
         leaving = true;
         fence();

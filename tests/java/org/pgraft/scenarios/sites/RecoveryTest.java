@@ -1,6 +1,7 @@
 package org.pgraft.scenarios.sites;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.join;
@@ -61,6 +62,9 @@ final class RecoveryTest extends SitesFixture {
 
         machines.cluster().heal();
         awaitDetail(n3, n1, lost + " commits");
+        String hints = n3.text("SELECT string_agg(hint, ' ') FROM pgraft_doctor()");
+        assertContains(hints, "reinit");
+        assertFalse(hints.contains("pg_hba.conf on n1"), hints);
         pgraft(n3, "reinit", "n1", "--yes");
         awaitRows(a, 3);
         assertContains(pgraft(n3, "switchover", "--site=a"), "n1 is the primary");
@@ -141,6 +145,8 @@ final class RecoveryTest extends SitesFixture {
         awaitNoLeader(n3);
 
         assertContains(pgraft(n3, "recover", "--yes"), "n3 is the primary", "replace lost ones");
+        assertContains(
+                n3.text("SELECT string_agg(hint, ' ') FROM pgraft_doctor()"), "Members from before the recovery");
         assertRefused("have not returned since the recovery: n1, n2", n3, "rotate", "--yes");
         String next = Machines.token(pgraft(n3, "token"));
         pgraft(n1, join(n1, n3, next, "--replace", "n1"));
