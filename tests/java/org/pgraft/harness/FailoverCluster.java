@@ -375,7 +375,11 @@ public class FailoverCluster {
         awaitStreaming();
         Await.until("the quorum is recorded", () -> {
             try (Session session = connect()) {
-                return session.truth("SELECT coalesce(bool_and(synchronous), false) FROM pgraft.failover_status");
+                // A server that was paused still counts, also before the leader has heard of it again.
+                return session.truth("""
+                    SELECT coalesce(bool_and(synchronous AND state = 'streaming'), false)
+                    FROM pgraft.failover_status WHERE synchronous IS NOT NULL
+                    """);
             }
         });
     }
