@@ -150,6 +150,11 @@ public final class LeaderLease {
         }
     }
 
+    /** Sends a heartbeat in addition to the regular ones. May be called on any thread; never blocks. */
+    public void renewEarly() {
+        thread.execute(this::step);
+    }
+
     /** Called when this node is the leader and has applied an entry of its term. */
     public synchronized void ready() {
         final long ready = quorum.readyTerm();

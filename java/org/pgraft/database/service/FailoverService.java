@@ -565,6 +565,10 @@ public final class FailoverService {
         if (held == 0 || ((state.epoch() == 0 || state.isRecovering()) && !archive.hasSearched())) {
             return;
         }
+        if (view.served() && state.primary() != self.node()) {
+            // The primary gets only what is left of this lease. That must last for two round trips to it.
+            lease.renewEarly();
+        }
         leader.archived(archive.latest());
         final Optional<FailoverState> next =
                 leader.next(state, group.members(), held, lease.grantedUntilNanos(), lease.failedLeader());

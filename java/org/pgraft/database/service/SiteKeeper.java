@@ -32,7 +32,7 @@ final class SiteKeeper {
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** The shortest of so many round trips counts, because a busy machine delays some of them. */
-    private static final int ROUND_TRIPS = 8;
+    private static final int ROUND_TRIPS = 32;
 
     private final FailoverSettings settings;
     private final Rules rules;
