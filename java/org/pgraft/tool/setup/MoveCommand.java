@@ -163,12 +163,9 @@ public final class MoveCommand implements Action {
         }
         out.field("member", node.name());
         out.field("address", node.host());
-        final List<InetSocketAddress> others = new ArrayList<>(machine.files().otherVoters());
-        final boolean alone = others.isEmpty();
-        others.addAll(contacts);
-        final boolean reaches =
-                alone || others.stream().anyMatch(other -> Ports.responds(other.getHostString(), other.getPort()));
-        final boolean works = reaches && works(machine, node);
+        final List<InetSocketAddress> others = machine.files().otherVoters();
+        // A member that has moved before can restart just now, because it has waited for this one.
+        final boolean works = (!contacts.isEmpty() || others.isEmpty() || anyResponds(others)) && works(machine, node);
         out.field("works", works);
         if (works) {
             out.say(node.name() + " works at " + node.host());
@@ -179,8 +176,14 @@ public final class MoveCommand implements Action {
                     + node.host());
             if (contacts.isEmpty()) {
                 out.say("If another member works already, run pgraft move with its address here.");
+            } else if (!anyResponds(contacts)) {
+                out.say("No member responds at the address that you have specified. Check it, and repeat the command.");
             }
         }
+    }
+
+    private static boolean anyResponds(List<InetSocketAddress> members) {
+        return members.stream().anyMatch(member -> Ports.responds(member.getHostString(), member.getPort()));
     }
 
     /** The engine records the addresses of the others while this waits. */

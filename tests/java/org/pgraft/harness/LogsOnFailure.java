@@ -38,7 +38,7 @@ public final class LogsOnFailure implements TestExecutionExceptionHandler {
     public static void save(TestCluster cluster, Path directory) throws IOException {
         Files.createDirectories(directory);
         for (TestNode node : cluster.nodes()) {
-            Files.writeString(directory.resolve(node.name() + ".log"), node.log());
+            Files.writeString(directory.resolve(node.name() + ".log"), node.log() + node.logOfToolStart());
         }
     }
 }

@@ -375,6 +375,12 @@ public final class TestNode {
         return host.run("tail", "-n", Integer.toString(lines), log).text();
     }
 
+    /** The log of a server that the tool has started after it was down; empty if there is none. */
+    public String logOfToolStart() {
+        Output output = host.run("cat", data() + "/server.log");
+        return output.status() == 0 ? output.text() : "";
+    }
+
     /** Number of lines in the server log that contain a text. */
     public long logged(String text) {
         return log().lines().filter(line -> line.contains(text)).count();

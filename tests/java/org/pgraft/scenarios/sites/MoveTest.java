@@ -5,6 +5,7 @@ import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -68,6 +69,26 @@ final class MoveTest extends SitesFixture {
         primary.startServer();
         next.rows("INSERT INTO orders VALUES (2)");
         awaitRows(all, 2);
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_named_member_restarts_during_a_move_then_the_command_waits_for_it() throws Exception {
+        token = Machines.token(pgraft(n1, "init", "--yes", withFormerAddress(n1)));
+        TestNode n2 = joinedAtFormerAddress();
+        TestNode n3 = joinedAtFormerAddress();
+        for (TestNode node : List.of(n3, n2, n1)) {
+            loseFormerAddress(node);
+        }
+        pgraft(n1, "move", "--yes", "--address=" + n1.host().address());
+        n1.stop("fast");
+
+        CompletableFuture<String> move = CompletableFuture.supplyAsync(
+                () -> pgraft(n2, "move", "--yes", n1.host().address()));
+        Await.until("n2 waits for the others", () -> n2.logOfToolStart().contains("waits for a majority"));
+        n1.startServer();
+
+        assertContains(move.get(), "n2 works at " + n2.host().address());
     }
 
     @Test
