@@ -1,9 +1,12 @@
 package org.pgraft.database.service;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Optional;
+import org.pgraft.node.runtime.BootId;
 import org.pgraft.node.runtime.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,15 +20,15 @@ import org.slf4j.LoggerFactory;
  */
 public record LastBoot(boolean differs, Runnable renew) {
     private static final Logger LOG = LoggerFactory.getLogger(LastBoot.class);
-    private static final Path KERNEL = Path.of("/proc/sys/kernel/random/boot_id");
 
     /** @param directory the pgraft directory */
     public static LastBoot in(Path directory) throws IOException {
-        if (!Files.isReadable(KERNEL)) {
+        final Optional<String> kernel = BootId.read();
+        if (kernel.isEmpty()) {
             return new LastBoot(true, () -> {});
         }
         final Path file = directory.resolve("boot_id");
-        final byte[] running = Files.readAllBytes(KERNEL);
+        final byte[] running = kernel.get().getBytes(StandardCharsets.US_ASCII);
         if (Files.exists(file) && Arrays.equals(Files.readAllBytes(file), running)) {
             return new LastBoot(false, () -> {});
         }

@@ -3,8 +3,10 @@ package org.pgraft.store.files;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.pgraft.node.runtime.BootId;
 
 /**
  * Identifies the kernel and the mount that hold a directory. Pages that were written without fsync still exist only if
@@ -14,18 +16,18 @@ import java.util.regex.Pattern;
  * @param mount the mount and the device
  */
 record Machine(String boot, String mount) {
-    private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final Path MOUNTS = Path.of("/proc/self/mountinfo");
     private static final Pattern ESCAPED = Pattern.compile("\\\\([0-7]{3})");
     private static final String UNKNOWN = "";
 
     /** The current kernel and mount of a directory. */
     static Machine of(Path directory) throws IOException {
-        if (!Files.isReadable(BOOT_ID) || !Files.isReadable(MOUNTS)) {
+        final Optional<String> boot = BootId.read();
+        if (boot.isEmpty() || !Files.isReadable(MOUNTS)) {
             return new Machine(UNKNOWN, UNKNOWN);
         }
         return new Machine(
-                Files.readString(BOOT_ID).strip(),
+                boot.get(),
                 mount(Files.readString(MOUNTS), directory.toRealPath()) + " "
                         + Files.getAttribute(directory, "unix:dev"));
     }
