@@ -23,6 +23,11 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     void run() throws IOException, InterruptedException {
         awaitPeerPort();
         service.reload();
+        // From now on, the leader can give votes at any time.
+        final List<Integer> voters = primary.ask(Members::read).all().stream()
+                .filter(Member::votes)
+                .map(Member::id)
+                .toList();
         primary.run(this::addLearner);
         await(Member::isReady);
         final ReceivedConfig config = ReceivedConfig.awaitRestart(machine, node.name(), primary);
@@ -30,7 +35,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         TestedConnections.awaitLearners(primary::rows);
         final Member known = await(member -> member.site() != null);
         if (known.isAtActiveSite()) {
-            awaitVote();
+            awaitVote(voters);
         }
         final boolean neverCounts =
                 machine.server().setting("pgraft.failover_priority").equals("0");
@@ -54,12 +59,13 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     }
 
     /** The leader gives the votes. Two voters would both be needed for a majority, so it waits for three members. */
-    private void awaitVote() throws InterruptedException {
-        final List<String> before = learners(primary.ask(Members::measured));
+    private void awaitVote(List<Integer> earlierVoters) throws InterruptedException {
         final boolean ended = awaitVotes();
-        final List<String> after = learners(primary.ask(Members::measured));
-        before.stream().filter(name -> !after.contains(name)).forEach(name -> out.progress(name + " has a vote"));
-        if (!ended && after.contains(node.name())) {
+        final List<Member> members = primary.ask(Members::measured);
+        members.stream()
+                .filter(member -> member.votes() && !earlierVoters.contains(member.id()))
+                .forEach(member -> out.progress(member.name() + " has a vote"));
+        if (!ended && learners(members).contains(node.name())) {
             throw ToolException.unknown(
                     node.name() + " streams, but has no vote yet",
                     "It gets one when enough other members respond. Start those that are down, or remove them. See"
